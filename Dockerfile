@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # `make release` writes an image with the same user, paths and command, without Docker.
-FROM golang:1.26-bookworm AS build
+FROM golang:1.26-trixie AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN --mount=type=cache,target=/go/pkg/mod go mod download
@@ -11,7 +11,7 @@ RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache
     CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /lanternist ./cmd/lanternist
 RUN mkdir /state
 
-FROM gcr.io/distroless/static-debian12:nonroot
+FROM gcr.io/distroless/static-debian13:nonroot
 COPY --from=build /lanternist /lanternist
 COPY --from=build --chown=65532:65532 /state /var/lib/lanternist
 USER 65532:65532
