@@ -21,14 +21,16 @@ export interface Options {
   shareQueries?: boolean | undefined;
   /** All live queries use one connection. Default: true. */
   shareConnection?: boolean | undefined;
-  /** Live queries pause when the tab has been hidden for this many milliseconds, or never with false. Default: 10,000. */
+  /**
+   * Live queries pause when the tab has been hidden for this many milliseconds, or never with false.
+   * Default: false for `live`, and 10,000 for `useLive`.
+   */
   hiddenMs?: number | false | undefined;
   /** Sends the requests. Default: the global fetch. */
   fetch?: typeof fetch | undefined;
 }
 
 const retryDefaultMs = 5000;
-const hiddenDefaultMs = 10_000;
 
 /**
  * A client of one daemon. Its reads reflect the writes that were passed to `wrote`, and never go back in time.
@@ -48,7 +50,7 @@ export class Lanternist<V extends Record<keyof V, ViewTypes> = AnyViews> {
     this.#pool = new Pool(transport, this.#tokens, options.waitMs, {
       shareQueries: choice("shareQueries", options.shareQueries, true, false),
       shareConnection: choice("shareConnection", options.shareConnection, true, false),
-      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs ?? hiddenDefaultMs),
+      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs ?? undefined),
     });
   }
 

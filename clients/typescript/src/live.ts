@@ -33,6 +33,8 @@ export interface Source {
   pool: Pool;
   view: string;
   target: Target;
+  /** Applies if the client does not set hiddenMs. Without both, the query never pauses. */
+  hiddenDefaultMs?: number;
   /** Turns the client's xid: tokens into positions. */
   resolve: (signal: AbortSignal) => Promise<void>;
 }
@@ -160,7 +162,7 @@ class Follower<D> {
     if (left) throw new UserChanged("the user of the credential has changed");
   }
 
-  /** Follows the query until it ends or its user changes. It pauses while the tab is hidden. */
+  /** Follows the query until it ends or its user changes. It may pause while the tab is hidden. */
   async #followUser(signal: AbortSignal): Promise<never> {
     for (;;) {
       const paused = new AbortController();
@@ -168,7 +170,7 @@ class Follower<D> {
         paused.abort();
       };
       const unlink = onAbort(signal, pause);
-      const unwatch = onHidden(this.source.pool.settings.hiddenMs, pause);
+      const unwatch = onHidden(this.source.pool.settings.hiddenMs ?? this.source.hiddenDefaultMs ?? false, pause);
       const error = await this.#reconnect(paused.signal).catch((thrown: unknown) => thrown);
       unlink();
       unwatch();

@@ -12,7 +12,7 @@ import { callerOf } from "./user.js";
 export interface PoolSettings {
   shareQueries: boolean;
   shareConnection: boolean;
-  hiddenMs: number | false;
+  hiddenMs: number | false | undefined;
 }
 
 /** The most queries that POST /v1/live takes. */

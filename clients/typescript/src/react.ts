@@ -35,6 +35,9 @@ export function useLive<T extends ViewTypes>(view: View<T>, query: LiveQuery<T> 
   return useSyncExternalStore(store.subscribe, store.state, store.initial);
 }
 
+/** A hidden tab shows no component, so its queries release their connection. */
+const hiddenDefaultMs = 10_000;
+
 const idle: LiveState<never> = { entries: [], status: "idle", error: undefined };
 const loading: LiveState<never> = { ...idle, status: "loading" };
 
@@ -114,5 +117,5 @@ function start<D>(source: Source, set: (change: Partial<LiveState<D>>) => void, 
       set({ entries: [], status: "failed", error: error instanceof Error ? error : new Error(String(error)) });
     },
   };
-  return follow(source, listener, options, shown);
+  return follow({ ...source, hiddenDefaultMs }, listener, options, shown);
 }

@@ -53,6 +53,18 @@ test("strict mode and new objects at each render cause one request", async (t) =
   assert.deepEqual([p.texts(), p.d.carried(), p.d.requests.length], [["live a b", "live a b", "loading"], ["orders x"], 1]);
 });
 
+for (const [hiddenMs, carried] of [[undefined, []], [false, ["a"]], [30_000, ["a"]]]) {
+  test(`with hiddenMs ${hiddenMs}, a hidden tab has ${carried.length} connections after 20 seconds`, async (t) => {
+    document.visibilityState = "hidden";
+    t.after(() => delete document.visibilityState);
+    const p = page(t, { hiddenMs });
+    await p.render({ id: "a" });
+    await p.send("a", result("a"));
+    await act(() => p.d.tick(10_000, 10_000));
+    assert.deepEqual([p.d.carried(), p.texts()], [carried, ["live a"]]);
+  });
+}
+
 test("another query never renders the former result", async (t) => {
   const p = page(t);
   await p.render({ id: "a" });

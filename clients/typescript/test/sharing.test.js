@@ -174,9 +174,16 @@ test("wrong options throw", () => {
   for (const name of ["waitFor", "shareQueries", "shareConnection", "hiddenMs"]) assert.throws(() => scripted([], { [name]: "no" }), new RegExp(name));
 });
 
-test("a hidden tab releases its connection, and resumes", async (t) => {
+test("by default, a hidden tab keeps its connection", async (t) => {
+  tab(t)("hidden");
+  const { d } = await pair(t);
+  await d.tick(20_000);
+  assert.deepEqual(d.carried(), ["a b"]);
+});
+
+test("with hiddenMs, a hidden tab releases its connection, and resumes", async (t) => {
   const show = tab(t);
-  const { d, a } = await pair(t);
+  const { d, a } = await pair(t, { hiddenMs: 10_000 });
   show("hidden");
   await d.tick(9999);
   show("visible");
@@ -194,7 +201,7 @@ test("a hidden tab releases its connection, and resumes", async (t) => {
 test("a logout empties the results of a hidden tab", async (t) => {
   tab(t)("hidden");
   let key = "ann";
-  const { d, a } = await pair(t, { token: () => key });
+  const { d, a } = await pair(t, { token: () => key, hiddenMs: 10_000 });
   await d.tick(10_000);
   key = null;
   d.api.credentialChanged();
@@ -237,7 +244,7 @@ test("on a server, two users do not share a refresh", async () => {
 });
 
 test("random starts, stops, writes and outages end with the newest results, on one connection", async (t) => {
-  const [next, show, d] = [random(t), tab(t), streaming(t)];
+  const [next, show, d] = [random(t), tab(t), streaming(t, { hiddenMs: 10_000 })];
   const running = [];
   let written = 1;
   /** Sends the oldest state that the query allows, or the newest one. */
