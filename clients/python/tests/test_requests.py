@@ -14,6 +14,17 @@ import lanternist
 from lanternist import AsyncLanternist, AsyncView, Lanternist, View, ViewSpec
 
 
+class OutdatedTest(Scripted):
+    def test_read_reports_the_header(self) -> None:
+        found, missing = answer({"n": 1}, Lanternist_Outdated="true"), answer(status=404, Lanternist_Outdated="true")
+        orders = self.client(answer({"n": 1}), found, missing).view("orders")
+        self.assertEqual(orders.read(1), {"document": {"n": 1}, "outdated": False})
+        self.assertEqual(orders.read(1), {"document": {"n": 1}, "outdated": True})
+        self.assertEqual(orders.read("search"), {"document": None, "outdated": True})
+        url = self.requests[-1].url
+        self.assertEqual((url.path, url.params["document_id"]), ("/prefix/v1/views/orders/-", "search"))
+
+
 class RetryTest(Scripted):
     def test_fetches_a_credential_once_after_401(self) -> None:
         orders = self.client(problem(401), answer(), problem(401), problem(401), token=iter("abcd").__next__).view("o")

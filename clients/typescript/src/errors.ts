@@ -27,6 +27,8 @@ export class ProblemError extends LanternistError {
   readonly reached: string | undefined;
   /** The position that the answer reflects. A 404 has one if the view exists, but the document does not. */
   readonly position: string | undefined;
+  /** With a 404: a version of the document is a dead letter, or was discarded. */
+  readonly outdated: boolean;
   /** The header Retry-After, in milliseconds. */
   readonly retryAfterMs: number | undefined;
 
@@ -41,8 +43,14 @@ export class ProblemError extends LanternistError {
     this.wanted = problem.wanted;
     this.reached = problem.reached;
     this.position = headers?.get("Lanternist-Position") ?? undefined;
+    this.outdated = isOutdated(headers);
     this.retryAfterMs = parseRetryAfter(headers?.get("Retry-After") ?? "");
   }
+}
+
+/** Reports whether an answer marks its document as outdated. */
+export function isOutdated(headers: Headers | undefined): boolean {
+  return headers?.get("Lanternist-Outdated") === "true";
 }
 
 /** The most characters that an error keeps of a body that is not a problem. */

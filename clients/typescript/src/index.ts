@@ -6,4 +6,4 @@ export { parseJson } from "./json.js";
 export type { LiveListener, LiveOptions } from "./live.js";
 export type * from "./queries.js";
 export type { TokenSource } from "./transport.js";
-export type { View } from "./view.js";
+export type { Read, View } from "./view.js";

@@ -1,4 +1,4 @@
-import { ConnectionError, parseProblem, ProblemError } from "./errors.js";
+import { ConnectionError, isOutdated, parseProblem, ProblemError } from "./errors.js";
 import { isObject, parseJson } from "./json.js";
 import { type Query, queryText } from "./url.js";
 import { callerOf, differences, type User, userOf } from "./user.js";
@@ -24,6 +24,7 @@ export interface Call {
 export interface Answer<T> {
   body: T;
   position: string | undefined;
+  outdated: boolean;
 }
 
 /** The shortest wait before a repetition. It bounds the attempts if Retry-After is 0. */
@@ -55,7 +56,7 @@ export class Transport {
     const text = await guarded("read the answer", call.signal, () => response.text());
     const body = await guarded("the answer is not JSON", call.signal, () => parseJson(text));
     if (!isObject(body)) throw new ConnectionError("the answer is not a JSON object");
-    return { body: body as T, position: response.headers.get("Lanternist-Position") ?? undefined };
+    return { body: body as T, position: response.headers.get("Lanternist-Position") ?? undefined, outdated: isOutdated(response.headers) };
   }
 
   /** Whether the credential comes from a function, which can replace it. */

@@ -6,12 +6,20 @@ import type { HistoryOptions, Id, IfSearched, LiveQuery, LookupOptions, LookupVa
 import { searchParameters, withNumericStats } from "./search.js";
 import { liveTarget } from "./target.js";
 import type { Tokens } from "./tokens.js";
-import type { Call, Transport } from "./transport.js";
+import type { Answer, Call, Transport } from "./transport.js";
 import { fitsUrl, freshness, idText, lookupQuery, placeOf, type Query, segment, textOf } from "./url.js";
 import { duration } from "./wait.js";
 
 /** The token that sync takes if there is no write to wait for. */
 const noToken = "0/0";
+
+/** The answer of a read by id. */
+export interface Read<D> {
+  /** Null if the document does not exist or the caller may not read it. */
+  document: D | null;
+  /** A newer version of the document is a dead letter, or was discarded. */
+  outdated: boolean;
+}
 
 /** The reads of one view. `Lanternist.view` returns it. */
 export class View<T extends ViewTypes> {
@@ -36,12 +44,20 @@ export class View<T extends ViewTypes> {
   async get(id: Id, options: ReadOptions = {}): Promise<T["document"] | null> {
     const text = idText(id);
     if (!fitsUrl(text)) return (await this.sync([text], options)).documents[0]?.document ?? null;
+    return (await this.read(text, options)).document;
+  }
+
+  /** Returns a document as get does, and whether it is outdated. */
+  async read(id: Id, options: ReadOptions = {}): Promise<Read<T["document"]>> {
+    const text = idText(id);
+    const [place, query] = fitsUrl(text) ? [segment(text, "id"), {}] : ["-", { document_id: text }];
     try {
-      return await this.#read(`/${segment(text, "id")}`, {}, options);
+      const { body, outdated } = await this.#read<T["document"]>(`/${place}`, query, options);
+      return { document: body, outdated };
     } catch (error) {
       if (!(error instanceof ProblemError) || error.status !== 404 || error.position === undefined) throw error;
       this.#tokens.saw(error.position);
-      return null;
+      return { document: null, outdated: error.outdated };
     }
   }
 
@@ -54,7 +70,7 @@ export class View<T extends ViewTypes> {
   /** Returns a page of the documents that have these values in the fields of a lookup. */
   async lookup(values: LookupValues<T["lookups"]>, options: LookupOptions = {}): Promise<LookupPage<T["document"]>> {
     const fields = lookupQuery(values, ["limit", "cursor", "after", "wait"]);
-    return this.#read("", { ...fields, limit: options.limit, cursor: options.cursor }, options);
+    return (await this.#read<LookupPage<T["document"]>>("", { ...fields, limit: options.limit, cursor: options.cursor }, options)).body;
   }
 
   /** Yields the documents of all pages of a lookup. */
@@ -65,7 +81,7 @@ export class View<T extends ViewTypes> {
   /** Returns a page of a search. */
   async search(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): Promise<SearchPage<T["document"]>> {
     const { vectors, ...parameters } = searchParameters(query);
-    if (!parameters.cursor) return withNumericStats(await this.#read("/search", parameters, options, { vectors }));
+    if (!parameters.cursor) return withNumericStats((await this.#read<SearchPage<T["document"]>>("/search", parameters, options, { vectors })).body);
     // A later page continues the first one, and the daemon would refuse a newer token.
     return withNumericStats(await this.#json({ path: `/v1/views/${this.#name}/search`, query: parameters, signal: options.signal }));
   }
@@ -93,10 +109,10 @@ export class View<T extends ViewTypes> {
   }
 
   /** Reads with the client's token. besideToken has the parameters that the daemon refuses without a token. */
-  #read<R>(path: string, query: Query, options: ReadOptions, besideToken: Query = {}): Promise<R> {
+  #read<R>(path: string, query: Query, options: ReadOptions, besideToken: Query = {}): Promise<Answer<R>> {
     return this.#withToken(options, (after) => {
       const token = after === undefined ? {} : { ...this.#freshness(after, options), ...besideToken };
-      return this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...token }, signal: options.signal });
+      return this.#answer<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...token }, signal: options.signal });
     });
   }
 
@@ -120,9 +136,13 @@ export class View<T extends ViewTypes> {
   }
 
   async #json<R>(call: Call): Promise<R> {
-    const { body, position } = await this.#transport.json<R>(call);
-    this.#tokens.saw(position);
-    return body;
+    return (await this.#answer<R>(call)).body;
+  }
+
+  async #answer<R>(call: Call): Promise<Answer<R>> {
+    const answer = await this.#transport.json<R>(call);
+    this.#tokens.saw(answer.position);
+    return answer;
   }
 }
 

@@ -37,6 +37,16 @@ test("a missing document is null, and a missing view is an error", async () => {
   await assert.rejects(orders.get(1), { name: "ProblemError", status: 404, detail: "problem 404" });
 });
 
+test("read reports an outdated document, also a missing one", async () => {
+  for (const outdated of [true, false]) {
+    const headers = { "Lanternist-Position": "0/9@7-1", ...(outdated && { "Lanternist-Outdated": "true" }) };
+    const { orders, requests } = scripted([new Response('{"n":1}', { headers }), problem(404, {}, headers)]);
+    assert.deepEqual(await orders.read(1), { document: { n: 1 }, outdated });
+    assert.deepEqual(await orders.read("search"), { document: null, outdated });
+    assert.deepEqual([requests[1].path, requests[1].query.document_id], ["/v1/views/orders/-", "search"]);
+  }
+});
+
 test("parameters of searches and lookups", async () => {
   const { orders, requests } = scripted([answer({}, ""), answer({ documents: [1], cursor: "c" }, ""), answer({ documents: [2] })]);
   await orders.search({ q: "a+b &\ud800", filter: { a: 1 }, sort: ["-a", "b"], facets: ["c"], facetSize: 2, size: 0, singlePage: true, highlight: true, exactTotal: false });

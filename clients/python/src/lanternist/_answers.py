@@ -27,6 +27,13 @@ class Entry(TypedDict, Generic[Document]):
     outdated: NotRequired[bool]
 
 
+class Read(TypedDict, Generic[Document]):
+    """The answer of a read by id. outdated is true if a newer version is a dead letter, or was discarded."""
+
+    document: Document | None
+    outdated: bool
+
+
 class Page(TypedDict, Generic[Document]):
     """A page of a lookup, ordered by id as text. The last page has no cursor."""
 

@@ -8,7 +8,7 @@ from typing import Generic, TypeVar
 import httpx
 from typing_extensions import Self, Unpack
 
-from ._answers import Document, Entry, History, Hit, Page, SearchPage, Synced
+from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import Caller
 from ._filters import Id, Moment
 from ._live import AsyncLive, LiveOptions
@@ -72,6 +72,10 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     def get(self, id: Id) -> Document | None:
         """Return a document, or None if it does not exist or is forbidden."""
         return finish(self._view.get(id))
+
+    def read(self, id: Id) -> Read[Document]:
+        """Return a document as get does, and whether it is outdated."""
+        return finish(self._view.read(id))
 
     def sync(self, ids: Iterable[Id] = ()) -> Synced[Document]:
         """Return the documents of up to 100 ids. Without ids, only wait until the view has the session's writes."""

@@ -6,7 +6,7 @@ from typing import Any, Generic, cast
 import httpx
 from typing_extensions import Unpack
 
-from ._answers import Document, Entry, History, Hit, Page, SearchPage, Synced
+from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import POSITION, Call, Caller, checked, path
 from ._filters import Id, Moment, id_text, lookup_parameters
 from ._json import decode_object
@@ -17,6 +17,11 @@ ROUTE_NAMES = frozenset({"asof", "generations", "rebuild", "retire", "rollback",
 """The ids whose paths belong to other routes."""
 
 _FLOATS = frozenset({"score", "distance", "min", "max", "sum", "avg"})  # of hits and of statistics
+
+
+def _fits_path(id: str) -> bool:
+    """Report whether an id can end a path. Proxies also rewrite escaped dots and slashes."""
+    return id not in ROUTE_NAMES and "/" not in id and bool(id.strip("."))
 
 
 class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
@@ -30,13 +35,20 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     async def get(self, id: Id) -> Document | None:
         """Return a document, or None if it does not exist or is forbidden."""
         text = id_text(id)
-        if text in ROUTE_NAMES or "/" in text or not text.strip("."):  # proxies also rewrite escaped dots and slashes
+        if not _fits_path(text):  # older daemons do not know document_id
             found = (await self.sync([text]))["documents"]
             return found[0]["document"] if found else None
-        response = await self._caller.read(self.name, Call(path("views", self.name, text)), [text])
+        return (await self.read(text))["document"]
+
+    async def read(self, id: Id) -> Read[Document]:
+        """Return a document as get does, and whether it is outdated."""
+        text = id_text(id)
+        place, query = (text, {}) if _fits_path(text) else ("-", {"document_id": text})
+        response = await self._caller.read(self.name, Call(path("views", self.name, place), query), [text])
+        outdated = response.headers.get("Lanternist-Outdated") == "true"
         if response.status_code == 404 and POSITION in response.headers:  # an unknown view has no position
-            return None
-        return self._spec.document(decode_object(checked(response).content))
+            return {"document": None, "outdated": outdated}
+        return {"document": self._spec.document(decode_object(checked(response).content)), "outdated": outdated}
 
     async def sync(self, ids: Iterable[Id] = ()) -> Synced[Document]:
         """Return the documents of up to 100 ids. Without ids, only wait until the view has the session's writes."""
