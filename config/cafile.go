@@ -15,8 +15,8 @@ func (p *parser) validateCAFile(section, file, address string) {
 	empty := slices.IndexFunc(p.empty, func(e emptyReference) bool { return e.path == at && e.whole })
 	switch {
 	case p.refused[at]:
-	case empty >= 0 && strings.HasPrefix(address, "https://"):
-		p.refuseEmptyReference(p.empty[empty], anyAuthority)
+	case file == "" && empty >= 0 && strings.HasPrefix(address, "https://"):
+		p.reportEmptyReference(p.empty[empty], anyAuthority)
 	case file == "":
 	case strings.HasPrefix(address, "http://"):
 		p.add(p.line(at), "%s has no effect with http://; use https://, or remove ca_file", at)

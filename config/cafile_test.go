@@ -28,11 +28,15 @@ func TestCAFilesOfServices(t *testing.T) {
 		for _, c := range []struct{ scheme, file, want string }{
 			{"https", "cert.pem", ""}, {"https", ca.File, ""}, {"http", "${EMPTY}", ""},
 			{"https", "missing.pem", ": open"}, {"https", "key.pem", ": no certificate"},
-			{"https", "${EMPTY}", ": ${EMPTY} is empty"}, {"http", "cert.pem", " has no effect"},
+			{"https", "${EMPTY}", ""}, {"https", "missing${EMPTY}.pem", ": open"}, {"http", "cert.pem", " has no effect"},
 		} {
 			cfg, err := parseBeside(ca.File, fmt.Sprintf(section, c.scheme, c.file))
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), ":4: "+at+".ca_file"+c.want) {
 				t.Fatalf("%s, %+v: got %v", at, c, err)
+			}
+			warns := strings.Contains(cfg.Overlooked().Error(), ":4: "+at+".ca_file: ${EMPTY} is empty")
+			if warns != (c.scheme == "https" && c.file == "${EMPTY}") {
+				t.Errorf("%s, %+v: the warnings are %v", at, c, cfg.Overlooked())
 			}
 			if _, issuers, _ := cfg.Access.Resolve(); len(issuers) > 0 && c.file == "cert.pem" && issuers[0].CAFile != ca.File {
 				t.Errorf("the issuer has the file %s, want %s", issuers[0].CAFile, ca.File)

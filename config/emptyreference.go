@@ -1,13 +1,14 @@
 package config
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 )
 
 // protections are the settings whose default protects less than any value. An empty password for another server is not
 // among them, because that server decides whether it needs one. The section access refuses its own empty values,
-// and so does validateCAFile.
+// and validateCAFile reports those of services.
 var protections = []struct {
 	path   *regexp.Regexp
 	effect string
@@ -16,9 +17,11 @@ var protections = []struct {
 }{
 	{regexp.MustCompile(`^http\.token$`), "the API would need no credential", func(c *Config) bool { return c.Access == nil }},
 	{regexp.MustCompile(`^http\.tls_(cert|key)$`), "the API would not use TLS", nil},
-	{regexp.MustCompile(`^cluster\.ca_file$`), anyAuthority, func(c *Config) bool { return c.HTTP.TLSCert != "" }},
+	{regexp.MustCompile(`^cluster\.ca_file$`), anyAuthority, func(c *Config) bool {
+		return c.Cluster != nil && c.Cluster.CAFile == "" && c.HTTP.TLSCert != ""
+	}},
 	{regexp.MustCompile(`^redis\.ca_file$`), anyAuthority, func(c *Config) bool {
-		return c.Redis != nil && strings.HasPrefix(c.Redis.URL.Reveal(), "rediss")
+		return c.Redis != nil && strings.HasPrefix(c.Redis.URL.Reveal(), "rediss") && c.Redis.CAFile == ""
 	}},
 	{regexp.MustCompile(`^elasticsearch\.(ca_file|fingerprint)$`), anyAuthority, func(c *Config) bool {
 		e := c.Elasticsearch
@@ -26,7 +29,8 @@ var protections = []struct {
 	}},
 }
 
-const anyAuthority = "every authority of the system would be trusted"
+// anyAuthority is the only effect that gets a warning instead of a refusal: certificates are still verified.
+const anyAuthority = "every authority of the system is trusted"
 
 // emptyReference is a variable or a file that has only white space.
 type emptyReference struct {
@@ -63,17 +67,22 @@ func (p *parser) expand(parts []valuePart, line int, path string) string {
 // tlsParameter matches a URL up to the value of a parameter that asks for TLS.
 var tlsParameter = regexp.MustCompile(`[?& ](sslmode|tls)=$`)
 
-// refuseEmptyReferences reports each empty reference that would weaken authentication, signing or encryption.
-func (p *parser) refuseEmptyReferences(c *Config) {
+// reportEmptyReferences reports each empty reference that would weaken authentication, signing or encryption.
+func (p *parser) reportEmptyReferences(c *Config) {
 	for _, e := range p.empty {
 		if effect := e.effect(c); effect != "" && !p.refused[e.path] {
-			p.refuseEmptyReference(e, effect)
+			p.reportEmptyReference(e, effect)
 		}
 	}
 }
 
-func (p *parser) refuseEmptyReference(e emptyReference, effect string) {
-	p.add(e.line, "%s: %s is empty, so %s; give it a value, or remove it from the file", e.path, e.text, effect)
+func (p *parser) reportEmptyReference(e emptyReference, effect string) {
+	text := fmt.Sprintf("%s: %s is empty, so %s; give it a value, or remove it from the file", e.path, e.text, effect)
+	if effect == anyAuthority {
+		p.warnings = append(p.warnings, Problem{File: p.file, Line: e.line, Text: text})
+		return
+	}
+	p.add(e.line, "%s", text)
 	p.refused[e.path] = true
 }
 

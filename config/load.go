@@ -79,7 +79,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 		p.decode(root, c)
 		p.applyEdition(root, c)
 		c.SetDefaults()
-		p.refuseEmptyReferences(c)
+		p.reportEmptyReferences(c)
 		p.validateKnown(c)
 		c.warnings = p.warnings
 	}
