@@ -31,9 +31,11 @@ func (e *statusError) Error() string {
 // fromElasticsearch reports whether the answer has an error object of Elasticsearch.
 func (e *statusError) fromElasticsearch() bool { return e.kind != "" && e.kind != kindProxy }
 
-// Is reports that the error is projectors.ErrUnanswered if a proxy answered that could not reach Elasticsearch.
+// Is reports that the error is projectors.ErrUnanswered if the login was refused, or if a proxy answered that could not
+// reach Elasticsearch. A 403 may concern only one index or action.
 func (e *statusError) Is(target error) bool {
-	return target == projectors.ErrUnanswered && e.kind == kindProxy && e.status >= http.StatusBadGateway
+	unreachable := e.kind == kindProxy && e.status >= http.StatusBadGateway
+	return target == projectors.ErrUnanswered && (unreachable || e.status == http.StatusUnauthorized)
 }
 
 // kindProxy is the kind of an answer that is not from Elasticsearch.

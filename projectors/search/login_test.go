@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -48,6 +49,32 @@ func TestRotation(t *testing.T) {
 			}
 			if s.Store("fourth"); !stopped.Corrected(t.Context()) {
 				t.Error("a stopped projector would not start again")
+			}
+		})
+	}
+}
+
+func TestWhichRefusalsOpenTheCircuitOfReaders(t *testing.T) {
+	const refusal = `{"error": {"type": "security_exception", "reason": "no"}}`
+	for name, test := range map[string]struct {
+		status int
+		body   string
+		want   projectors.CircuitState
+	}{
+		"wrong password":            {http.StatusUnauthorized, refusal, projectors.CircuitOpen},
+		"wrong password at a proxy": {http.StatusUnauthorized, "Unauthorized", projectors.CircuitOpen},
+		"missing privilege":         {http.StatusForbidden, refusal, projectors.CircuitClosed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				http.Error(w, test.body, test.status)
+			}))
+			t.Cleanup(server.Close)
+			c := clientOf(t, Config{URLs: []string{server.URL}})
+			circuit := projectors.NewCircuit(projectors.CircuitConfig{Failures: 1})
+			err := circuit.Read(t.Context(), func() error { return c.Ping(t.Context()) })
+			if got := circuit.Status().Reads; got != test.want || projectors.Class(err) != projectors.Fatal {
+				t.Errorf("the circuit is %s after %v; want %s after a fatal error", got, err, test.want)
 			}
 		})
 	}
