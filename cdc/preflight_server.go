@@ -18,12 +18,8 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// The versions of Postgres that the reader works with.
-const (
-	versionMin = 130000
-	// versionMessages is the first version whose pgoutput sends logical messages.
-	versionMessages = 140000
-)
+// versionMin is the oldest version of Postgres whose catalog the daemon can read.
+const versionMin = 140000
 
 // connection reports why connecting failed.
 func (r *Report) connection(ctx context.Context, cfg Config, err error) {
@@ -143,13 +139,7 @@ func (p *preflight) server(ctx context.Context) (err error) {
 		return err
 	}
 	p.Source.ServerVersion = p.version
-	if p.version < versionMin {
-		p.block("version", fmt.Sprintf("the server is Postgres %d; the oldest that can be captured is %d", p.version/10000, versionMin/10000),
-			"-- upgrade the server")
-	} else if p.version < versionMessages {
-		p.warn("version", fmt.Sprintf("the server is Postgres %d: logical messages are sent from %d on", p.version/10000, versionMessages/10000),
-			"-- upgrade the server if pg_logical_emit_message is to be used")
-	}
+	p.refuseOldVersion(p.version)
 	if p.provider, err = recognizeProvider(ctx, p.conn); err != nil {
 		return err
 	}
@@ -178,6 +168,13 @@ func (p *preflight) server(ctx context.Context) (err error) {
 		p.block("standby", "the server is a standby: publications cannot be created there", "-- set source.url to the primary")
 	}
 	return nil
+}
+
+func (r *Report) refuseOldVersion(version int) {
+	if version < versionMin {
+		r.block("version", fmt.Sprintf("the server is Postgres %d; the oldest that can be captured is %d", version/10000, versionMin/10000),
+			"-- upgrade the server")
+	}
 }
 
 // role checks what the user may do, apart from single tables.

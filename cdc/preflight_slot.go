@@ -22,7 +22,7 @@ func (p *preflight) existingSlot(slot *Slot) {
 	}
 	if slot.WALStatus == "unreserved" {
 		p.warn("slot-unreserved", fmt.Sprintf("replication slot %s is behind by more than the server keeps and may lose WAL soon", slot.Name),
-			p.provider.set("max_slot_wal_keep_size", "-1", false))
+			p.provider.limitRetention("-1", ""))
 	}
 }
 
@@ -53,10 +53,10 @@ func (p *preflight) retention(ctx context.Context) error {
 
 // unlimited reports that an unused slot can fill the server's disk.
 func (p *preflight) unlimited(slot *SlotUse, unused bool) {
-	fix := p.provider.set("max_slot_wal_keep_size", "50GB", false) + " -- beyond this limit the slot is lost, and all tables must be loaded again"
+	fix := p.provider.limitRetention("50GB", " -- beyond this limit the slot is lost, and all tables must be loaded again")
 	if unused && slot.Retained >= largeRetention {
 		p.warn("slot-unlimited", fmt.Sprintf("no daemon reads replication slot %s, which retains %.1f GiB of WAL, without limit (max_slot_wal_keep_size is -1)", slot.Name, float64(slot.Retained)/(1<<30)),
-			"-- start the daemon, or drop the slot if it is no longer needed; to set a limit:\n"+fix)
+			"-- start the daemon, or drop the slot if it is no longer needed; to protect the disk:\n"+fix)
 		return
 	}
 	p.note("slot-unlimited", fmt.Sprintf("max_slot_wal_keep_size is -1: while no daemon runs, replication slot %s retains WAL until the disk of the server is full", p.cfg.Slot), fix)

@@ -105,6 +105,14 @@ func (p provider) set(name, value string, restart bool) string {
 	return fmt.Sprintf("ALTER SYSTEM SET %s = %s; SELECT pg_reload_conf();", name, sqlValue(value))
 }
 
+// limitRetention returns how max_slot_wal_keep_size is set, followed by a remark, or what to do where it is read-only.
+func (p provider) limitRetention(value, remark string) string {
+	if p == azure {
+		return fmt.Sprintf("-- %s: max_slot_wal_keep_size is read-only; set an alert on the metric Storage Used", p)
+	}
+	return p.set("max_slot_wal_keep_size", value, false) + remark
+}
+
 // sqlValue returns the value of a setting as it is written in ALTER SYSTEM. Numbers, and the placeholder that a person
 // fills in, have no quotes.
 func sqlValue(value string) string {

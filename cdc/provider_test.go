@@ -54,6 +54,18 @@ func TestFixesOfManagedServices(t *testing.T) {
 		if !strings.Contains(fixes["wal-level"], test.walLevel) || !strings.Contains(fixes["role-replication"], test.replication) {
 			t.Errorf("%s: %v", test.role, fixes)
 		}
+		if fix := fixes["slot-unlimited"]; strings.Contains(fix, "is read-only") != (test.role == "azure_pg_admin") {
+			t.Errorf("%s: %s", test.role, fix)
+		}
 		db.Exec(`DROP ROLE ` + test.role)
+	}
+}
+
+func TestOldestVersion(t *testing.T) {
+	for version, refused := range map[int]bool{130023: true, 140000: false} {
+		var r Report
+		if r.refuseOldVersion(version); (len(r.Problems) > 0) != refused {
+			t.Errorf("%d: %v", version, r.Problems)
+		}
 	}
 }

@@ -79,7 +79,7 @@ func ReadSlot(ctx context.Context, conn *pgx.Conn, name string) (*Slot, error) {
 // from Postgres 14 on.
 func decodedBy(ctx context.Context, conn *pgx.Conn, name string) (n int64, err error) {
 	version, err := serverVersion(conn.PgConn())
-	if err != nil || version < versionMessages {
+	if err != nil || version < 140000 {
 		return -1, err
 	}
 	err = conn.QueryRow(ctx, `SELECT CASE WHEN stats_reset IS NULL THEN total_txns ELSE -1 END
