@@ -208,6 +208,10 @@ type Redis struct {
 	URL Secret `yaml:"url"`
 	// CAFile is a PEM file with the authority that signed the server's certificate. Default the system's.
 	CAFile string `yaml:"ca_file"`
+	// CertFile is a PEM file with the client's certificate. It needs KeyFile. Default none.
+	CertFile string `yaml:"cert_file,omitempty"`
+	// KeyFile is a PEM file with the private key of that certificate. Default none.
+	KeyFile string `yaml:"key_file,omitempty"`
 	// Prefix of all keys. Default "lanternist:".
 	Prefix *string `yaml:"prefix"`
 	// Timeout is how long to wait for an answer. Default 5s.

@@ -2,11 +2,13 @@ package cache
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -79,6 +81,8 @@ func classify(operation string, err error) error {
 		return projectors.Fatalf("use Redis 6 or later, or a compatible server", "%s: %w", operation, err)
 	case redis.HasErrorPrefix(err, "MOVED"), redis.HasErrorPrefix(err, "CROSSSLOT"):
 		return projectors.Fatalf("this Redis is a cluster: write redis+cluster:// in redis.url", "%s: %w", operation, err)
+	case strings.Contains(err.Error(), "tls: certificate required"): // package tls does not export a received alert
+		return projectors.Unanswered(fmt.Errorf("%s: %w; set redis.cert_file and redis.key_file", operation, err))
 	}
 	err = fmt.Errorf("%s: %w", operation, err)
 	if !answered(err) || redis.IsLoadingError(err) || redis.IsMasterDownError(err) { // these refuse every read
@@ -96,6 +100,9 @@ func errTaken(cause error) error {
 func answered(err error) bool {
 	if _, said := errors.AsType[redis.Error](err); said {
 		return true
+	}
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		return false
 	}
 	_, network := errors.AsType[net.Error](err)
 	return !network && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, context.DeadlineExceeded) &&

@@ -152,6 +152,7 @@ func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
 	o.PoolSize = c.poolSize(o.PoolSize)
 	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
+	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewClusterClient(o)
 	client.AddHook(slotWatch{client})
 	client.OnNewNode(func(node *redis.Client) { node.AddHook(l) })
@@ -179,6 +180,7 @@ func (c *Config) dialSentinel(rawURL string) (redis.UniversalClient, error) {
 	}
 	l := c.newLogin(credentials{o.Username, o.Password}, inQuery)
 	o.CredentialsProvider = l.get
+	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewFailoverClient(o)
 	client.AddHook(l)
 	return client, nil

@@ -1089,6 +1089,12 @@ properties:
       ca_file:
         $ref: '#/definitions/string'
         description: 'PEM file of the CA that signed the server''s certificate, for rediss://. Default: none: the system''s.'
+      cert_file:
+        $ref: '#/definitions/string'
+        description: 'PEM file of the client''s certificate, which a Redis with TLS requires by default. It is read for each connection. Default: none.'
+      key_file:
+        $ref: '#/definitions/string'
+        description: 'PEM file of that certificate''s private key. Default: none.'
       prefix:
         $ref: '#/definitions/string'
         description: 'Text before each key. It must not contain braces. Default: lanternist:.'

@@ -70,7 +70,8 @@ func CacheClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger
 		return nil, nil
 	}
 	return cache.NewClient(cache.Config{
-		URL: r.URL.Reveal(), RenewableURL: r.URL.Renewable(), TLS: cache.TLS{CAFile: c.Path(r.CAFile)},
+		URL: r.URL.Reveal(), RenewableURL: r.URL.Renewable(),
+		TLS:    cache.TLS{CAFile: c.Path(r.CAFile), CertFile: c.Path(r.CertFile), KeyFile: c.Path(r.KeyFile)},
 		Prefix: *r.Prefix, Timeout: r.Timeout.D(), Circuit: circuit,
 	}, log)
 }
