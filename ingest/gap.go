@@ -57,7 +57,7 @@ func appendParts(ctx context.Context, j *journal.Journal, parts []journal.Part) 
 			parts[i].Events[k].Transaction = &parts[i].Transaction
 		}
 	}
-	offset, err := j.Append(ctx, parts)
+	offset, err := journal.AppendBeforeReaders(ctx, j, parts)
 	if err != nil {
 		return 0, fmt.Errorf("append gap: %w", err)
 	}

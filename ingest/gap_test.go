@@ -2,6 +2,7 @@ package ingest_test
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -114,4 +115,30 @@ func TestStartAfterGap(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(0, false)
+}
+
+// A start writes a gap before the readers have told the journal what they need.
+func TestGapKeepsTheEventsOfAFullJournal(t *testing.T) {
+	log := slog.New(slog.DiscardHandler)
+	engine, err := segments.Open(t.TempDir(), segments.Config{}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const size = 1 << 20
+	j, err := journal.Open(t.Context(), engine, noSchemas{}, journal.Config{Retention: journal.Retention{Size: size}}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer j.Close()
+	for at := pglogrepl.LSN(100); j.Stats(t.Context()).Bytes < size-5000; at += 100 {
+		p := journal.Part{Transaction: event.Transaction{XID: 7, CommitLSN: at, EndLSN: at + 8, CommitTime: time.Now()}, Complete: true}
+		p.Events = []event.Event{{Transaction: &p.Transaction, Op: event.Message, Prefix: "p", Content: make([]byte, 4000)}}
+		if _, err := j.Append(t.Context(), []journal.Part{p}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err = ingest.AppendGap(t.Context(), j, size, event.GapInfo{What: []string{strings.Repeat("x", 5000)}})
+	if err != nil || j.First() != 1 {
+		t.Errorf("the journal begins with batch %d, want 1: %v", j.First(), err)
+	}
 }

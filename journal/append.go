@@ -22,6 +22,16 @@ import (
 // ErrOutOfOrder, ErrTooLarge and an ended context leave the journal as it was, unless the next Append returns
 // ErrBroken. After ErrFenced, ErrBroken and any other error the journal must be opened again.
 func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error) {
+	return j.append(ctx, parts, true)
+}
+
+// AppendBeforeReaders is Append for a journal whose readers have not called Retain yet, and do not run. It neither
+// removes batches nor waits for room, so the journal may exceed its size bound until the next Append.
+func AppendBeforeReaders(ctx context.Context, j *Journal, parts []Part) (event.Offset, error) {
+	return j.append(ctx, parts, false)
+}
+
+func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event.Offset, error) {
 	j.appending.Lock()
 	defer j.appending.Unlock()
 	if j.follows {
@@ -46,11 +56,11 @@ func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error
 		batch, entry, err = j.encode(&last, parts)
 		return err
 	})
-	if err != nil {
-		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
+	if err == nil && bounded {
+		withinTransaction := last.lastCommitLSN != 0 && !last.complete
+		err = j.makeRoom(ctx, uint64(len(entry)), !withinTransaction)
 	}
-	withinTransaction := last.lastCommitLSN != 0 && !last.complete
-	if err := j.makeRoom(ctx, uint64(len(entry)), !withinTransaction); err != nil {
+	if err != nil {
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
 	if err := j.engine.Append(ctx, sequence, entry); err != nil {
@@ -73,6 +83,9 @@ func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error
 	j.wake(&j.grown)
 	j.reached(false)
 	j.mu.Unlock()
+	if !bounded {
+		return batch.Last(), nil
+	}
 	if err := j.trimSometimes(ctx); err != nil {
 		// The batch is durable; what could not be trimmed now is tried again with a later one.
 		j.log.Error("journal not trimmed", "error", err)
