@@ -33,6 +33,7 @@ type Journal struct {
 	lastTrimmed event.Offset             // the last event trimmed; if not known, the largest offset that its batch can have
 	recent      ring                     // of the last batches
 	links       links                    // to batches read lately
+	skipped     map[uint64][]byte        // entries of Skip that were read ahead, by sequence
 	readers     map[string]event.Offset  // what active readers still need: everything after
 	grown       chan struct{}            // closed when head moves; nil when no one waits
 	freed       chan struct{}            // closed when readers change; nil when no one waits

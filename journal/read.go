@@ -26,7 +26,7 @@ func (j *Journal) Read(ctx context.Context, sequence uint64) (*Batch, error) {
 	case sequence > last:
 		return nil, fmt.Errorf("read batch %d: %w: the journal ends with batch %d", sequence, ErrNotFound, last)
 	}
-	h, entry, err := j.readEntry(ctx, sequence)
+	h, entry, err := j.readAhead(ctx, sequence)
 	if err == nil {
 		b, err = decodeParts(h, entry, j.schemas)
 	}

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -41,6 +42,53 @@ func Skip(ctx context.Context, j *Journal, to uint64) error {
 		j.head, j.recent = last, ring{limit: j.recent.limit}
 	}
 	return nil
+}
+
+// maxSkipped limits Journal.skipped, which takes about 200 bytes for each entry.
+const maxSkipped = 2 * skipAtOnce
+
+// isSkipped reports whether a batch has the form of those that Skip appends before its last one.
+func (h *header) isSkipped() bool { return h.events == 0 && h.parts == 1 && !h.complete }
+
+// readAhead is readEntry, but reads skipped batches in pages if the log can do that. Every reader passes thousands of
+// them after a failover. Other entries are not kept, because they can be large.
+func (j *Journal) readAhead(ctx context.Context, sequence uint64) (header, []byte, error) {
+	j.mu.RLock()
+	entry := j.skipped[sequence]
+	j.mu.RUnlock()
+	if entry != nil {
+		h, err := j.checkEntry(sequence, entry)
+		return h, entry, err
+	}
+	h, entry, err := j.readEntry(ctx, sequence)
+	log, hasPages := j.engine.(interface {
+		ReadMany(ctx context.Context, from uint64) ([][]byte, error)
+	})
+	if err != nil || !hasPages || !h.isSkipped() || j.isArchived(sequence) {
+		return h, entry, err
+	}
+	page, err := log.ReadMany(ctx, sequence)
+	if err != nil && !errors.Is(err, ErrNotFound) { // it may have been trimmed meanwhile
+		return header{}, nil, err
+	}
+	j.keepSkipped(sequence, page)
+	return h, entry, nil
+}
+
+// keepSkipped stores the skipped batches with which a page begins.
+func (j *Journal) keepSkipped(sequence uint64, page [][]byte) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.skipped == nil || len(j.skipped)+len(page) > maxSkipped {
+		j.skipped = map[uint64][]byte{}
+	}
+	for _, entry := range page {
+		if h, err := j.checkEntry(sequence, entry); err != nil || !h.isSkipped() || sequence > j.head.sequence {
+			return // the read of a damaged entry reports it
+		}
+		j.skipped[sequence] = entry
+		sequence++
+	}
 }
 
 // AppendEntries appends consecutive entries to a log, with few commits if the log can do that. After an error, the
