@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,7 +33,8 @@ type migrationRun struct {
 	in, user *installation // with the credentials of an operator and of an end user
 	sections string        // of the configuration, except source
 	source   *pgx.Conn
-	server   *devstack.Server // nil unless the sequence restores it
+	server   *devstack.Server // nil unless the sequence restores or restarts it
+	blocks   bool             // the sequence fills the journal with rows of the table ballast
 	backup   devstack.DataCopy
 	receiver *migrationReceiver
 
@@ -50,7 +52,8 @@ const migrationRegion = "v1"
 func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCounts) *migrationRun {
 	var server *devstack.Server
 	var db *devstack.Database
-	if s.Script().Has(migrationgen.Restore) {
+	script := s.Script()
+	if script.Has(migrationgen.Restore) || script.Has(migrationgen.Restart) {
 		server = devstack.PostgresServer(t, devstack.PostgresOptions{})
 		db = server.Database()
 	} else {
@@ -80,6 +83,10 @@ snapshot: {workers: 1, rate: %d}
 projectors: {backoff_max: 1s, rebuild_rate: %[7]d}
 views: [views/*.yaml]
 `, migrationEngine(t), cache.Prefix(), address, hashOfKey(r.user.credential), migrationRegion, hook.URL, rate)
+	if r.blocks = script.Has(migrationgen.Block); r.blocks {
+		r.sections += "journal: {retention: {size: 1MiB}}\n"
+		db.Exec("CREATE TABLE ballast (id uuid PRIMARY KEY, body text)")
+	}
 	return r
 }
 
@@ -100,6 +107,9 @@ func (r *migrationRun) writeFiles(f migrationgen.Files) {
 	interval := "250ms"
 	if r.sequence.Has(migrationgen.Unwatched) {
 		interval = "3s"
+	}
+	if r.blocks {
+		f.Tables = append([]string{"public.ballast"}, f.Tables...)
 	}
 	r.in.write("lanternist.yaml", fmt.Appendf(nil, `source:
   url: ${DATABASE_URL}
@@ -145,7 +155,10 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 	case migrationgen.Read:
 		return r.read(a.Views)
 	case migrationgen.Settle:
+		r.receiver.refuses.Store(false)
 		return r.settle(a)
+	case migrationgen.Block:
+		return r.fillJournal()
 	case migrationgen.Apply:
 		return r.apply(a.Files)
 	case migrationgen.Start:
@@ -164,6 +177,10 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 		r.backup = r.server.Copy()
 		r.source = r.in.database.Conn(r.t.Context())
 		return nil
+	case migrationgen.Restart:
+		check(r.t, errors.Join(r.server.Stop(r.t.Context()), r.server.Start(r.t.Context())))
+		r.source = r.in.database.Conn(r.t.Context())
+		return nil
 	case migrationgen.Restore:
 		r.server.Restore(r.backup, true)
 		r.source = r.in.database.Conn(r.t.Context())
@@ -175,6 +192,19 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 	}
 	r.daemon.Kill()
 	return err
+}
+
+// fillJournal stops the relay, and writes until appends wait.
+func (r *migrationRun) fillJournal() error {
+	r.receiver.refuses.Store(true)
+	from := len(r.daemon.Log())
+	return r.await(faultStuckView, func() error {
+		if strings.Contains(r.daemon.Log()[from:], "journal is full") {
+			return nil
+		}
+		return errors.Join(errors.New("the journal is not full"),
+			r.commit("INSERT INTO ballast SELECT gen_random_uuid(), string_agg(md5(random()::text), '') FROM generate_series(1, 2000)"))
+	})
 }
 
 // commit runs a transaction, and keeps its token. It alternates between the two forms of a token.
@@ -270,12 +300,18 @@ func (r *migrationRun) rebuild(views []migrationgen.View) error {
 
 // migrationReceiver stores the events of a webhook.
 type migrationReceiver struct {
+	refuses atomic.Bool
+
 	mu     sync.Mutex
 	events []migrationgen.Event
 	bodies strings.Builder
 }
 
 func (m *migrationReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if m.refuses.Load() {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
 	var e migrationgen.Event
 	body, err := io.ReadAll(r.Body)
 	if err = errors.Join(err, json.Unmarshal(body, &e)); err != nil {

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
@@ -46,7 +47,7 @@ func newNode(y *world, name string) *node {
 	n.client = &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	n.env = append(os.Environ(), "YEAR_LISTEN="+listen, "YEAR_TOKEN="+operator, "YEAR_REDIS="+y.redis.URL(),
 		"YEAR_SEARCH="+y.search.URL(), "YEAR_PREFIX="+y.search.Prefix(), "YEAR_PARTNER="+y.consumers.partner.URL,
-		fmt.Sprintf("YEAR_KEY_SHA256=%x", sha256.Sum256([]byte(customer))))
+		fmt.Sprintf("YEAR_KEY_SHA256=%x", sha256.Sum256([]byte(customer))), faultpoint.VariableHold+"="+y.holds)
 	y.must(os.CopyFS(n.home, os.DirFS("testdata")))
 	config, err := os.ReadFile("testdata/lanternist.yaml")
 	y.must(err)

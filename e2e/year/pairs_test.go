@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"path/filepath"
 
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
 )
 
@@ -32,6 +34,8 @@ func inRestore(y *world, last func() error) error {
 
 func inSwitchover(y *world, last func() error) error { return errors.Join(last(), y.switchover()) }
 
+func inRestart(y *world, last func() error) error { return errors.Join(last(), y.restartPostgres()) }
+
 // inside causes an event after a disturbance, before the nodes reach the source again. They have seen the statements.
 func (disturb disturbance) inside(y *world, event func() error, statements ...string) error {
 	err := disturb(y, func() (err error) {
@@ -54,13 +58,42 @@ func migration(d disturbance) func(*world) error {
 	return func(y *world) error { return d.inside(y, y.migrate) }
 }
 
-// exclusion gives the number of a lost column to a new one, which is excluded.
+// exclusion replaces a column by an excluded one. If the source has lost the first, both have the same number.
 func exclusion(d disturbance) func(*world) error {
 	return func(y *world) error {
 		return d.inside(y, func() error {
-			return y.alter("ALTER TABLE customers DROP IF EXISTS salary, ADD salary text DEFAULT '" + secret + "'")
+			return y.alter("ALTER TABLE customers DROP IF EXISTS extra, DROP IF EXISTS salary, ADD salary text DEFAULT '" + secret + "'")
 		}, "ALTER TABLE customers ADD extra text DEFAULT 'red'")
 	}
+}
+
+// blockedJournal lets an append wait until a disturbance and further writes are over, as a full disk does. A small
+// retention.size would remove the events that the last judge reads.
+func blockedJournal(disturb disturbance) func(*world) error {
+	return func(y *world) error {
+		if y.report.State == "source" {
+			return disturb(y, y.lockJournal)
+		}
+		hold := filepath.Join(y.holds, faultpoint.HoldFile("ingest", "append"))
+		err := disturb(y, func() error {
+			return errors.Join(os.WriteFile(hold, nil, 0o600), y.await(func() error {
+				_, err := os.Stat(hold + ".held")
+				return err
+			}))
+		})
+		return errors.Join(err, y.trade(), os.Remove(hold+".held"))
+	}
+}
+
+// lockJournal blocks the appends to a journal in the source until its server stops.
+func (y *world) lockJournal() error {
+	db := y.application()
+	err := db.exec("BEGIN", `DO $$ BEGIN
+		EXECUTE format('LOCK lanternist_state.journal_%s IN SHARE MODE', (SELECT max(first) FROM lanternist_state.segments));
+	END $$`)
+	return errors.Join(err, y.await(func() error {
+		return db.holds("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))")
+	}))
 }
 
 func (r *run) judgeSecret(place string, text []byte) {

@@ -17,14 +17,14 @@ type kind struct {
 }
 
 var kinds = map[string]kind{
-	"switchover":        {cause: (*world).switchover, weight: 5, promotes: true},
-	"failover":          {cause: (*world).failover, weight: 3, promotes: true},
-	"postgres-restart":  {cause: (*world).restartPostgres, weight: 2, dropsSlot: true},
-	"invalidated-slot":  {cause: invalidateSlot(), weight: 4, dropsSlot: true},
+	"switchover":        {cause: (*world).switchover, weight: 3, promotes: true},
+	"failover":          {cause: (*world).failover, weight: 2, promotes: true},
+	"postgres-restart":  {cause: (*world).restartPostgres, weight: 1, dropsSlot: true},
+	"invalidated-slot":  {cause: invalidateSlot(), weight: 2, dropsSlot: true},
 	"restore":           {cause: restore(), weight: 2, promotes: true},
 	"upgrade":           {cause: (*world).upgrade},
 	"password":          {cause: (*world).changePassword, weight: 8},
-	"migration":         {cause: (*world).migrate, weight: 16},
+	"migration":         {cause: (*world).migrate, weight: 15},
 	"dropped-partition": {cause: (*world).rotatePartitions, weight: 12},
 	"tenant":            {cause: (*world).addTenant, weight: 8},
 	"redis-failover":    {cause: (*world).failRedis, weight: 6},
@@ -40,6 +40,9 @@ var kinds = map[string]kind{
 	"restore+migration":          {cause: migration(inRestore), weight: 1, promotes: true},
 	"restore+exclusion":          {cause: exclusion(inRestore), weight: 1, promotes: true},
 	"switchover+migration":       {cause: migration(inSwitchover), weight: 2, promotes: true},
+	"switchover+exclusion":       {cause: exclusion(inSwitchover), weight: 1, promotes: true},
+	"postgres-restart+migration": {cause: migration(inRestart), weight: 1, dropsSlot: true},
+	"postgres-restart+exclusion": {cause: exclusion(inRestart), weight: 1, dropsSlot: true},
 	"restore+dropped-partition":  {cause: restore((*world).rotatePartitions), weight: 1, promotes: true},
 	"failover+redis-failover":    {cause: together((*world).failover, (*world).failRedis), weight: 2, promotes: true},
 	"switchover+password":        {cause: together((*world).switchover, (*world).changePassword), weight: 2, promotes: true},
@@ -47,6 +50,11 @@ var kinds = map[string]kind{
 	"switchover+rolling-restart": {
 		cause: together((*world).switchover, (*world).restartNodes), weight: 2, promotes: true, restarts: true,
 	},
+
+	"failover+blocked-journal":         {cause: blockedJournal(inFailover), weight: 1, promotes: true},
+	"restore+blocked-journal":          {cause: blockedJournal(inRestore), weight: 1, promotes: true},
+	"switchover+blocked-journal":       {cause: blockedJournal(inSwitchover), weight: 1, promotes: true},
+	"postgres-restart+blocked-journal": {cause: blockedJournal(inRestart), weight: 1, dropsSlot: true},
 }
 
 // slotLosses is how often a plan loses the slot on one timeline. The daemon pauses longer after each loss, and leaves

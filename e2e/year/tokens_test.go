@@ -48,7 +48,14 @@ func (k *tokens) probe() {
 	var reads []func() error
 	for _, n := range up {
 		for _, view := range orderViews {
-			reads = append(reads, func() error { return k.read(n, view, token, rev) })
+			reads = append(reads, func() error {
+				if rev%3 == 2 { // an answer from the mirror does not show that the sink has caught up
+					if err := k.read(n, view, token, "mirror", rev); err != nil {
+						return err
+					}
+				}
+				return k.read(n, view, token, "sink", rev)
+			})
 		}
 	}
 	err = atOnce(reads...)
@@ -84,9 +91,8 @@ func (k *tokens) write() (rev int64, token string, err error) {
 }
 
 // read may fail. It may return an older document only if the source has lost the commit.
-func (k *tokens) read(n *node, view, token string, rev int64) error {
+func (k *tokens) read(n *node, view, token, from string, rev int64) error {
 	var got order
-	from := []string{"sink", "sink", "mirror"}[rev%3]
 	err := n.get(operator, fmt.Sprintf("/v1/views/%s/1?after=%s&wait=1s&wait_for=%s", view, token, from), &got)
 	if err != nil && !hasStatus(err, http.StatusNotFound) {
 		return err

@@ -31,6 +31,7 @@ type world struct {
 	hosts   []string
 	proxies []*faultproxy.Proxy
 	nodes   []*node
+	holds   string // the folder of the places at which a node waits
 
 	admin     *session
 	shop      *shop
@@ -45,7 +46,7 @@ type world struct {
 }
 
 func startWorld(r *run) *world {
-	y := &world{run: r, password: rand.Text(), search: devstack.Elasticsearch(r.t)}
+	y := &world{run: r, password: rand.Text(), holds: r.t.TempDir(), search: devstack.Elasticsearch(r.t)}
 	y.patroni = devstack.Patroni(r.t, devstack.PatroniOptions{Version: "15", Settings: map[string]string{"wal_keep_size": "48MB"}})
 	if r.report.Seed%2 == 1 {
 		y.redis, r.report.Redis = devstack.RedisSentinel(r.t), "Sentinel"

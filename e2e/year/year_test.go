@@ -22,7 +22,7 @@ import (
 
 const (
 	// patience is how long the deployment may take to heal.
-	patience = 90 * time.Second
+	patience = 3 * time.Minute
 	// fullYear is the number of events from which resources are judged. A tenth of fewer does not warm a daemon up.
 	fullYear  = 100
 	shortForm = "failover+redis-failover,lost-disk,migration,upgrade"

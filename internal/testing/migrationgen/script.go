@@ -38,7 +38,10 @@ const (
 	Edit     Verb = "edit"      // write Files
 	DropSlot Verb = "drop slot" // drop the daemon's slot
 	Backup   Verb = "backup"    // copy the server
-	Restore  Verb = "restore"   // return to that copy on a new timeline, as a failover to a standby does
+
+	Restore Verb = "restore" // return to that copy on a new timeline, as a failover to a standby does
+	Restart Verb = "restart" // stop and start the server
+	Block   Verb = "block"   // refuse the relay's events until the next Settle, and write until the journal is full
 )
 
 // Action is one thing to do. Its verb decides which fields are set.
