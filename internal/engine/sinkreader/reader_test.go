@@ -312,3 +312,18 @@ func TestChangedTable(t *testing.T) {
 	must(t, w.store.Put(t.Context(), shared.KeyAccepted+"orders", fmt.Appendf(nil, `{"tables": {"16400": %d}}`, w.table.ID)))
 	w.await("orders/1", 200, "new")
 }
+
+// A view that has followed a rename keeps the former name in its text, also when it is compiled again.
+func TestRenamedColumn(t *testing.T) {
+	w := newWorld(t, false)
+	w.build(sinks.Postgres, plain, projectors.Info{Number: 1}, "new")
+	renamed, err := w.registry.Register(t.Context(), &row.Schema{
+		OID: 16400, Namespace: "public", Name: "orders", Key: []int{0}, Identity: 'd',
+		Columns: []row.Column{w.table.Columns[0], {Name: "state", Type: w.table.Columns[1].Type}},
+	})
+	must(t, err)
+	must(t, w.store.Put(t.Context(), shared.KeyAccepted+"orders", fmt.Appendf(nil, `{"tables": {"16400": %d},
+		"aliases": {"public.orders": {"oid": 16400, "last": "public.orders", "columns": {"status": {"last": "state"}}}}}`, renamed.ID)))
+	w.apply(plain)
+	w.await("orders/1", 200, "new")
+}

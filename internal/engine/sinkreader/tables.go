@@ -49,7 +49,8 @@ func (c *tableCache) expire() {
 }
 
 // compile compiles a definition with the tables that give it the hash and the rules of a generation; any for the zero
-// Info. A view may be paused with earlier definitions of its tables, so it also tries the accepted ones.
+// Info. A view may be paused with earlier definitions of its tables, or have followed renames, so it also tries the
+// accepted definitions and names.
 func (c *tableCache) compile(ctx context.Context, def *views.Definition, built projectors.Info) (*views.View, error) {
 	registry, err := c.open(ctx)
 	if err != nil {
@@ -67,6 +68,7 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, built p
 	if err := json.Unmarshal(text, &accepted); err != nil {
 		return nil, fmt.Errorf("%s: %w", shared.KeyAccepted+def.Name, err)
 	}
+	def = def.After(views.Precedent{Names: accepted.Aliases})
 	if compiled, err = compileBuilt(def, catalogOf(registry, accepted.Tables), built); err == nil {
 		return compiled, nil
 	}
