@@ -3,6 +3,7 @@ package projectors
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -95,6 +96,21 @@ func TestRestingFollowerSavesCheckpoints(t *testing.T) {
 	eventually(t, "the checkpoint is saved", func() bool { live, _ := sink.held(); return checkpointOf(sink, live) == want.Offset })
 	if restOf(r) != resting {
 		t.Error("the follower was woken")
+	}
+}
+
+func TestIdleViewMakesRoomInAFullJournal(t *testing.T) {
+	view := compile(t, orderView)
+	s := newEmptySource(t, journal.Config{Retention: journal.Retention{Size: 1 << 20}}, view)
+	for _, schema := range catalog {
+		s.load(schema)
+	}
+	r := s.runner(view, newMemory(), func(c *Config) { c.CheckpointIdle = time.Hour })
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	following(t, r)
+	for i := range 800 { // three times the journal's size
+		s.commit(insert(unrelated, fmt.Sprint(i, strings.Repeat("0", 4000))))
 	}
 }
 

@@ -101,7 +101,7 @@ func (f *follower) start(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := f.saver.run(ctx); err != nil {
+		if err := f.saver.run(ctx, f.set.generationName(f.info.Number)); err != nil {
 			cancel(err)
 		}
 	})

@@ -11,7 +11,8 @@ import (
 
 // saver saves a generation's checkpoints in a goroutine of its own, so that neither the watermark nor the next round
 // waits for them. It saves only the newest one. It saves at most once in Config.CheckpointInterval while documents are
-// written, and once in Config.CheckpointIdle while none are. After Config.CheckpointEvents events it saves at once.
+// written, and once in Config.CheckpointIdle while none are. After Config.CheckpointEvents events, or when a full
+// journal waits for the generation, it saves at once.
 type saver struct {
 	projector  *projector
 	generation Generation
@@ -66,27 +67,30 @@ func (s *saver) follow(cp Checkpoint) {
 	s.wanted, s.moved = cp, true
 }
 
-// run saves until the context is done or an error is not transient.
-func (s *saver) run(ctx context.Context) error {
+// run saves until the context is done or an error is not transient. reader is the generation's name in the journal.
+func (s *saver) run(ctx context.Context, reader string) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		var due <-chan time.Time
+		var pressed <-chan struct{}
 		if wait, ok := s.due(); ok {
 			timer.Reset(wait)
-			due = timer.C
+			due, pressed = timer.C, s.projector.journal.Pressed(reader)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-s.wake:
+			continue
 		case <-due:
-			if err := s.save(ctx); err != nil {
-				if ctx.Err() != nil {
-					return nil
-				}
-				return err
+		case <-pressed:
+		}
+		if err := s.save(ctx); err != nil {
+			if ctx.Err() != nil {
+				return nil
 			}
+			return err
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/row"
 )
@@ -193,6 +194,9 @@ func (c *Capture) showLoad(bar Progress) (stop func()) {
 // maintenanceEvery is how often the journal is trimmed and learns what the mirror still needs.
 const maintenanceEvery = 15 * time.Second
 
+// pressedPause replaces maintenanceEvery while a full journal waits for the mirror.
+const pressedPause = 250 * time.Millisecond
+
 // maintain regularly makes the mirror durable, so that the journal need not keep what it has. It also trims the journal
 // of a quiet source.
 func (s *Source) maintain(ctx context.Context) error {
@@ -203,6 +207,10 @@ func (s *Source) maintain(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-tick.C:
+		case <-s.stores.Journal.Pressed(mirrorReader):
+			if err := delay.For(ctx, pressedPause); err != nil {
+				return context.Cause(ctx)
+			}
 		}
 		durable, err := s.stores.Mirror.Sync()
 		if err != nil {
