@@ -74,9 +74,10 @@ func (y *world) leadTo(hosts ...string) {
 
 // awaitNextAttempt waits until the nodes have connected again several times, so that they had the chance to do harm.
 func (y *world) awaitNextAttempt() error {
-	before := y.proxies[0].Stats().Connections
+	a, b := y.proxies[0], y.proxies[1] // a node may try either host first
+	before := a.Stats().Connections + b.Stats().Connections
 	return y.await(func() error {
-		if y.proxies[0].Stats().Connections < before+4 {
+		if a.Stats().Connections+b.Stats().Connections < before+4 {
 			return errors.New("the nodes no longer try the source")
 		}
 		return nil
