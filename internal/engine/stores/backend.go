@@ -11,9 +11,12 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/natsstate"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+	"github.com/lanternist/lanternist/journal"
 )
 
 // HasBackend reports whether journal and control store are those of a cluster.Backend, so that only the holder of a
@@ -44,7 +47,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 	case j.InPostgres():
 		c := StateConfig(cfg)
 		c.Existing, c.Outlast = !create, create && cfg.Source.Waits()
-		state, err := pgstate.Open(ctx, c, log)
+		state, err := openState(ctx, c, log)
 		if errors.Is(err, pgstate.ErrNoState) {
 			return nil, nothingStored(cfg, "schema "+j.Schema+" has no tables")
 		}
@@ -63,6 +66,25 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 		return state, nil
 	}
 	return nil, badinput.Mark(errors.New("a journal in a folder cannot be shared; set journal.url"))
+}
+
+// switchoverPatience is how long a start waits for one of the state's hosts to accept writes.
+const switchoverPatience = 30 * time.Second
+
+// openState is pgstate.Open. A daemon that outlasts failovers also waits for one that is under way.
+func openState(ctx context.Context, c pgstate.Config, log *slog.Logger) (*pgstate.State, error) {
+	url, invalid := pgconnect.Parse(c.RenewableURL) // Open reports an invalid one
+	waits := c.Outlast && invalid == nil && len(pgconnect.Addresses(&url.Config)) > 1
+	for end := time.Now().Add(switchoverPatience); ; {
+		state, err := pgstate.Open(ctx, c, log)
+		if !waits || !errors.Is(err, journal.ErrUnreachable) || time.Now().After(end) {
+			return state, err
+		}
+		log.Warn("state database not reached, trying again", "error", err)
+		if delay.For(ctx, time.Second) != nil {
+			return nil, err
+		}
+	}
 }
 
 // StateConfig returns the settings of a state in Postgres.
