@@ -2,6 +2,7 @@ package projectors
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -99,18 +100,30 @@ func TestRestingFollowerSavesCheckpoints(t *testing.T) {
 	}
 }
 
-func TestIdleViewMakesRoomInAFullJournal(t *testing.T) {
-	view := compile(t, orderView)
-	s := newEmptySource(t, journal.Config{Retention: journal.Retention{Size: 1 << 20}}, view)
-	for _, schema := range catalog {
-		s.load(schema)
-	}
-	r := s.runner(view, newMemory(), func(c *Config) { c.CheckpointIdle = time.Hour })
-	s.run(r)
-	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
-	following(t, r)
-	for i := range 800 { // three times the journal's size
-		s.commit(insert(unrelated, fmt.Sprint(i, strings.Repeat("0", 4000))))
+func TestViewMakesRoomInAFullJournal(t *testing.T) {
+	for _, state := range []string{"idle", "paused", "paused with repairs"} {
+		t.Run(state, func(t *testing.T) {
+			view, sink := compile(t, orderView), newMemory()
+			s := newEmptySource(t, journal.Config{Retention: journal.Retention{Size: 1 << 20}, CacheBytes: 1}, view)
+			for _, schema := range catalog {
+				s.load(schema)
+			}
+			r := s.runner(view, sink, func(c *Config) { c.CheckpointIdle, c.Repair = time.Hour, state == "paused with repairs" })
+			s.run(r)
+			s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+			if following(t, r); state != "idle" {
+				r.Pause([]string{"test"}, "")
+			}
+			s.commit(insert(orders, "2", "1", "new"))
+			for i := range 800 { // three times the journal's size
+				s.commit(insert(unrelated, fmt.Sprint(i, strings.Repeat("0", 4000))))
+			}
+			r.Resume()
+			s.reach(r, s.commit(insert(orders, "3", "1", "new")))
+			if got, want := sink.documents(), s.documents(view); !maps.Equal(got, want) {
+				t.Errorf("got %v, want %v", got, want)
+			}
+		})
 	}
 }
 

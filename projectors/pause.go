@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // errPaused ends a round of a live follower that must not continue.
@@ -28,7 +30,7 @@ type pauses struct {
 
 // Pause makes the runner write nothing and stop following the journal until Resume. Only a round whose snapshot was
 // taken before may still end, and Config.Restricted still deletes parked documents. The live generation keeps its other
-// documents, its position and its claim on the journal; the watermark stays.
+// documents, its position and, until the journal is full, its claim on that; the watermark stays.
 //
 // Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint
 // is what a person can do, for Status; it may be empty.
@@ -144,6 +146,14 @@ func (r *Runner) awaitResume(ctx context.Context) (switchRequest, error) {
 			return switchRequest{}, context.Cause(ctx)
 		}
 	}
+}
+
+// leaveJournal ends the claim of a paused follower on a full journal. The end of a pause can need a load or a
+// comparison, and these need room in the journal. The next round then fails with errCannotFollow.
+func (f *follower) leaveJournal(ctx context.Context) error {
+	f.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
+	f.set.journal.Release(f.set.generationName(f.info.Number))
+	return delay.For(ctx, time.Second) // the journal names the follower until it has trimmed
 }
 
 // advice returns the hint that came with the reasons.

@@ -386,6 +386,8 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 				w.done <- rewritten{err: errPaused}
 			case <-r.recheck:
 				err = f.recheck(at)
+			case <-r.journal.Pressed(r.generationName(f.info.Number)):
+				err = f.leaveJournal(at)
 			case <-at.Done():
 				err = context.Cause(at)
 			case <-resumed:
