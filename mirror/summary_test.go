@@ -508,3 +508,18 @@ func TestSummariesLeaveNothingInASealedCopy(t *testing.T) {
 	must(t, errors.Join(c.Purge(t.Context(), 1), c.Close()))
 	w.wantNowhere(dir, value)
 }
+
+func TestSummarizedGroupsAreBounded(t *testing.T) {
+	w := openSummarized(t, Config{})
+	w.shopOf("a", 2)
+	w.shopOf("b", 2)
+	table := w.known(w.byShop.Group.OID)
+	for i := range 262_144 - 1 {
+		w.groupToFill(table, summaryRequest{w.byShop, strconv.Itoa(i)})
+	}
+	w.fill(w.byShop, "a")
+	w.fill(w.byShop, "b")
+	if last, further := w.has(w.byShop, "a"), w.has(w.byShop, "b"); !last || further {
+		t.Errorf("the last group has a summary: %t; a further one: %t", last, further)
+	}
+}

@@ -126,3 +126,16 @@ func TestRuleWithoutItsAlternativesGrantsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesOfOldDefinitionsAreForgotten(t *testing.T) {
+	const rule = "{rule: r, rows: all, fields: all}"
+	first, _ := compileView(t, "[id]", rule)
+	p := NewPolicy(first.Declared(), nil)
+	for n := 2; n <= 17; n++ {
+		next, _ := compileView(t, fmt.Sprintf("[id, f%d: {column: id}]", n), rule)
+		p = NewPolicy(next.Declared(), p.Versions())
+		if known := p.Earlier(first.Declared()) != nil; known != (n <= 16) {
+			t.Errorf("the first of %d definitions is known: %t", n, known)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func envelope(id, typ, cause string, second int) string {
@@ -35,6 +37,20 @@ func TestTooManyEdges(t *testing.T) {
 		_, err := io.WriteString(g, envelope(fmt.Sprint(i), fmt.Sprint("type", i), "0", 0))
 		if (err != nil) != (i > maxEdges) {
 			t.Fatalf("edge %d: %v", i, err)
+		}
+	}
+}
+
+func TestOldCausesAreForgotten(t *testing.T) {
+	testplan.Subject(t, "limits")
+	g := New()
+	io.WriteString(g, envelope("first", "cause", "", 0))
+	for unknown := range 2 {
+		for i := range 500_000 {
+			fmt.Fprintf(g, `{"event_id":"%d-%d"}`+"\n", unknown, i)
+		}
+		if _, err := io.WriteString(g, envelope("last", "effect", "first", 0)); err != nil || g.unknown != unknown {
+			t.Errorf("%d causes are unknown after %d events: %v", g.unknown, g.events, err)
 		}
 	}
 }
