@@ -20,7 +20,7 @@ type Change struct {
 	Sequence uint64     `json:"sequence"` // one more each time, since the store was opened
 	Kind     ChangeKind `json:"kind"`
 	Time     time.Time  `json:"time"`
-	Letter   Letter     `json:"letter"` // as it is, or was; without its payload, and with the beginning of its reason
+	Letter   Letter     `json:"letter"` // as it is, or was; without its payload, and with a shortened reason
 }
 
 // What is kept of the last changes.

@@ -87,12 +87,12 @@ func (l *Letter) bound() {
 	l.Reason = clip(l.Reason, ReasonMaxBytes)
 }
 
-// clip returns the beginning of a text.
+// clip removes the middle of a long reason. The cause is at its end, after an id of any length.
 func clip(text string, bytes int) string {
 	if len(text) <= bytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:bytes], "") + "…"
+	return strings.ToValidUTF8(text[:bytes/2], "") + "…" + strings.ToValidUTF8(text[len(text)-bytes/2:], "")
 }
 
 // validate checks what Park needs of a letter. The document id may be empty: a text key may be.

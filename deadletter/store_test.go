@@ -397,3 +397,11 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func TestLongReasonKeepsItsCause(t *testing.T) {
+	l := Letter{Reason: "write document " + strings.Repeat("é", ReasonMaxBytes) + ": too long"}
+	l.bound()
+	if !strings.HasPrefix(l.Reason, "write document é") || !strings.HasSuffix(l.Reason, "é: too long") || len(l.Reason) > ReasonMaxBytes+len("…") {
+		t.Errorf("%d bytes that end in %q", len(l.Reason), l.Reason[len(l.Reason)-20:])
+	}
+}
