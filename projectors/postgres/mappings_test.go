@@ -74,3 +74,14 @@ search:
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestFlattenedPathsCountOnce(t *testing.T) {
+	for _, value := range []string{"1", "null", "{}"} {
+		for members, want := range map[int]bool{1020: true, 1028: false} { // of 16 KiB each
+			object := `{"` + strings.Repeat("a", 16<<10) + `":{` + strings.Repeat(`"b":`+value+",", members) + `"c":1}}`
+			if whole := flatten([]byte(object), func(string, string) {}); whole != want {
+				t.Errorf("%d times %s: whole is %t", members, value, whole)
+			}
+		}
+	}
+}

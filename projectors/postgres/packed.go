@@ -121,7 +121,9 @@ func (f *flattener) read(path string, depth int) {
 			f.read(path, depth)
 		} else {
 			below := path + "." + string(jsonscan.Unquote(f.json.Name()))
-			f.pathBytes += len(below)
+			if next := f.json.Peek(); next == '{' || next == '[' || next == 'n' { // scalar counts the path of a value
+				f.pathBytes += len(below)
+			}
 			f.read(below, depth+1)
 		}
 	}
