@@ -78,3 +78,22 @@ func receiverDoesNotAnswer(t *testing.T, timeout, want time.Duration) {
 		}
 	})
 }
+
+func TestRetryAfterEndsAfterADay(t *testing.T) {
+	for seconds, want := range map[string]time.Duration{"86399": 24*time.Hour - time.Second, "86401": 24 * time.Hour, "8640000": 24 * time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			target, start := open(t, "https://partner.example/hooks"), time.Now()
+			target.client.HTTP.Transport = transport(func(*http.Request) (*http.Response, error) {
+				return answer(http.StatusTooManyRequests, http.Header{"Retry-After": {seconds}}), nil
+			})
+			for range 2 {
+				if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 1)}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if waited := time.Since(start); waited != want {
+				t.Errorf("%s: the second request was sent after %s", seconds, waited)
+			}
+		})
+	}
+}
