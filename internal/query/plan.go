@@ -91,6 +91,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	p := &Plan{Query: q, Fields: c}
 	var problems []string
 	add := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
+	refusal := func() error { return fmt.Errorf("%w: %s", ErrBadQuery, strings.Join(problems, "; ")) }
 	limit := func(value *int, name string, standard, most int) {
 		if *value == 0 {
 			*value = standard
@@ -111,6 +112,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	problems = slices.Concat(problems, p.planWindow(), p.planWords(), p.planBoost())
 	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)
+		return nil, refusal() // each of thousands of names could add a problem
 	}
 	problems = slices.Concat(problems, p.planFilters(), p.planOrder())
 	for _, name := range q.Facets {
@@ -121,7 +123,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 		p.Facets = append(p.Facets, f)
 	}
 	if problems = append(problems, p.planSummaries()...); len(problems) > 0 {
-		return nil, fmt.Errorf("%w: %s", ErrBadQuery, strings.Join(problems, "; "))
+		return nil, refusal()
 	}
 	return p, nil
 }

@@ -1,6 +1,10 @@
 package query
 
-import "testing"
+import (
+	"errors"
+	"slices"
+	"testing"
+)
 
 func TestPlanHasTheOriginOfEachField(t *testing.T) {
 	c := CatalogOf([]FieldType{{Path: "raw", Type: "none"}, {Path: "note", Type: "text"}, {Path: "attrs", Type: "flattened"}})
@@ -29,6 +33,15 @@ func TestNotesRevealNoHiddenField(t *testing.T) {
 		}
 		if (len(p.Notes) > 0) != visible {
 			t.Errorf("margin is visible: %t; notes %q", visible, p.Notes)
+		}
+	}
+}
+
+func TestTooManyFieldsAreOneProblem(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "status", Type: "keyword"}})
+	for _, q := range []Query{{Facets: slices.Repeat([]string{"x"}, 1600)}, {Sort: slices.Repeat([]Sort{{Field: "x"}}, 800)}} {
+		if _, err := c.Plan(q); !errors.Is(err, ErrBadQuery) || len(err.Error()) > 200 {
+			t.Errorf("got %.300v", err)
 		}
 	}
 }

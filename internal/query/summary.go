@@ -54,7 +54,7 @@ func (q *Query) HasSummaries() bool { return len(q.Facets)+len(q.Stats)+len(q.Ra
 // planSummaries finds the fields of statistics and ranges, and returns their problems.
 func (p *Plan) planSummaries() (problems []string) {
 	q := &p.Query
-	if n := len(q.Facets) + len(q.Stats) + len(q.Ranges); n > facetsMax && n > len(q.Facets) {
+	if n := len(q.Facets) + len(q.Stats) + len(q.Ranges); n > facetsMax {
 		return []string{fmt.Sprintf("facets, stats and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
 	}
 	for _, name := range q.Stats {
