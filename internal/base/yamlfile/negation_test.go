@@ -1,6 +1,10 @@
 package yamlfile
 
-import "testing"
+import (
+	"runtime"
+	"strings"
+	"testing"
+)
 
 func TestLostNegations(t *testing.T) {
 	for text, line := range map[string]int{
@@ -18,5 +22,16 @@ func TestLostNegations(t *testing.T) {
 		if len(mistakes) != min(line, 1) || line > 0 && mistakes[0].Line != line {
 			t.Errorf("%q: got %v, want a mistake in line %d", text, mistakes, line)
 		}
+	}
+}
+
+func TestLongLineIsNotCopiedForEachValue(t *testing.T) {
+	text := []byte("[" + strings.Repeat("é, &a b, ", 2000) + "! c]")
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, mistakes := Read(text)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; len(mistakes) != 1 || allocated > 16<<20 {
+		t.Errorf("%d MiB for %d bytes: %v", allocated>>20, len(text), mistakes)
 	}
 }
