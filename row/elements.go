@@ -5,58 +5,61 @@ import "bytes"
 // AppendElements appends the elements of an array's text, those of all its dimensions one after the other. Their texts
 // are copies. It reports false, and gives dst back as it was, when text is not an array.
 func AppendElements(dst []Value, t *Type, text []byte) ([]Value, bool) {
-	p, ok := newArrayParser(t, text)
+	out := dst
+	ok := VisitElements(t, text, func(v Value) bool {
+		out = append(out, Value{Kind: v.Kind, Text: bytes.Clone(v.Text)})
+		return true
+	})
 	if !ok {
-		return dst, false
-	}
-	out, ok := p.appendValues(dst, 1)
-	if !ok || p.at != len(text) {
 		return dst, false
 	}
 	return out, true
 }
 
-// appendValues appends the elements of one brace-enclosed level.
-func (p *arrayParser) appendValues(dst []Value, depth int) ([]Value, bool) {
+// VisitElements calls visit with each element of an array's text, until visit returns false. An element is valid only
+// during the call. VisitElements reports whether it has read a whole array.
+func VisitElements(t *Type, text []byte, visit func(Value) bool) bool {
+	p, ok := newArrayParser(t, text)
+	return ok && p.visitLevel(visit, 1) && p.at == len(text)
+}
+
+// visitLevel visits the elements of one brace-enclosed level.
+func (p *arrayParser) visitLevel(visit func(Value) bool, depth int) bool {
 	if p.peek() != '{' || depth > maxDimensions {
-		return dst, false
+		return false
 	}
 	p.at++
 	if p.peek() == '}' {
 		p.at++
-		return dst, true
+		return true
 	}
 	for {
 		var ok bool
 		if p.peek() == '{' {
-			dst, ok = p.appendValues(dst, depth+1)
+			ok = p.visitLevel(visit, depth+1)
 		} else {
-			dst, ok = p.appendValue(dst)
+			ok = p.visitElement(visit)
 		}
 		if !ok {
-			return dst, false
+			return false
 		}
 		switch p.peek() {
 		case p.delimiter:
 			p.at++
 		case '}':
 			p.at++
-			return dst, true
+			return true
 		default:
-			return dst, false
+			return false
 		}
 	}
 }
 
-// appendValue appends one element.
-func (p *arrayParser) appendValue(dst []Value) ([]Value, bool) {
+func (p *arrayParser) visitElement(visit func(Value) bool) bool {
 	quoted := p.peek() == '"'
 	element, ok := p.element()
-	if !ok {
-		return dst, false
+	if ok && !quoted && isNullWord(element) {
+		return visit(Value{Kind: Null})
 	}
-	if !quoted && isNullWord(element) {
-		return append(dst, Value{Kind: Null}), true
-	}
-	return append(dst, Value{Kind: Text, Text: bytes.Clone(element)}), true
+	return ok && visit(Value{Kind: Text, Text: element})
 }

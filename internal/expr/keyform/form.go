@@ -237,10 +237,7 @@ func (f Form) eachElement(text []byte, visit func(value []byte) bool) {
 		})
 		return
 	}
-	elements, _ := row.AppendElements(nil, &anyArray, text) // what is no array has no elements
-	for _, e := range elements {
-		if e.IsText() && !element(e.Text) {
-			return
-		}
+	if row.VisitElements(&anyArray, text, func(row.Value) bool { return true }) { // what is no array has no elements
+		row.VisitElements(&anyArray, text, func(e row.Value) bool { return !e.IsText() || element(e.Text) })
 	}
 }
