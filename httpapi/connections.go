@@ -81,6 +81,14 @@ type countedConn struct {
 	leave func()
 }
 
+// CloseWrite lets the server finish a refusal while the client is still sending. Close would reset the connection.
+func (c *countedConn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return nil
+}
+
 // Close implements net.Conn.
 func (c *countedConn) Close() error {
 	err := c.Conn.Close()
