@@ -4,12 +4,18 @@ package suggest
 
 import "strings"
 
+// maxLetters is the length of the longest word that gets a suggestion. The work grows with its square.
+const maxLetters = 256
+
 // Nearest returns the candidate that is closest to word, and whether it is close enough to be offered: at most
 // one edit for every three letters of the longer word, at least one. An edit is a letter inserted, removed or
 // replaced, or two neighbours swapped. Case is ignored, except that an exact match of letters wins among
 // candidates that are equally close; else the first of them wins. A candidate equal to word is not a suggestion.
 func Nearest(word string, candidates []string) (string, bool) {
 	folded := []rune(strings.ToLower(word))
+	if len(folded) > maxLetters {
+		return "", false
+	}
 	best, bestDistance := "", -1
 	for _, candidate := range candidates {
 		if candidate == word {

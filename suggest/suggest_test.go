@@ -1,12 +1,20 @@
 package suggest_test
 
 import (
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/suggest"
 )
+
+func TestVeryLongWordGetsNoSuggestion(t *testing.T) {
+	word := strings.Repeat("a", 1000)
+	if _, ok := suggest.Nearest(word, []string{word + "b"}); ok {
+		t.Error("the words were compared")
+	}
+}
 
 func TestNearest(t *testing.T) {
 	columns := []string{"id", "total", "status", "created_at", "customer_id", "Größe"}
