@@ -82,16 +82,16 @@ properties:
                 - "null"
             issuer:
               $ref: '#/definitions/string'
-              description: The claim iss of its tokens. Required.
+              description: The claim iss of its JWTs. Required.
             jwks:
               $ref: '#/definitions/string'
               description: 'URL of the issuer''s public keys. Default: by OIDC discovery.'
             require:
               $ref: '#/definitions/string'
-              description: 'A CEL condition over jwt that each token must meet. Default: none.'
+              description: 'A CEL condition over jwt that each JWT must meet. Default: none.'
             secret:
               $ref: '#/definitions/string'
-              description: 'Secret. Instead of jwks: at least 32 bytes, with which your backend signs tokens by HS256. Default: none.'
+              description: 'Secret. Instead of jwks: at least 32 bytes, with which your backend signs JWTs by HS256. Default: none.'
           type:
             - object
             - "null"
@@ -174,7 +174,7 @@ properties:
         properties:
           burst:
             $ref: '#/definitions/int'
-            description: 'How many requests such a caller may send at once before the rate applies. With 0, it equals the rate. Default: 200.'
+            description: 'The cost that such a caller may spend at once before the rate applies. With 0, it equals the rate. Default: 200.'
           concurrent:
             $ref: '#/definitions/int'
             description: 'How many of its requests may be in flight. 0 sets no limit. Default: 16.'
@@ -183,7 +183,7 @@ properties:
             description: 'How many live queries and tickets it may have. 0 sets no limit. Default: 100.'
           rate:
             $ref: '#/definitions/int'
-            description: 'Requests per second of each *restricted* caller: a JWT''s subject, or a key with claims. More get 429. 0 sets no limit. Default: 50.'
+            description: 'The cost of requests per second for each *restricted* caller: a JWT''s subject, or a key with claims. 50 allows 50 reads by id, or 10 searches. More get 429. 0 sets no limit. Default: 50.'
         type:
           - object
           - "null"
@@ -281,6 +281,9 @@ properties:
     type:
       - object
       - "null"
+  edition:
+    $ref: '#/definitions/int'
+    description: '2027 chooses better defaults than those in the tables of this page. Default: 2026.'
   elasticsearch:
     description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
     properties:
@@ -375,6 +378,9 @@ properties:
         deadletters:
           $ref: '#/properties/deadletters'
           description: deadletters configures the alert about documents and events that sinks refuse.
+        edition:
+          $ref: '#/properties/edition'
+          description: '2027 chooses better defaults than those in the tables of this page. Default: 2026.'
         elasticsearch:
           $ref: '#/properties/elasticsearch'
           description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
