@@ -243,3 +243,20 @@ func TestClaimsAreDecidedOnce(t *testing.T) {
 		t.Error("the rules were evaluated again")
 	}
 }
+
+func TestClaimsThatKeepChanging(t *testing.T) {
+	t.Parallel()
+	for changes, status := range map[int64]int{8: 200, 9: 503, 800: 503} {
+		w := newClaimsWorld(t)
+		sink := w.served.Cache.Documents.(*documents)
+		get := sink.get
+		var reads atomic.Int64
+		sink.get = func(id string) (query.Document, error) {
+			if n := reads.Add(1); n <= changes {
+				w.member(event.Update, "ada", []string{"acme", "other"}[n%2], "0")
+			}
+			return get(id)
+		}
+		w.read("ada", "").want(t, status)
+	}
+}

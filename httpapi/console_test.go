@@ -2,13 +2,17 @@ package httpapi
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 )
 
@@ -105,4 +109,41 @@ func TestLetterGroups(t *testing.T) {
 	if len(left) != 2 || left[0] != groups[1] || left[1] != groups[2] {
 		t.Errorf("after the discard of one group: %+v", left)
 	}
+}
+
+func TestLetterGroupsAreBounded(t *testing.T) {
+	var body letterGroupsBody
+	for n := 1; n <= 10_000; n++ {
+		body.add(&deadletter.Letter{Projector: strconv.Itoa(n)})
+		if len(body.Groups) != min(n, 100) || body.Other != max(n-100, 0) {
+			t.Fatalf("of %d groups, %d are listed and %d counted", n, len(body.Groups), body.Other)
+		}
+	}
+}
+
+// slowListing takes two seconds for each key of a list.
+type slowListing struct{ control.Store }
+
+func (s slowListing) List(ctx context.Context, prefix string, visit func(string, []byte) error) error {
+	return s.Store.List(ctx, prefix, func(key string, value []byte) error {
+		<-time.After(2 * time.Second)
+		return visit(key, value)
+	})
+}
+
+func TestCountingLetterGroupsEnds(t *testing.T) {
+	store, err := control.OpenPebble(t.TempDir(), quiet)
+	must(t, err)
+	defer store.Close()
+	synctest.Test(t, func(t *testing.T) {
+		letters, err := deadletter.Open(t.Context(), slowListing{control.NewDraft(store)})
+		must(t, err)
+		for n := 1; n <= 4; n++ {
+			must(t, letters.Park(t.Context(), deadletter.Letter{Projector: "orders.search", DocumentID: strconv.Itoa(n), Offset: 5}))
+			out, err := (&letterRoutes{letters: letters}).listGroups(t.Context(), &LetterFilter{})
+			if must(t, err); out.Body.More != (n > 2) || out.Body.Groups[0].Letters != min(n, 2) {
+				t.Errorf("%d letters: %+v", n, out.Body)
+			}
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"testing"
 	"time"
 
@@ -88,4 +89,32 @@ func TestPreviewReturnsMembersOfADefinitionWithMistakes(t *testing.T) {
 	if len(out.Body.Problems) != 1 || len(out.Body.Members) != 4 {
 		t.Errorf("%+v", out.Body)
 	}
+}
+
+// waitingDesigner reports each compilation, and ends it when the channel release is closed.
+type waitingDesigner struct {
+	Designer
+	begun, release chan struct{}
+}
+
+func (d waitingDesigner) Compile(string) (*views.View, error) {
+	d.begun <- struct{}{}
+	<-d.release
+	return nil, errors.New("a mistake")
+}
+
+func TestPreviewsAtOnce(t *testing.T) {
+	d := waitingDesigner{begun: make(chan struct{}, 1), release: make(chan struct{})}
+	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Designer = d })
+	preview := func() reply { return w.post("/v1/preview", `{"yaml": "x"}`) }
+	var running sync.WaitGroup
+	for range 4 {
+		running.Go(func() { preview() })
+		<-d.begun
+	}
+	fifth := preview()
+	close(d.release)
+	running.Wait()
+	fifth.want(t, 503)
+	preview().want(t, 200)
 }
