@@ -53,6 +53,9 @@ func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTab
 			c.TableNames = []storedName{{was.Namespace, was.Name}}
 		}
 		before := len(found)
+		if e.Optional { // otherwise a person is asked
+			c.TableNames = slices.Concat(c.TableNames, c.renamedTables(s.Originals.outline(c.Table), tables))
+		}
 		for _, name := range c.TableNames {
 			for _, column := range c.successors(s.Originals.outline(c.Table), tables[name].Columns) {
 				next := excludedColumn{tables[name].OID, column.Number, appendNew(slices.Clone(c.Names), column.Name), slices.Clone(c.TableNames), c.Copy}
@@ -71,6 +74,26 @@ func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTab
 		return nil
 	}
 	return append(found, missing...)
+}
+
+// renamedTables returns the restored tables that may be that of c, if none has one of its names. They have most of its
+// columns, and c itself or as many columns.
+func (c excludedColumn) renamedTables(was outline, tables map[storedName]outlinedTable) (names []storedName) {
+	if slices.ContainsFunc(c.TableNames, func(name storedName) bool { return tables[name].OID != 0 }) {
+		return nil
+	}
+	for name, t := range tables {
+		kept := 0
+		for _, column := range was {
+			if t.Columns.hasName(column.Name) {
+				kept++
+			}
+		}
+		if 2*kept > len(was) && (slices.ContainsFunc(c.Names, t.Columns.hasName) || len(t.Columns) == len(was)) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // successors returns the columns of a restored table that may be c. If none up to its place in was has one of its
