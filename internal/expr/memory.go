@@ -58,6 +58,29 @@ func (c *call) admit(f *frame, args []ref.Val) {
 	if c.estimate != nil && stateOf(f).held+c.estimate(args) > maxBytes {
 		panic(errMemory)
 	}
+	if c.loops && len(args) == 2 {
+		c.admitInLoop(f, args)
+	}
+}
+
+// bytesPerUnit is how much of a nested value is visited for one unit of work.
+const bytesPerUnit = 256
+
+// admitInLoop counts the contents of what a loop collects or compares. cel-go counts only the outer list, although each
+// read of a column makes a copy, and a list can have another one many times.
+func (c *call) admitInLoop(f *frame, args []ref.Val) {
+	switch args[0].(type) {
+	case traits.MutableLister:
+		e, size := stateOf(f), addWhole(0, args[1])
+		if e.collected += size; e.collected > maxBytes {
+			panic(errMemory)
+		}
+		charge(f, size/bytesPerUnit)
+	case traits.Lister, traits.Mapper:
+		if c.name == operators.Equals || c.name == operators.NotEquals || c.name == operators.In {
+			charge(f, addWhole(0, args[1])/bytesPerUnit)
+		}
+	}
 }
 
 // hold counts the result of a call.
@@ -70,10 +93,10 @@ func (c *call) hold(f *frame, result ref.Val) {
 // execInLoop evaluates a call, and no longer counts the values that were only needed for a number or a condition.
 func (c *call) execInLoop(f *frame) ref.Val {
 	e := stateOf(f)
-	held := e.held
+	held, collected := e.held, e.collected
 	result := c.exec(f)
 	if _, isBool := result.(types.Bool); isBool || isNumber(result) {
-		e.held = held
+		e.held, e.collected = held, collected
 	}
 	return result
 }

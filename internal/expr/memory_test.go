@@ -42,6 +42,7 @@ func TestLargeValuesAreRefusedBeforeTheyAreMade(t *testing.T) {
 		"regex.replace(signs, '@', name)", `regex.replace(name, '(.*)', signs.replace('@', r'\1'))`,
 		"signs.split('').join(name)", "huge.split('')", shared, "{'a': " + shared + "}", shared + ".join()", "'%s'.format([" + shared + "])",
 		"size(lists.range(100).map(i, huge + 'a'))", "size([lists.range(20000)].map(l, l.map(i, l)).flatten(2))",
+		"size(" + shared + ")", "[lists.range(100000)].map(l, l.map(i, l) == l.map(i, l))",
 		"[[1]]" + strings.Repeat(".map(l, l + l)", 40) + "[0].sort()",
 	} {
 		if got, allocated := evalLarge(t, text); got != errMemory.Message || allocated > maxBytes*5/4 {

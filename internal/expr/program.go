@@ -185,6 +185,7 @@ type evaluation struct {
 	variables cel.Activation
 	null      string // the operand that caused the latest null, until a test or coalesce takes that null
 	held      int    // the bytes of the values that were made, and may still be needed
+	collected int    // the bytes of the elements that loops have put into lists, and may still need
 	mixed     bool   // an integer was used as a double
 	lossy     bool   // with ExactQuotients: an operation on integers truncated its result, or failed
 	again     bool   // such operations are done with decimals
