@@ -40,13 +40,13 @@ func TestEditionNamesUnequalNulls(t *testing.T) {
 		"row.status != 'draft'":                       "row.status is null",
 		"'draft' != doc.status":                       "doc.status is null",
 		"row.customer_id != 1.5":                      "row.customer_id is null",
-		"row.status != 'draft' && row.status != null": "[]",
-		"row.status != 'draft' || row.status == null": "[]",
-		"row.id != 1 && row.status == 'paid'":         "[]",
+		"row.status != 'draft' && row.status != null": "",
+		"row.status != 'draft' || row.status == null": "",
+		"row.id != 1 && row.status == 'paid'":         "",
 	} {
 		const view = "{view: v, from: orders, search: , fields: [status], edition: %d, where: %q}"
 		now, old := compileView(t, fmt.Sprintf(view, 2027, where)), compileView(t, fmt.Sprintf(view, 2026, where))
-		if !strings.Contains(fmt.Sprint(now.warnings), want) || len(old.warnings) > 0 {
+		if !strings.Contains(fmt.Sprint(now.warnings), want) || (want == "") != (len(now.warnings) == 0) || len(old.warnings) > 0 {
 			t.Errorf("%s: warnings %v, and in the old edition %v", where, now.warnings, old.warnings)
 		}
 	}
