@@ -66,9 +66,9 @@ func (c Casing) AppendLower(dst, text []byte) []byte {
 	case simpleTurkish:
 		return appendMapped(dst, text, unicode.TurkishCase.ToLower)
 	case fullTurkish:
-		return append(dst, cases.Lower(language.Turkish).Bytes(text)...)
+		return FullCasing.AppendLower(dst, []byte(turkishI.Replace(string(text))))
 	case fullLithuanian:
-		return append(dst, cases.Lower(language.Lithuanian).Bytes(text)...)
+		return append(dst, cases.Lower(language.Lithuanian).String(strings.ReplaceAll(string(text), "İ", "i\u0307"))...) // it would add two dots
 	case FullCasing:
 		if !bytes.ContainsRune(text, 'İ') && !bytes.ContainsRune(text, 'Σ') { // no other character has a special case
 			return appendMapped(dst, text, unicode.ToLower)
@@ -96,3 +96,6 @@ func appendMapped(dst, text []byte, mapping func(rune) rune) []byte {
 	}
 	return dst
 }
+
+// turkishI maps the letters that differ in Turkish. The library's own rules miss a final Σ in a word that begins with I.
+var turkishI = strings.NewReplacer("I\u0307", "i", "İ", "i", "I", "ı")
