@@ -71,7 +71,12 @@ const bytesPerUnit = 256
 func (c *call) admitInLoop(f *frame, args []ref.Val) {
 	switch args[0].(type) {
 	case traits.MutableLister:
-		e, size := stateOf(f), addWhole(0, args[1])
+		e, size := stateOf(f), 0
+		if lists, ok := args[1].(traits.Lister); ok && c.integerLists {
+			size = copied(elements(lists))
+		} else {
+			size = addWhole(0, args[1])
+		}
 		if e.collected += size; e.collected > maxBytes {
 			panic(errMemory)
 		}

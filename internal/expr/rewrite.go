@@ -17,6 +17,8 @@ import (
 
 // site describes the operands of a call as they are written.
 type site struct {
+	integerLists bool // it appends lists of integers, whose size follows from their length
+
 	operands []string // for each argument its path, such as "row.total", or ""
 	integer  bool     // an operand asks for integer arithmetic
 	appended int      // the bytes that + adds to a list, as each step of map and filter does
@@ -121,6 +123,7 @@ func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
 	}
 	if name == operators.Add {
 		s.appended = appendedBytes(operands[1])
+		s.integerLists = r.checked.GetType(operands[1].ID()).IsExactType(types.NewListType(types.NewListType(types.IntType)))
 	}
 	r.sites[id] = s
 	if c.IsMemberFunction() {
