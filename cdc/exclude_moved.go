@@ -83,13 +83,7 @@ func (c excludedColumn) renamedTables(was outline, tables map[storedName]outline
 		return nil
 	}
 	for name, t := range tables {
-		kept := 0
-		for _, column := range was {
-			if t.Columns.hasName(column.Name) {
-				kept++
-			}
-		}
-		if 2*kept > len(was) && (slices.ContainsFunc(c.Names, t.Columns.hasName) || len(t.Columns) == len(was)) {
+		if t.Columns.hasMost(was) && (slices.ContainsFunc(c.Names, t.Columns.hasName) || len(t.Columns) == len(was)) {
 			names = append(names, name)
 		}
 	}
