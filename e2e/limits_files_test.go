@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -29,7 +31,7 @@ func fileLimits() []limitRow {
 		return p
 	}
 	tenfold := func(p limitProbe) limitProbe { // the YAML package needs a gigabyte for a million members
-		p.times = 10
+		p.times, p.margin = 10, 1 // the data itself counts as a member
 		return large(p)
 	}
 	return []limitRow{
@@ -55,13 +57,16 @@ func fileLimits() []limitRow {
 		probed("concurrency of a webhook", "256", inFile("consumer", 256, withNumber(webhook+"concurrency: §}}"))),
 		probed("secret_headers of a webhook", "16 KiB", limitProbe{size: 16 << 10, within: "^0 ", beyond: "(?s)^[12] .*secret_headers.* 16",
 			setup: func(s *limitSite) {
+				receiver := httptest.NewServer(http.NotFoundHandler())
+				s.t.Cleanup(receiver.Close)
 				s.write("header", []byte("x"))
-				s.edit("events: {", "events: {consumers: {c: {to: {webhook: '"+s.URL+"', secret_headers: {X-Key: '${file:"+s.dir+"/header}'}}}}, ")
+				s.edit("events: {", "events: {consumers: {c: {to: {webhook: '"+receiver.URL+"', secret_headers: {X-Key: '${file:"+s.dir+"/header}'}}}}, ")
 			},
 			try: func(s *limitSite, n int) string { // --schema-only reads no secrets
 				s.write("header", []byte(strings.Repeat("x", n-len("X-Key"))))
 				code, stdout, stderr := s.run("check")
-				return fmt.Sprint(code, " ", stdout, stderr)
+				_, problems, _ := strings.Cut(stdout, "\n1. ")
+				return fmt.Sprint(code, " ", problems, stderr)
 			}}),
 		probed("max_messages of a queue", "1,000,000", inFile("consumer", 1e6, withNumber("{queue: {max_messages: §}}"))),
 
@@ -144,7 +149,8 @@ func (s *limitSite) checkFile(kind, text string, moreTables ...string) string {
 		return "accepted" + notes.String()
 	}
 	allocated := int(after.TotalAlloc - before.TotalAlloc)
-	if allocated > 128<<20+600*len(text) || problems.Len() > 4<<10+len(text) {
+	compiled := min(strings.Count(text, ": key")+strings.Count(text, ": after.id"), 10_000) // expressions before the limit
+	if allocated > 128<<20+600*len(text)+100<<10*compiled || problems.Len() > 4<<10+len(text) {
 		s.t.Errorf("the refusal of %d bytes allocates %d MiB, and has %d bytes: %.500s", len(text), allocated>>20, problems.Len(), &problems)
 	}
 	return "refused" + problems.String()

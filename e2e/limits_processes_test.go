@@ -70,7 +70,7 @@ func processLimits() []limitRow {
 				s.Exec("INSERT INTO t (id, body) VALUES ($1, repeat('a', $1 - 2))", n)
 				return begins(s, n)
 			}}),
-		probed("The history in processes show", "The last 1,000 events", limitProbe{size: 1000, within: "^all", beyond: "^only 1000$",
+		probed("The history in processes show", "The last 1,000 events", limitProbe{size: 1000, times: 5, within: "^all", beyond: "^only 1000$",
 			setup: withProcess("states: {" + counting + "}"),
 			try: func(s *limitSite, n int) string {
 				s.sendEvents(n, "begun", 1)

@@ -160,7 +160,7 @@ func accessLimits() []limitRow {
 	ruled := func(rules string) func(*limitSite) {
 		return func(s *limitSite) {
 			withView("cache: {lookups: [parent]}, fields: {id: , parent: , body: {as: keyword}, "+
-				"parts: {many: parts, on: {parent: id}, value: id}}, access: ["+rules+"]", limitParts)(s)
+				"parts: {many: parts, on: {parent: id}, value: id, where: row.body != null}}, access: ["+rules+"]", limitParts)(s)
 			s.edit("views: [", "access: {keys: {first: {sha256: ['"+hashOfKey("first")+"'], claims: {id: 0}}}}\nviews: [")
 		}
 	}
@@ -188,7 +188,7 @@ func accessLimits() []limitRow {
 		probed("One such value", "400 bytes", limitProbe{size: 400, setup: byBody, within: "^200 ", beyond: "^404 ",
 			try: reads(longRow, withPadding("claims: {bodies: [§]}", "a", 0), "/§")}),
 		probed("The cost of one expression of a rule", "100,000",
-			limitProbe{size: 100_000, margin: 1000, try: reads(oneRow, withNumber("claims: {n: §}"), "/§"), within: "^200 ", beyond: "^403 ",
+			limitProbe{size: 100_000, margin: 1000, try: reads(oneRow, withNumber("claims: {n: §}"), "/§"), within: "^200 ", beyond: "^404 .*view_not_found",
 				setup: ruled("{rule: r, when: '" + costly + "', rows: all, fields: all}, {rule: later, rows: all, fields: all}")},
 			limitProbe{size: 100_000, margin: 1000, try: reads(oneRow, withNumber("claims: {n: §}"), "/§"), within: "^200 ", beyond: "^404 ",
 				setup: ruled(`{rule: r, when: user.n > 0, rows: {body: "` + costly + ` ? 'v0' : ''"}, fields: all}, {rule: later, rows: all, fields: all}`)}),

@@ -246,17 +246,16 @@ func TestClaimsAreDecidedOnce(t *testing.T) {
 
 func TestClaimsThatKeepChanging(t *testing.T) {
 	t.Parallel()
-	for changes, status := range map[int64]int{8: 200, 9: 503, 800: 503} {
-		w := newClaimsWorld(t)
-		sink := w.served.Cache.Documents.(*documents)
-		get := sink.get
-		var reads atomic.Int64
-		sink.get = func(id string) (query.Document, error) {
-			if n := reads.Add(1); n <= changes {
-				w.member(event.Update, "ada", []string{"acme", "other"}[n%2], "0")
+	for changes, answered := range map[int]bool{8: true, 9: false, 800: false} {
+		w, reads := newClaimsWorld(t), 0
+		_, err := readView(access.NewContext(t.Context(), w.callers["ada"]), w.server.views, "tickets", func(*viewReader) (*int, error) {
+			if reads++; reads <= changes {
+				w.member(event.Update, "ada", strings.Repeat("t", reads), "0")
 			}
-			return get(id)
+			return &reads, nil
+		})
+		if p, _ := errors.AsType[*Problem](err); reads != 9 || answered != (err == nil) || !answered && (p == nil || p.Status != 503) {
+			t.Errorf("after %d changes: %d reads, and %v", changes, reads, err)
 		}
-		w.read("ada", "").want(t, status)
 	}
 }

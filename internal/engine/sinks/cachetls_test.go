@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -38,6 +39,12 @@ func startRedisWithTLS(t *testing.T, ca *tlsproxy.Authority, cluster bool) strin
 		t.Fatal(err)
 	}
 	cert, key := ca.Issue("redis")
+	for _, file := range []string{cert, key, ca.File} { // the server may run as another user
+		dir := filepath.Dir(file)
+		if err := errors.Join(os.Chmod(file, 0o644), os.Chmod(dir, 0o755), os.Chmod(filepath.Dir(dir), 0o755)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	redisCommand(t, plain, "CONFIG", "SET", "tls-cert-file", cert, "tls-key-file", key, "tls-ca-cert-file", ca.File,
 		"tls-port", ports[0], "tls-cluster", "yes")
 	if cluster {
