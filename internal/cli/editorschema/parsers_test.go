@@ -139,7 +139,7 @@ func (c *comparison) compareValues(s *jsonschema.Schema, n *yaml.Node) {
 	defer func() { *n = original }()
 	if s.Enum != nil {
 		for _, w := range s.Enum.Values {
-			*n = *word(w.(string))
+			*n = *word(fmt.Sprint(w))
 			c.used[s.Location+"="+n.Value] = c.parse() == nil
 		}
 		for _, w := range c.words {

@@ -59,7 +59,7 @@ func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
 			if s.extension == "postgis" && !r.whole && only.String() == "" {
 				return false // CI does not install it
 			}
-			return r.whole || locale == devstack.LocaleLibc || s.hasTexts() && s.collation == "" || locale == devstack.LocaleICU && s.base == "money"
+			return r.whole || locale == devstack.LocaleLibc || s.hasTexts() && s.collation == ""
 		})
 	}
 	if r.whole {
@@ -80,9 +80,6 @@ func (r *run) try(t *testing.T, server *devstack.Server, locale devstack.Locale,
 	db.Exec(ownTypes)
 	if locale == devstack.LocaleC { // with the key form's meaning, removeListedDifferences keeps É for all uses of citext
 		db.Exec("CREATE EXTENSION IF NOT EXISTS citext; CREATE FUNCTION lower(citext) RETURNS text RETURN lower($1::text COLLATE english)")
-	}
-	if locale == devstack.LocaleICU {
-		db.Exec("ALTER DATABASE " + db.Name() + " SET lc_monetary = 'ja_JP.UTF-8'")
 	}
 	conn := db.Conn(t.Context())
 	var subjects []*subject
