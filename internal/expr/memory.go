@@ -71,12 +71,13 @@ const bytesPerUnit = 256
 func (c *call) admitInLoop(f *frame, args []ref.Val) {
 	switch args[0].(type) {
 	case traits.MutableLister:
-		e, size := stateOf(f), 0
+		var size int
 		if lists, ok := args[1].(traits.Lister); ok && c.integerLists {
 			size = copied(elements(lists))
 		} else {
 			size = addWhole(0, args[1])
 		}
+		e := stateOf(f)
 		if e.collected += size; e.collected > maxBytes {
 			panic(errMemory)
 		}
