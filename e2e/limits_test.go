@@ -174,7 +174,7 @@ func withLevels(text, opening, core, closing string) limitInput {
 	}
 }
 
-// allOrOnly is the result for an input of n parts, of which some may have been left out.
+// allOrOnly returns "all" if the count got equals n, and otherwise "only" followed by that count.
 func allOrOnly(got any, n int) string {
 	return ifElse(fmt.Sprint(got) == strconv.Itoa(n), "all", fmt.Sprint("only ", got))
 }

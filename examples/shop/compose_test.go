@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/starter"
 )
 
-// findInFile returns the match of a pattern and its groups. It ends the test if there is none.
+// findInFile searches a file for a pattern, and returns the match and its groups. The test fails if nothing matches.
 func findInFile(t *testing.T, file, pattern string) []string {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -36,7 +36,7 @@ type schemaCheck struct {
 // newSchemaCheck reads and checks the files.
 func newSchemaCheck(file string) *schemaCheck { return schemaCheckOf(config.LoadWithoutSecrets(file)) }
 
-// schemaCheckOf is newSchemaCheck for the results of loading a configuration.
+// schemaCheckOf checks the files of a configuration. err is the error with which it was loaded.
 func schemaCheckOf(cfg *config.Config, err error) *schemaCheck {
 	c := &schemaCheck{Report: &Report{Problems: []kind.Problem{}}, cfg: cfg}
 	if cfg == nil {

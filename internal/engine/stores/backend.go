@@ -71,7 +71,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 // switchoverPatience is how long a start waits for one of the state's hosts to accept writes.
 const switchoverPatience = 30 * time.Second
 
-// openState is pgstate.Open. A daemon that outlasts failovers also waits for one that is under way.
+// openState opens the state. With c.Outlast and several hosts, it retries until one of them accepts writes.
 func openState(ctx context.Context, c pgstate.Config, log *slog.Logger) (*pgstate.State, error) {
 	url, invalid := pgconnect.Parse(c.RenewableURL) // Open reports an invalid one
 	waits := c.Outlast && invalid == nil && len(pgconnect.Addresses(&url.Config)) > 1
