@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -117,7 +116,6 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 	}
 	g.line(0, "view: %s", name)
 	g.line(0, "from: %s", yamlWord(s.QualifiedName()))
-	g.line(0, starter.ViewSettings)
 	g.line(0, "fields:")
 	taken := map[string]bool{}
 	var found []string // columns by which documents can be looked up

@@ -38,7 +38,7 @@ func Config(text string) (string, error) {
 
 // View is Config for a file of views. Lines keep their numbers up to the end of the first view.
 func View(text string) (string, error) {
-	settings, err := settingsOf(starter.ViewSettings)
+	settings, err := settingsOf("values: sql")
 	if err != nil {
 		return "", err
 	}
