@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/verify"
 )
 
@@ -116,6 +119,11 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 	if err != nil {
 		return nil, err
 	}
+	for _, sink := range c.Sinks {
+		if status := sink.Projector.Status(); resumesByItself(status) {
+			return nil, pausedProblem(v.name(), strings.Join(status.Paused, "; ")).retryAfter(time.Second)
+		}
+	}
 	d, err := c.Describe()
 	if err != nil {
 		return nil, problem(codeConflict, "%v", err)
@@ -136,7 +144,15 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 		}
 		d.Sinks[i].DeadLetters = int64(s.letters.Count(p.Status().Projector))
 	}
+	if _, now, err := s.open(ctx, in.View); err == nil && now.View.Hash() != d.Hash {
+		return nil, problem(codeTokenNotReached, "view %s has changed during the wait", v.name()).retryAfter(time.Second)
+	}
 	return &describeOutput{d}, nil
+}
+
+// resumesByItself reports whether a projector is paused only until it has followed a migration.
+func resumesByItself(s projectors.Status) bool {
+	return len(s.Paused) > 0 && s.Refused == nil && !slices.ContainsFunc(s.Paused, func(why string) bool { return !strings.Contains(why, "; the view continues ") })
 }
 
 func (s *storedRoutes) read(ctx context.Context, in *storedDocumentsInput) (*storedOutput, error) {

@@ -26,7 +26,11 @@ func RunQuery(ctx context.Context, stored Stored, q Query, rate int, progress fu
 	if err != nil {
 		return nil, err
 	}
-	view, err := stored.Describe(ctx, 0)
+	lsn, err := cdc.FlushLSN(ctx, q.Source)
+	if err != nil {
+		return nil, err
+	}
+	view, err := stored.Describe(ctx, lsn) // after a migration, the view may be about to change
 	if err != nil {
 		return nil, err
 	}
