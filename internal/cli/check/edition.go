@@ -16,8 +16,11 @@ import (
 // Edition checks the files as if the configuration named an edition, and lists what that would change.
 func Edition(ctx context.Context, file string, year int) *Report {
 	now, then := schemaCheckOf(config.Load(file)), schemaCheckOf(config.LoadInEdition(file, year))
-	if !now.valid || !then.valid {
+	if !then.valid {
 		return then.Report
+	}
+	if !now.valid {
+		return now.Report
 	}
 	memory := new(daemonQuery).memory(ctx, now.cfg)
 	now.checkTables(ctx, memory)
