@@ -29,9 +29,9 @@ func TestExcludeColumns(t *testing.T) {
 	w.setInSource("exclude_columns: [public.parcels.pim]")
 	w.want(t, 2, `did you mean "pin"?`, "check")
 	w.edit("parcels.pim", "parcels.pin")
-	w.want(t, 0, "Next: restart the daemon", "check")
+	w.want(t, 0, "Next: lanternist apply", "check")
 	w.edit("parcels.pin", "parcels.pim")
-	w.want(t, 2, "restart the daemon", "apply")
+	w.want(t, 2, "matches no column", "apply")
 	w.d.stop()
 	if len(filesWith(t, w.data("mirror"), before)) == 0 {
 		t.Fatal("a captured value is not found in the mirror's files")

@@ -3,6 +3,8 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
@@ -92,9 +94,6 @@ func (s *servedViews) confirmClaims(ctx context.Context, p *access.Principal, wa
 	}
 	defer leave()
 	for pauses := backoff.New(backoff.Config{Min: nudgeIntervalMin, Max: nudgeIntervalMax}); want.confirmed.Hold != ""; {
-		if want.confirmed.Paused {
-			return s.refuseClaims(ctx, p, errors.New(want.confirmed.Hold))
-		}
 		if pauses.Wait(ctx) != nil {
 			return context.Cause(ctx)
 		}
@@ -115,5 +114,8 @@ func (s *servedViews) describeClaims(ctx context.Context, p *access.Principal, q
 	}
 	q.Projector, q.Composes = source.Projector, source.Version
 	q.Tenants = []string{source.View.TenantOf(viewclaims.DocumentID(source.View, p))}
+	if slices.Contains(source.Withheld, q.Tenants[0]) {
+		return s.refuseClaims(ctx, p, fmt.Errorf("tenant %s is paused or gone", q.Tenants[0]))
+	}
 	return nil
 }

@@ -52,7 +52,7 @@ type Status struct {
 	// Disks is usually empty.
 	Disks []disk.Waiting `json:"disks" doc:"Stores that wait for room on their disk, or for a file descriptor. Until there is some, no new changes arrive, but documents can be read."`
 	// Warnings is usually absent.
-	Warnings []string `json:"warnings,omitempty" doc:"Outboxes that differ from their tables, each with its fix."`
+	Warnings []string `json:"warnings,omitempty" doc:"Outboxes that differ from their tables, and new tables and views that wait for a migration, each with its fix."`
 	// WithheldClaims is usually absent.
 	WithheldClaims []string `json:"withheld_claims,omitempty" doc:"Why callers with claims from a view get 503 until a person acts, each with its fix."`
 	// Cluster is absent without a cluster.

@@ -14,6 +14,8 @@ import (
 )
 
 // Adopter decides which new tables Watch captures. Its methods must not call methods of Tables other than Look.
+//
+// If it has a method Revision() int, Select is also called after the result of that has changed.
 type Adopter interface {
 	// Select is called with the result of ListTables after the catalog has changed. It returns the tables that should be
 	// captured, and names in the form of cdc.Config.Tables that include them.
@@ -33,6 +35,7 @@ type adoption struct {
 	done      time.Time // of the last search; zero if the catalog has changed since
 	refused   map[uint32]string
 	repeating bool
+	revision  int // of the Adopter at the last search
 }
 
 // ListTables returns the tables of the database that a pattern can include, with OID and name only. Identity is 'n' for
@@ -64,6 +67,9 @@ func ListTables(ctx context.Context, conn *pgx.Conn) ([]*row.Schema, error) {
 // so that a table and its replacement are reported together.
 func (w *watcher) withAdopted(ctx context.Context, states []TableState) ([]TableState, error) {
 	a := &w.adoption
+	if revised, ok := a.Adopter.(interface{ Revision() int }); ok && revised.Revision() != a.revision {
+		a.revision, a.done = revised.Revision(), time.Time{}
+	}
 	if a.Adopter == nil || !a.done.IsZero() && (len(a.refused) == 0 || time.Since(a.done) < adoptRetry) {
 		return states, nil
 	}

@@ -31,6 +31,10 @@ type Plan struct {
 	Access []ObjectChange `json:"access,omitempty" doc:"Changed keys, issuers, limits and rules. They are in force when the change has started."`
 	// Searches are the settings of views that concern only queries. They change with Access, and build nothing.
 	Searches []ObjectChange `json:"searches,omitempty" doc:"Changed synonyms and other settings of searches. They are in force when the change has started."`
+	// Exclusions change before tables are added.
+	Exclusions []ObjectChange `json:"exclusions,omitempty" doc:"Added and removed entries of source.exclude_columns."`
+	// Waiting is not part of what is done now. Only the plans of a daemon have it.
+	Waiting []Awaited `json:"waiting,omitempty" doc:"The tables and views that do not fit the database. The daemon completes each after its migration."`
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
 	// restart.
 	Restart []SettingChange `json:"restart"`
@@ -44,6 +48,13 @@ type Plan struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Files is a hash of the files that the daemon has read. Only the plans of a daemon have it.
 	Files string `json:"files,omitempty" doc:"A hash of the files of configuration, views, folds and processes that the daemon has read."`
+}
+
+// Awaited is a table or a view that does not fit the database.
+type Awaited struct {
+	Name     string   `json:"name"`
+	Summary  string   `json:"summary"`
+	Problems []string `json:"problems,omitempty"`
 }
 
 // TableChange is a table that is captured from now on, or no longer.
@@ -102,9 +113,9 @@ type Options struct {
 	DeleteBacklogs string
 }
 
-// Empty reports whether there is nothing to do. Settings that wait for a restart are not counted.
+// Empty reports whether there is nothing to do. What waits for a restart or a migration is not counted.
 func (p *Plan) Empty() bool {
-	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0 && len(p.Access) == 0 && len(p.Searches) == 0
+	return len(p.Tables)+len(p.Indexes)+len(p.Views)+len(p.Objects)+len(p.Access)+len(p.Searches)+len(p.Exclusions) == 0
 }
 
 // New returns the plan that leads from what is deployed to what is wanted.
@@ -119,6 +130,7 @@ func New(deployed, wanted *Deployment, o Options) *Plan {
 	p.warnOfSQLViews(wanted)
 	p.objects(deployed, wanted)
 	p.access(deployed, wanted)
+	p.exclusions(deployed, wanted)
 	p.restart(deployed, wanted)
 	return p
 }
@@ -287,6 +299,29 @@ func (p *Plan) warnOfSQLViews(wanted *Deployment) {
 	}
 }
 
+const settingExclusions = "source.exclude_columns"
+
+func (p *Plan) exclusions(deployed, wanted *Deployment) {
+	if len(deployed.Settings) == 0 {
+		return // nothing runs
+	}
+	entries := func(d *Deployment) (list []Object) {
+		for _, s := range d.Settings {
+			if strings.HasPrefix(s.Name, settingExclusions+"[") {
+				list = append(list, Object{Name: s.Value, Settings: []Setting{}})
+			}
+		}
+		return list
+	}
+	p.Exclusions = changesOf(entries(deployed), entries(wanted))
+	for i, c := range p.Exclusions {
+		p.Exclusions[i].Summary = "excluded; a table that has stored it is loaded again"
+		if c.Action == Remove {
+			p.Exclusions[i].Summary = "no longer excluded; if it exists, its table is loaded again"
+		}
+	}
+}
+
 // engineSections are the sections of the configuration that a running daemon accepts if it does not have them yet.
 var engineSections = []string{"elasticsearch", "redis", "postgres"}
 
@@ -309,6 +344,8 @@ func (p *Plan) restart(deployed, wanted *Deployment) {
 	for name, value := range was {
 		p.Restart = append(p.Restart, SettingChange{Name: name, Deployed: value})
 	}
-	p.Restart = slices.DeleteFunc(p.Restart, func(s SettingChange) bool { return deployed.isOfObject(s.Name) || wanted.isOfObject(s.Name) })
+	p.Restart = slices.DeleteFunc(p.Restart, func(s SettingChange) bool {
+		return deployed.isOfObject(s.Name) || wanted.isOfObject(s.Name) || strings.HasPrefix(s.Name, settingExclusions)
+	})
 	slices.SortFunc(p.Restart, func(a, b SettingChange) int { return cmp.Compare(a.Name, b.Name) })
 }

@@ -9,16 +9,18 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 )
 
-// Text returns the plan as text for people: + is added, ~ changed, - removed, ! waits for a restart.
+// Text returns the plan as text for people: + is added, ~ changed, - removed, ! waits for a restart, and ? for a
+// migration.
 func (p *Plan) Text() string {
 	var b strings.Builder
 	switch {
-	case !p.Empty():
+	case !p.Empty() || len(p.Waiting) > 0:
 	case len(p.Restart) > 0 || len(p.Warnings) > 0:
 		b.WriteString("Tables, views, consumers and processes are as configured.\n")
 	default:
 		b.WriteString("Nothing to do: tables, views, consumers and processes are as configured.\n")
 	}
+	objectSection(&b, "Excluded columns", p.Exclusions)
 	section(&b, "Tables", len(p.Tables), func(row func(cells ...string)) {
 		for _, t := range p.Tables {
 			row(t.Action.mark(), t.Name, t.text())
@@ -41,6 +43,14 @@ func (p *Plan) Text() string {
 	objectSection(&b, "Consumers and processes", p.Objects)
 	objectSection(&b, "Access", p.Access)
 	objectSection(&b, "Searches", p.Searches)
+	section(&b, "Waiting for a migration, or for a corrected file", len(p.Waiting), func(row func(cells ...string)) {
+		for _, w := range p.Waiting {
+			row("?", w.Name, w.Summary)
+			for _, problem := range w.Problems {
+				row("    " + problem)
+			}
+		}
+	})
 	section(&b, "Settings that need a restart", len(p.Restart), func(row func(cells ...string)) {
 		for _, s := range p.Restart {
 			if s.Configured == s.Deployed {

@@ -130,6 +130,10 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 			errs = append(errs, err)
 			continue
 		}
+		if v.wanted == nil {
+			list = append(list, v)
+			continue
+		}
 		for _, s := range v.wanted.Schemas() {
 			if _, ok := tables.latest[s.OID]; !ok {
 				tables = tables.withGone(s.OID)
@@ -143,12 +147,16 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 	if len(errs) > 0 {
 		return errors.Join(append(errs, views.CheckNames(defs))...)
 	}
-	c.state.update(func(next *state) { next.tables, next.views = tables, list })
+	c.state.update(func(next *state) {
+		next.tables, next.views = tables, list
+		next.keepTables()
+	})
 	return nil
 }
 
 // compileAtStart compiles a configured view. If its file has changed and does not fit the tables, or was rolled back,
-// the view keeps its accepted definition. The rules of the file are in force nevertheless.
+// the view keeps its accepted definition. The rules of the file are in force nevertheless. A new view that waits for
+// a migration has no wanted definition.
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
 	p := follow.PrecedentOf(earlier, c.cfg.Source.Follows(), c.stores.Registry)
@@ -170,6 +178,10 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	}
 	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {
 		v.unfit = v.wanted.Unfit()
+		return v, nil
+	}
+	if was.Source == "" && follow.Awaits(c.cfg) && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
+		v.ahead = &follow.Ahead{File: def, Problem: err.Error()}
 		return v, nil
 	}
 	if earlier == nil || was.Source == def.Source() {

@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
@@ -22,14 +25,22 @@ func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string
 	former := follow.TablesOf(a.registry)
 	now := a.state.update(func(next *state) {
 		names, _ = former.Current(next.tables.configured, all)
-		next.tables.names = follow.Union(next.tables.names, names)
+		if t := &next.tables; len(t.kept) > 0 {
+			renamed, _ := former.Current(t.kept, all)
+			t.kept = follow.Union(t.kept, renamed)
+		}
+		next.tables.names, next.tables.current = follow.Union(follow.Union(next.tables.names, names), next.tables.kept), names
+		next.tables.awaited = follow.Unmatched(names, all)
 	})
-	var needed []string
+	needed := slices.DeleteFunc(slices.Clone(now.tables.configured), func(name string) bool { return strings.Contains(name, "*") })
 	for _, v := range now.filter(func(v deployedView) bool { return v.ahead != nil }) {
 		needed = append(needed, v.ahead.File.Uses()...)
 	}
-	return former.Wanted(names, needed, all), names
+	return former.Wanted(names, needed, all), follow.Union(names, now.tables.kept)
 }
+
+// Revision changes with each apply, because a table may have been created while that was prepared.
+func (a adopter) Revision() int { return a.state.get().tables.applies }
 
 func (a adopter) Admit(tables []*row.Schema) error {
 	return checkNewTenants(a.cfg, tableSet{}, tables, a.registry)

@@ -64,7 +64,8 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
 		Warnings: func() []string {
-			return events.OutboxWarnings(n.cfg, n.stores.Registry, n.state.get().tables.captured())
+			now := n.state.get()
+			return append(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses)...)
 		},
 	}
 	parts.Claims, parts.WithheldClaims = declaredClaims(n.options.access, n.state.claimsSource), n.withheldClaims

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -63,7 +64,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 	}
 	now := r.state.get()
 	tables := now.tables
-	fresh, err := views.Compile(withPrecedents(now, r.stores.Registry, t.defs...), t.existing(tables.of(t.names)))
+	fresh, err := views.Compile(withPrecedents(now, r.stores.Registry, t.waiting.fitting(t.defs)...), t.existing(tables.of(t.names)))
 	if err != nil {
 		return err
 	}
@@ -75,12 +76,29 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 			}
 		}
 	}
+	for name := range t.waiting {
+		if now.view(name).wanted == nil { // a start must not serve a removed view of this name in its place
+			if err := r.stores.Control.Delete(ctx, keyAccepted+name); err != nil {
+				return err
+			}
+			r.state.update(func(next *state) { next.changeView(name, func(v *deployedView) { v.accepted = acceptance{} }) })
+		}
+	}
 	sinks := r.stores.Sinks.Names()
 	r.steps.forgetResults()
 	r.state.update(func(next *state) {
-		next.tables.names, next.tables.configured, next.keepData = t.names, t.sinks.Source.Tables, o.KeepData
+		next.tables.names, next.tables.configured, next.keepData = follow.Union(t.names, t.awaited), t.sinks.Source.Tables, o.KeepData
+		next.tables.current, next.tables.awaited = nil, t.awaited
+		next.tables.applies++
 		next.setUnfit(fresh)
-		for _, v := range next.views {
+		for name, file := range t.waiting {
+			next.changeView(name, func(v *deployedView) {
+				if v.ahead = file; v.wanted != nil && v.wanted.Source() == file.File.Source() {
+					v.ahead = nil // it is paused, or has switched since
+				}
+			})
+		}
+		for _, v := range next.filter(func(v deployedView) bool { return t.waiting[v.name] == nil }) {
 			next.changeView(v.name, func(v *deployedView) { v.ahead, v.rejected = nil, shared.Rejected{} })
 			if !slices.ContainsFunc(compiled, func(c *views.View) bool { return c.Name() == v.name }) {
 				next.changeView(v.name, func(gone *deployedView) { gone.wanted, gone.sinks, gone.switching = nil, nil, nil })
@@ -97,8 +115,12 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 				now.notPromoted, now.allowMissing = "", o.AllowMissing && next.applying && now.unfinished()
 			})
 		}
+		next.keepTables()
 	})
 	r.pauses.update()
+	if len(t.waiting)+len(t.awaited) > 0 {
+		r.tables.Look()
+	}
 	return nil
 }
 
@@ -115,6 +137,9 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 		}
 		filling, err := progress.filling()
 		failures := r.steps.failures()
+		if len(progress.plan.Waiting) > 0 {
+			delete(failures, stepCompile) // the plan has named the views that do not fit
+		}
 		filling = filling || r.placer.moving()
 		for _, failure := range failures {
 			filling = filling || errors.Is(failure, projectors.ErrBlocked)

@@ -199,7 +199,7 @@ func (a *applyProgress) filling() (bool, error) {
 			return true, nil
 		}
 	}
-	if slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
+	if a.isReloading() || slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
 		return true, nil
 	}
 	var errs []error

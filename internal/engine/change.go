@@ -40,6 +40,10 @@ type target struct {
 	files   *nodeFiles // of the node that was asked; nil without a cluster
 	hash    string     // shared.FilesHash; in a cluster, of that node
 
+	awaited  []string // entries of source.tables that wait for a migration
+	waiting  waitingFiles
+	standIns callers.StandIns
+
 	warnings []string // about keys, rules and sensitive columns
 }
 
@@ -75,6 +79,12 @@ func memoryOf(cfg *config.Config, now *state, registry *schemas.Registry) follow
 
 // Prepare implements httpapi.Changes.
 func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, error) {
+	if a := n.resumed.Swap(nil); a != nil {
+		return n.changeOf(a), nil
+	}
+	if n.options.carriedApply() != nil {
+		return nil, errors.New("the daemon is changing its excluded columns; try again")
+	}
 	t, problems := n.target(ctx)
 	if len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
@@ -83,8 +93,14 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if err != nil {
 		return nil, err
 	}
-	p := plan.New(n.Deployed(), t.wanted, o)
-	p.Files = t.hash
+	deployed := n.Deployed()
+	for _, kept := range deployed.Projectors {
+		if t.waiting[kept.View] != nil && n.state.get().projector(kept.Name) != nil {
+			t.wanted.Projectors = append(t.wanted.Projectors, kept)
+		}
+	}
+	p := plan.New(deployed, t.wanted, o)
+	p.Files, p.Waiting = t.hash, t.describeWaiting(n.state.get(), n.reconciler.pauses)
 	if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
@@ -102,13 +118,17 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if leader != nil {
 		file, p.Warnings = t.files.File, append(p.Warnings, leader.placer.describeMoves(t.files.Target.Placement)...)
 	}
-	begin := func(ctx context.Context) error {
+	a := &begunApply{t, p, o, file}
+	change := n.changeOf(a)
+	change.Begin = func(ctx context.Context) error {
 		defer n.reconciler.steps.wake()
-		return n.begin(ctx, t, p)
+		err := n.begin(ctx, t, p)
+		if err == nil && !n.source.Excludes(t.sinks) {
+			n.options.carried.Store(a)
+		}
+		return err
 	}
-	return &httpapi.Change{Plan: p, File: file, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.reconciler, p, n.LoadStatus, steps))
-	}}, nil
+	return change, nil
 }
 
 // begin puts keys, issuers and rules in force, and sets the target of objects. A single daemon changes access first,
@@ -117,7 +137,7 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	leader := n.options.leader
 	if leader == nil {
 		n.options.access.SetOrigins(t.sinks.HTTP.CORS)
-		n.options.access.SetRules(t.defs)
+		n.options.access.SetRules(t.defs, t.standIns)
 		if err := n.options.access.SetCallers(t.sinks.Access); err != nil {
 			return err
 		}
@@ -170,7 +190,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
-	merged.HTTP.CORS = cfg.HTTP.CORS
+	merged.HTTP.CORS, merged.Source.ExcludeColumns = cfg.HTTP.CORS, cfg.Source.ExcludeColumns
 	merged.Edition = cfg.Edition // the views of the files may rely on it
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
@@ -186,16 +206,10 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	parsed := err == nil
 	add(err)
-	add(n.source.CheckChange(cfg))
-	source := capture.SourceConfig(&merged)
-	source.Columns = n.source.Config().Columns
-	memory := follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry)
-	if now.tables.follows {
-		source.Tables, _, err = memory.Tables.Read(ctx, source, source.Tables)
-		add(err)
-	}
-	tables, some := capturable(ctx, source)
-	problems = append(problems, some...)
+	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
+	some, err := n.readTables(ctx, t)
+	add(err)
+	tables, problems := t.tables, append(problems, some...)
 	if len(tables) == 0 {
 		return nil, problems
 	}
@@ -204,45 +218,81 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
 	add(err)
 	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
-	compiled, err := CompileViews(&merged, withPrecedents(now, n.stores.Registry, defs...), usable)
+	if !n.source.Excludes(&merged) {
+		add(n.checkReopen(&merged, tables, usable))
+	}
+	compiled, served, err := n.compileFiles(ctx, t, usable)
 	add(err)
 	if parsed && err == nil {
-		add(callers.CheckClaims(cfg, compiled))
+		add(callers.CheckClaims(cfg, slices.Concat(compiled, served)))
 	}
-	add(CheckOverrides(cfg, compiled))
-	problems = append(problems, callers.RefusedRules(compiled)...)
+	add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
+	problems = slices.Concat(problems, callers.RefusedRules(slices.Concat(compiled, served)), t.chooseStandIns(now, n.options.access))
 	add(n.host.past.CheckNames(compiled))
-	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, compiled), n.checkServedTexts(cfg, compiled)))
+	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))
 	if len(problems) > 0 {
 		return nil, problems
 	}
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
-		wanted.Respelled = memory.Respelled(compiled, usable)
+		wanted.Respelled = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Respelled(compiled, usable)
 		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), callers.Describe(cfg, defs), callers.DescribeSearches(defs)
 		wanted.Settings, err = kind.Settings(cfg)
 		add(err)
 	}
 	hidden, err := running.HiddenChanges(cfg)
 	add(err)
-	var restart []plan.SettingChange
 	for _, s := range hidden {
-		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
+		t.restart = append(t.restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
-	var hash string
 	if files != nil {
-		hash = files.Hash
+		t.hash = files.Hash
 	} else {
-		hash, err = shared.FilesHash(cfg)
+		t.hash, err = shared.FilesHash(cfg)
 		add(err)
 	}
-	return &target{
-		names: source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
-		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files, hash: hash,
-		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry),
-			callers.TypeWarnings(cfg, defs, compiled), follow.Warnings(compiled), n.options.access.ClaimWarnings(cfg, defs, n.checkClaim)),
-	}, problems
+	t.wanted, t.objects, t.restart = wanted, objects, append(t.restart, n.host.rules.ChangedFiles(running)...)
+	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
+	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
+		sensitiveTexts(&merged, tables, n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled),
+		n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim))
+	return t, problems
+}
+
+// awaits is follow.Awaits for an apply. `lanternist dev` shows mistakes at once instead.
+func (n *Daemon) awaits(t *target) bool { return follow.Awaits(t.sinks) && n.options.slot == nil }
+
+// readTables sets the names and the tables of a target, and returns their problems.
+func (n *Daemon) readTables(ctx context.Context, t *target) (problems []string, err error) {
+	var errs [3]error
+	source, follows := capture.SourceConfig(t.sinks), n.state.get().tables.follows
+	if source.Columns, errs[0] = n.source.CheckChange(ctx, t.sinks); follows {
+		source.Tables, _, errs[1] = follow.TablesOf(n.stores.Registry).Read(ctx, source, source.Tables)
+	}
+	if n.awaits(t) && errs[1] == nil {
+		source.Tables, t.awaited, errs[2] = n.source.WithoutAwaited(ctx, source.Tables)
+	}
+	t.names = source.Tables
+	t.tables, problems = capturable(ctx, source)
+	return problems, errors.Join(errs[:]...)
+}
+
+// compileFiles compiles the views of a target, and sets those that wait. served has the views that take their place.
+func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Schema) (compiled, served []*views.View, err error) {
+	compile := func() ([]*views.View, error) {
+		return CompileViews(t.sinks, withPrecedents(n.state.get(), n.stores.Registry, t.waiting.fitting(t.defs)...), tables)
+	}
+	if compiled, err = compile(); err != nil && n.awaits(t) && views.CheckNames(t.defs) == nil {
+		ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+		defer cancel()
+		if err := n.capture.Tables.CheckNow(ctx); err != nil { // it pauses the views of a recent migration
+			n.log.Warn("tables not checked before an apply", "error", err)
+		}
+		t.waiting, served = n.reconciler.compiler.findWaiting(t.sinks, t.defs, tables)
+		compiled, err = compile()
+	}
+	return compiled, served, err
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.

@@ -1,14 +1,18 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 )
 
 var errNotDeployed = errors.New("it is not deployed")
@@ -21,7 +25,9 @@ func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.
 			return viewclaims.Source{}, errNotDeployed
 		}
 		source, err := find(view)
-		source.Declared = declared
+		if source.Declared = declared; err == nil && access.StandsIn(source.View.Declared()) {
+			source.Declared = source.View.Declared()
+		}
 		return source, err
 	}
 }
@@ -34,8 +40,8 @@ func (s *stateStore) claimsSource(view string) (viewclaims.Source, error) {
 		if why = checkBuilt(p); why != nil {
 			continue
 		}
-		if reasons := p.Paused(); len(reasons) > 0 {
-			return viewclaims.Source{}, pausedClaims(reasons)
+		if err := pausedClaims(p, p.Paused()); err != nil {
+			return viewclaims.Source{}, err
 		}
 		return viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}, nil
 	}
@@ -73,8 +79,26 @@ func (n *Daemon) withheldClaims() (reasons []string) {
 	return slices.Compact(reasons)
 }
 
-func pausedClaims(reasons []string) error {
-	return fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
+// pausedClaims returns why a projector gives no claims while it is paused for some reasons, or nil.
+func pausedClaims(p *runner, reasons []string) error {
+	now := p.state.get()
+	if len(reasons) == 0 || hasLastRows(p, now) {
+		return nil
+	}
+	err := fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
+	if v := now.view(p.view().Name()); p.access != nil && p.access.HasStandIn(v.name) && (v.ahead != nil || v.switching != nil) {
+		return fmt.Errorf("%w: %w", viewclaims.ErrPending, err)
+	}
+	return err
+}
+
+// hasLastRows reports whether tables of a projector were dropped within access.max_staleness, and the mirror can still
+// compose its documents from their last rows. No removal reaches such claims, so they always have a bound.
+func hasLastRows(p *runner, now *state) bool {
+	intact, v := p.intact.Load(), p.view()
+	return intact != nil && p.access != nil && follow.Awaits(p.owner.cfg) &&
+		time.Since(*intact) < cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness) &&
+		now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.

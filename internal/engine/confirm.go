@@ -1,6 +1,10 @@
 package engine
 
-import "github.com/lanternist/lanternist/internal/engine/confirm"
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/engine/confirm"
+)
 
 // newConfirmer creates the part that confirms tokens. The API runs it.
 func newConfirmer(n *Daemon) *confirm.Confirmer {
@@ -30,5 +34,7 @@ func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
 	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) {
 		found.Next = v.wanted
 	}
+	unused := func(oid uint32) bool { return !slices.Contains(v.wanted.Tables(), oid) }
+	found.Leaving = v.isUntried(p.owner.cfg, now.tables) || v.leaves(found.View) && slices.ContainsFunc(found.View.Tables(), unused)
 	return found, true
 }

@@ -194,7 +194,7 @@ func (d *definitions) highestOffset(ctx context.Context) event.Offset {
 func (d *definitions) openIndexes(ctx context.Context) error {
 	d.stored = d.storedViews(ctx)
 	d.indexes.Add(d.stored...)
-	return d.ensureIndexes(ctx, d.state.get().views)
+	return d.ensureIndexes(ctx, d.state.get().filter(func(v deployedView) bool { return v.wanted != nil }))
 }
 
 // ensureIndexes builds the indexes of the wanted views in a list, and records that in the state.

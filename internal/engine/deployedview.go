@@ -13,7 +13,7 @@ type deployedView struct {
 	name string
 
 	// wanted is the view that all of its projectors are to follow. Readers may still see documents of an earlier one. It
-	// is nil if the view was removed.
+	// is nil if the view was removed, or is new and waits for a migration.
 	wanted *views.View
 	sinks  []string // that are to have its documents
 	// switching has the tables that wanted was compiled with, while the projectors are being moved to it. It is nil when
@@ -34,7 +34,8 @@ type deployedView struct {
 
 	unfit      map[string]string // see views.View.Unfit
 	startNames views.Names       // of the definition that was accepted before the start
-	ahead      *follow.Ahead     // nil unless the file of the start waits for a migration
+	ahead      *follow.Ahead     // nil unless its file waits for a migration
+	awaited    string            // the text of the last file that has waited, once it fits
 	rejected   shared.Rejected   // the definition of the file, while wanted is an older one
 }
 
@@ -97,3 +98,8 @@ func (v deployedView) follows(def *views.View) bool {
 
 // needsBuild reports whether a generation must be built before a projector follows the wanted view.
 func (v deployedView) needsBuild(p *runner) bool { return !follows(p, v.wanted) || p.again.Load() }
+
+// lacksCorrection reports whether a served definition makes wrong documents, and the right ones were refused.
+func (v deployedView) lacksCorrection(served *views.View) bool {
+	return v.notPromoted != "" && v.wanted != nil && v.wanted.Source() == served.Source() && !views.SameRules(v.wanted.Binding(), served.Binding())
+}

@@ -56,12 +56,15 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 			return nil, badinput.Mark(err)
 		}
 	}
-	if cfg.Cluster == nil {
+	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
+	if a := o.carriedApply(); a != nil {
+		defs = a.target.defs
+		d.state.update(func(next *state) { next.keepData = a.options.KeepData })
+	} else if cfg.Cluster == nil {
 		if defs, err = ParseViews(cfg); err != nil {
 			return nil, badinput.Mark(err)
 		}
 	}
-	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
 	if o.embedders == nil {
 		d.options.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
 	}
@@ -92,7 +95,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 // until everything that depends on it is stored.
 func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) error {
 	if d.options.leader == nil { // a node follows the stored views
-		d.options.access.SetRules(defs)
+		d.options.access.SetRules(defs, nil)
 	}
 	if err := d.Migrate(ctx); err != nil {
 		return err
@@ -161,12 +164,15 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := r.compiler.compileAccepted(ctx, defs); err != nil {
 		return badinput.Mark(err)
 	}
+	if err := d.restoreStandIns(ctx, defs); err != nil {
+		return err
+	}
 	now := d.state.get()
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
 		d.log.Error("callers with claims from a view get 503", "error", err)
 	}
-	unknown := CheckOverrides(d.cfg, now.wantedViews())
+	unknown := CheckOverrides(now.waiting().withoutSettings(d.cfg), now.wantedViews())
 	if unknown != nil && d.stored { // the files may have views that are not applied yet
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)
 		unknown = nil

@@ -123,7 +123,7 @@ func (f *Forecast) Caveats() (warnings []kind.Problem) {
 		warnings = append(warnings, kind.Problem{Where: "migration", What: what, Fix: fix, Warning: true})
 	}
 	if b, now := f.baseline, f.next.Source; b.Mode != now.SchemaChange || !slices.Equal(b.Except, now.SchemaChangeExcept) || !slices.Equal(b.Excluded, now.ExcludeColumns) {
-		warn("source.schema_change, schema_change_except or exclude_columns has changed, which needs a restart; the prediction uses the saved settings",
+		warn("source.schema_change, schema_change_except or exclude_columns has changed; the prediction uses the saved settings",
 			"deploy the setting first, in a change without a migration")
 	}
 	for _, s := range f.baseline.Tables {

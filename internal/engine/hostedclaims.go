@@ -30,10 +30,9 @@ type claimsAssignment struct {
 func (p *placer) claimsAssignments(now *state) (all []claimsAssignment) {
 	for _, name := range p.settings.access.ClaimViews() {
 		source, err := p.r.state.claimsSource(name)
-		if err == nil { // the state has a new definition of a table a moment before the projector pauses
-			if reasons, _ := p.r.pauses.pauseOf(source.View, now); len(reasons) > 0 {
-				err = pausedClaims(reasons)
-			}
+		if one := now.projector(source.Projector); one != nil { // the state has a new definition of a table a moment before the projector pauses
+			reasons, _ := p.r.pauses.pauseOf(source.View, now)
+			err = pausedClaims(one, reasons)
 		}
 		switch v := source.View; {
 		case errors.Is(err, viewclaims.ErrPending):

@@ -176,7 +176,7 @@ func (l *leadership) resign(n *Daemon, cause error, ingesting, projecting, api *
 	l.endWith(cause)
 	next := l.nextLeader(cause)
 	h, handing := errors.AsType[*handOver](cause)
-	planned := (handing && h.planned || l.isStopping(cause)) && len(n.disks.Waiting()) == 0
+	planned := (handing && h.planned || l.isStopping(cause) || errors.Is(cause, errReopen)) && len(n.disks.Waiting()) == 0
 	if !planned {
 		ingesting.cancel(ErrStop)
 		projecting.cancel(ErrStop)

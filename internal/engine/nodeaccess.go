@@ -107,7 +107,7 @@ func (a *nodeAccess) followRules(target *shared.Target) {
 		a.log.Error("rules of the stored views not read; restricted callers see no view on this node", "error", err)
 	}
 	a.target = target
-	a.SetRules(defs)
+	a.SetRules(defs, target.StandIns)
 	if a.Authority() != nil {
 		a.Authority().Notify()
 	}

@@ -159,7 +159,7 @@ func (l *leadership) storeApplied(ctx context.Context, store control.Store, t *t
 		}
 	}
 	next := shared.Config{Target: new(*t.files.Target), Digest: digest}
-	next.Target.KeepData = keepData
+	next.Target.KeepData, next.Target.StandIns = keepData, t.standIns
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeIntentsTimeout)
 	defer cancel()
 	if err := next.Write(ctx, store); err != nil {

@@ -140,6 +140,13 @@ func (ps *pauser) updateOne(r *runner) {
 // pauseOf returns why a view is paused, and what a person can do. It returns no reasons if the view continues.
 func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint string) {
 	reasons, open := ps.conflicts(v)
+	switch deployed := now.view(v.Name()); {
+	case len(reasons) > 0 && deployed.leaves(v):
+		return []string{"its migration has run; the view continues when its new generation is built"}, ""
+	case deployed.lacksCorrection(v):
+		return []string{"its values are now read or compared by other rules, and the corrected generation was not promoted; " +
+			"correct the rows and run `lanternist apply`, or add --allow-missing"}, ""
+	}
 	if why := now.refusalOf(v); why != "" && !open {
 		reasons, open = strings.Split(why, "\n"), true
 	} else if why != "" && now.view(v.Name()).checked == now.tables.definitions(v) {

@@ -15,7 +15,7 @@ var rules = []func(*reconciler, *state) []step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
 	(*reconciler).compileChanged,   // when a table of the view has changed
-	compileAhead,                   // when the file of the start does not fit the tables, and these have changed
+	compileAhead,                   // when a file does not fit the tables, and these have changed
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
 	(*reconciler).addProjectors,    // when the mirror has the view's indexes
 	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view
@@ -24,6 +24,7 @@ var rules = []func(*reconciler, *state) []step{
 	(*reconciler).repairJoins,      // when an earlier release may have written the live generation through a stale index
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
 	(*reconciler).retireRemoved,    // when the projector has stopped
+	releaseKept,                    // when no view is served by an earlier definition than its file has
 	(*reconciler).releaseTables,    // when no document is made of the tables
 	removeFolds,                    // when no process has the fold, and no document is made of its table
 	(*reconciler).forgetReplaced,   // when no document is made of the table

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/engine/follow"
-	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -20,6 +18,9 @@ const buildPause = 30 * time.Second
 // stepIndexes is the name of the step that builds indexes.
 const stepIndexes = "build indexes"
 
+// stepCompile is the name of the step of compileChanged.
+const stepCompile = "compile views"
+
 // compileChanged compiles the views of changed tables again.
 func (r *reconciler) compileChanged(now *state) []step {
 	changed := now.filter(func(v deployedView) bool { return v.recompile })
@@ -27,41 +28,10 @@ func (r *reconciler) compileChanged(now *state) []step {
 		return nil
 	}
 	return []step{{
-		name: "compile views", locks: []string{lockViews},
+		name: stepCompile, locks: []string{lockViews},
 		run:    func(ctx context.Context) error { return r.compileAgain(ctx, changed, false) },
 		report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
 	}}
-}
-
-// compileAhead makes the files that were ahead of their migrations the wanted views as soon as they can be compiled.
-// Without views.auto_rebuild, that needs an apply.
-func compileAhead(r *reconciler, now *state) (due []step) {
-	for _, v := range now.views {
-		if v.ahead == nil || !*r.cfg.Views.AutoRebuild || v.ahead.Tried == now.tables.version() {
-			continue
-		}
-		due = append(due, step{name: "compile file of " + v.name, locks: []string{lockViews}, run: func(context.Context) error {
-			defer r.pauses.update()
-			list, err := r.compiler.compileViews(withPrecedents(now, r.stores.Registry, v.ahead.File), now.tables.of(now.tables.names))
-			err = cmp.Or(err, checkEmbeddings(r.cfg, r.stores.Registry, list))
-			r.state.update(func(next *state) {
-				next.changeView(v.name, func(v *deployedView) {
-					switch {
-					case v.ahead == nil: // an apply has replaced it
-					case err != nil:
-						v.ahead = &follow.Ahead{File: v.ahead.File, Problem: err.Error(), Tried: now.tables.version()}
-						r.log.Warn("file of view does not fit its tables; the earlier definition is served", "view", v.name, "error", err)
-					default:
-						v.want(list[0])
-						v.rejected = shared.Rejected{}
-						v.ahead, v.unfit, v.sinks, v.switching = nil, list[0].Unfit(), r.stores.Sinks.Names().Of(list[0]), new(now.tables)
-					}
-				})
-			})
-			return nil
-		}})
-	}
-	return due
 }
 
 // compileAgain compiles views with the present tables and makes the results the wanted views. asked means that a person

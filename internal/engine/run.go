@@ -55,6 +55,8 @@ type Daemon struct {
 	api        *httpapi.Server
 
 	applied atomic.Pointer[config.Config] // what the last apply has put in force; nil before the first
+	reopen  chan struct{}                 // closed by an apply that changes the excluded columns
+	resumed atomic.Pointer[begunApply]    // what the next Prepare returns; usually nil
 }
 
 // newDaemon creates the parts that run, and starts none of them.
@@ -64,7 +66,7 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 		return nil, err
 	}
 	n := &Daemon{
-		cfg: d.cfg, log: d.log, options: d.options, contracts: d.contracts, folds: d.folds,
+		cfg: d.cfg, log: d.log, options: d.options, contracts: d.contracts, folds: d.folds, reopen: make(chan struct{}),
 		stores: d.Stores, disks: d.disks, source: d.source, capture: c, state: d.state, reconciler: d.reconciler, host: d.host,
 	}
 	n.reconciler.tables = c.Tables
@@ -87,6 +89,9 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 // journal and mirror first, then the projectors with their checkpoints, then the API. Waiting requests are answered at
 // once. A stage that does not stop in time is logged and left running.
 func (n *Daemon) run(ctx context.Context) error {
+	if err := n.resumeApply(ctx); err != nil {
+		return err
+	}
 	failed := make(chan error, 3)
 	api := start(failed, n.api.Run)
 	projecting := start(failed, n.project)
@@ -112,6 +117,8 @@ func (n *Daemon) run(ctx context.Context) error {
 		if !errors.Is(cause, capture.ErrResumable) && !n.stores.StateRestarted() {
 			n.log.Error("stopping", "error", cause)
 		}
+	case <-n.reopen:
+		cause = errReopen
 	case <-journalLost:
 	case <-mirrorLost:
 	case <-controlLost:

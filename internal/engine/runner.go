@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/projectors"
@@ -26,7 +27,8 @@ type runner struct {
 	registry *schemas.Registry
 	tenants  atomic.Pointer[tenantCheck] // the last one; may be nil
 
-	differences atomic.Pointer[[]string] // between the view's file and its tables; may be nil
+	differences atomic.Pointer[[]string]  // between the view's file and its tables; may be nil
+	intact      atomic.Pointer[time.Time] // the last check of the tables after which it was not paused; may be nil
 
 	// replaces are the projectors in other sinks whose documents readers saw when this one was added.
 	replaces []*runner

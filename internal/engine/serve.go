@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -40,12 +41,14 @@ type Options struct {
 	serving   bool             // set by Serve; commands do not wait for the source
 	again     bool             // see capture.Source.AllowOutage
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
+
+	carried *atomic.Pointer[begunApply] // from one daemon of the process to the next; set by Serve
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion, an upgrade or an
 // outage of the source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
-	o.lockWait, o.serving = stores.DaemonLockWait, true
+	o.lockWait, o.serving, o.carried = stores.DaemonLockWait, true, &atomic.Pointer[begunApply]{}
 	resources.BoundMemory(cfg)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {

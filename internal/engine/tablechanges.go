@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
@@ -32,6 +33,11 @@ func (r *reconciler) onTables(tables []ingest.TableState) {
 		r.tables.Look()
 	}
 	r.pauses.update()
+	for _, p := range r.state.get().projectors() {
+		if len(p.Paused()) == 0 {
+			p.intact.Store(new(time.Now()))
+		}
+	}
 	r.steps.wake()
 }
 

@@ -20,18 +20,20 @@ type Policy struct {
 	set        *Set
 	definition *views.Definition // nil: the rules fit all documents
 	versions   []Version         // the newest first
+	standIn    string            // see WithStandIn
 	others     sync.Map          // *otherDefinition by *views.Definition
 }
 
 // otherDefinition is another definition, compared with that of a policy.
 type otherDefinition struct {
 	views.Drift
-	rules *Set // its own; nil if it had none, or if they are not known
+	rules    *Set // its own; nil if it had none, or if they are not known
+	standsIn bool
 }
 
 // NewPolicy returns the policy of a definition. earlier has the Versions of the policy that it replaces.
 func NewPolicy(def *views.Definition, earlier []Version) *Policy {
-	own := Version{Definition: digestOf(def), Rules: def.Rules()}
+	own := Version{Definition: DigestOf(def), Rules: def.Rules()}
 	p := &Policy{set: New(own.Rules), definition: def, versions: []Version{own}}
 	for _, v := range earlier {
 		if len(p.versions) < versionsMax && !slices.ContainsFunc(p.versions, func(known Version) bool { return known.Definition == v.Definition }) {
@@ -44,8 +46,8 @@ func NewPolicy(def *views.Definition, earlier []Version) *Policy {
 // PolicyOf returns a policy for a view whose definition never changes.
 func PolicyOf(set *Set) *Policy { return &Policy{set: set} }
 
-// digestOf returns "" for a definition that is too large to have a text.
-func digestOf(def *views.Definition) string {
+// DigestOf identifies a definition without its rules. It returns "" for a definition that is too large to have a text.
+func DigestOf(def *views.Definition) string {
 	source := def.Source()
 	if source == "" {
 		return ""
@@ -72,17 +74,23 @@ func (p *Policy) Versions() []Version {
 
 // With returns the policy with stored versions. They replace the earlier ones of the same definitions.
 func (p *Policy) With(stored []Version) *Policy {
-	return NewPolicy(p.definition, slices.Concat(stored, p.versions))
+	return NewPolicy(p.definition, slices.Concat(stored, p.versions)).WithStandIn(p.standIn)
+}
+
+// WithStandIn returns the policy with the digest of a definition that is served until a migration is complete, or "".
+func (p *Policy) WithStandIn(digest string) *Policy {
+	return &Policy{set: p.set, definition: p.definition, versions: p.versions, standIn: digest}
 }
 
 func (p *Policy) compare(def *views.Definition) *otherDefinition {
 	if known, ok := p.others.Load(def); ok {
 		return known.(*otherDefinition)
 	}
-	o, digest := &otherDefinition{Drift: p.definition.Drift(def)}, digestOf(def)
+	o, digest := &otherDefinition{Drift: p.definition.Drift(def)}, DigestOf(def)
 	if i := slices.IndexFunc(p.versions, func(v Version) bool { return v.Definition == digest }); i >= 0 && digest != "" {
 		o.rules = New(p.versions[i].Rules)
 	}
+	o.standsIn = digest != "" && digest == p.standIn
 	p.others.Store(def, o)
 	return o
 }
@@ -98,15 +106,15 @@ func (p *Policy) Earlier(def *views.Definition) *Set {
 // Misfit returns why a grant of the policy must not be applied to the documents of a definition, or "". earlier returns
 // what the rules of that definition have granted to the same caller, or nil.
 //
-// A field that the rule compares must be the same. Other documents and other values are shown only to a caller who
-// could see them before.
+// A field that the rule compares must be the same, except in the stand-in. Other documents and other values are shown
+// only to a caller who could see them before.
 func (p *Policy) Misfit(g *Grant, served *views.Definition, earlier func() *Grant) string {
 	if p.definition == nil {
 		return ""
 	}
 	drift := p.compare(served).Drift
 	why, compared := g.rule.affectedBy(drift)
-	if why == "" || compared {
+	if why == "" || compared && !p.compare(served).standsIn {
 		return why
 	}
 	was := earlier()

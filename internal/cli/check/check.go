@@ -45,7 +45,6 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		if len(catalog) > 0 {
 			problems = append(problems, checkDevSchemas(ctx, cfg)...)
 		}
-		problems = append(problems, checkChangedExclusions(ctx, cfg, daemon)...)
 		problems = append(problems, events.CheckStore(ctx, cfg)...)
 	}
 	fit := checkFit(ctx, cfg, daemon, defs, report)

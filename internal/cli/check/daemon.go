@@ -46,16 +46,16 @@ func (q *daemonQuery) ask(ctx context.Context, cfg *config.Config) error {
 	return err
 }
 
-// exclusions returns the entries of source.exclude_columns with which the daemon was started, and whether it answers.
-func (q *daemonQuery) exclusions(ctx context.Context, cfg *config.Config) (entries []string, answered bool) {
+// exclusions returns the entries of source.exclude_columns that the daemon has in force, if it answers.
+func (q *daemonQuery) exclusions(ctx context.Context, cfg *config.Config) (entries []string) {
 	deployed, err := q.deployment(ctx, cfg)
 	if err != nil {
-		return nil, false
+		return nil
 	}
 	for _, s := range deployed.Settings {
 		if strings.HasPrefix(s.Name, "source.exclude_columns[") {
 			entries = append(entries, s.Value)
 		}
 	}
-	return entries, true
+	return entries
 }

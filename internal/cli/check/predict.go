@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
@@ -33,6 +35,7 @@ func Predict(ctx context.Context, file, before string) *Report {
 	c.add(problemsOf("--before", err), forecast.Caveats())
 	for _, p := range c.Views {
 		c.add(judge(p))
+		c.Notes = append(c.Notes, effectsOnReaders(c.cfg, p)...)
 	}
 	return c.Report
 }
@@ -81,4 +84,22 @@ func judge(p engine.Prediction) []kind.Problem {
 		return problem("did not fit the saved tables, so nothing is predicted for it", p.Migration.Fix, true)
 	}
 	return nil
+}
+
+// effectsOnReaders returns notes on what readers notice of a migration.
+func effectsOnReaders(cfg *config.Config, p engine.Prediction) (notes []kind.Problem) {
+	note := func(what string) {
+		notes = append(notes, kind.Problem{Where: "migration", What: fmt.Sprintf(what, p.View)})
+	}
+	pauses, rebuilt := p.Migration.Is(engine.ViewPauses), p.Migration.Is(engine.ViewRebuilt)
+	if rebuilt {
+		note("reads of view %s with a token wait until it is rebuilt, or fail with 504")
+	}
+	if (pauses || rebuilt) && callers.GivesClaims(cfg, p.View) {
+		note("end users get their claims from view %s; until it continues, they may get 503 for every view")
+	}
+	if pauses && p.Edited && p.Apply.Is(engine.ViewRebuilt) && follow.Awaits(cfg) {
+		note("if the files are applied before the migration, view %s switches by itself")
+	}
+	return notes
 }

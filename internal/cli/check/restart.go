@@ -15,16 +15,13 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
-// Codes of the warnings about what a start does, or that one is needed.
-const (
-	codeStartOver         = "start-over"
-	codeExclusionsChanged = "exclude-changed"
-)
+// codeStartOver is the code of the warning that a start begins without the earlier state.
+const codeStartOver = "start-over"
 
 // NextStep returns what a person does after a check that has found no problem.
 func (r *Report) NextStep() string {
 	switch {
-	case hasCode(r.Problems, codeExclusionsChanged), r.Plan != nil && len(r.Plan.Restart) > 0:
+	case r.Plan != nil && len(r.Plan.Restart) > 0:
 		return "restart the daemon"
 	case r.Against == AgainstDaemon:
 		return "lanternist apply"
@@ -38,20 +35,6 @@ func (r *Report) NextStep() string {
 
 func hasCode(problems []kind.Problem, code string) bool {
 	return slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Code == code })
-}
-
-// checkChangedExclusions warns if the running daemon excludes other columns than the configuration.
-func checkChangedExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery) []kind.Problem {
-	set := func(entries []string) []string { return slices.Compact(slices.Sorted(slices.Values(entries))) }
-	inForce, answered := daemon.exclusions(ctx, cfg)
-	if !answered || slices.Equal(set(inForce), set(cfg.Source.ExcludeColumns)) {
-		return nil
-	}
-	return []kind.Problem{{
-		Where: "source", Code: codeExclusionsChanged, Warning: true,
-		What: "source.exclude_columns has changed, and takes effect only at a start; until then apply is refused",
-		Fix:  "restart the daemon, which also applies the other changes",
-	}}
 }
 
 // checkStartOver warns if a daemon has read the slot, and this configuration does not have its state.

@@ -39,7 +39,6 @@ func TestNextStep(t *testing.T) {
 	for _, c := range []struct{ code, against, want string }{
 		{"", againstRecord, "lanternist run"},
 		{"", AgainstDaemon, "lanternist apply"},
-		{codeExclusionsChanged, AgainstDaemon, "restart the daemon"},
 		{"slot-active", againstNone, "stop the other reader of the slot or set another source.slot, and check again"},
 		{codeStartOver, againstNone, "lanternist run, if you want to start over"},
 	} {

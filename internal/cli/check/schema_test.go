@@ -126,7 +126,7 @@ func TestPredict(t *testing.T) {
 		p := newProject(t, server, "evolve")
 		p.db.Exec(rename)
 		p.configure("follow")
-		p.expect(p.predict(), "item pauses refused", true, "needs a restart")
+		p.expect(p.predict(), "item pauses refused", true, "uses the saved settings")
 	})
 	t.Run("outdated file is corrected", func(t *testing.T) {
 		p := newProject(t, server, "follow")

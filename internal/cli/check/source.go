@@ -42,7 +42,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, running bool) (problems, notes []kind.Problem, err error) {
 	var accepted []string
 	if running && len(source.ExcludeColumns) > 0 {
-		accepted, _ = daemon.exclusions(ctx, cfg)
+		accepted = daemon.exclusions(ctx, cfg)
 	}
 	entries := source.ExcludeColumns
 	for _, inForce := range []bool{false, true} {

@@ -41,6 +41,11 @@ func claimedFields(section *config.Access) map[string][]string {
 	return fields
 }
 
+// GivesClaims reports whether a claims_from names a view.
+func GivesClaims(cfg *config.Config, view string) bool {
+	return len(claimedFields(cfg.Access)[view]) > 0
+}
+
 // CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks. A field
 // that shows a dropped column is a problem, too.
 func CheckClaims(cfg *config.Config, compiled []*views.View) error {

@@ -26,7 +26,8 @@ type Control struct {
 	authority   *access.Authority // nil if the process has started without an access section
 	rules       atomic.Pointer[ruleSets]
 	definitions atomic.Pointer[map[string]*views.Definition] // of all views, by name
-	staleness   atomic.Int64                                 // access.max_staleness
+	standIns    atomic.Pointer[StandIns]
+	staleness   atomic.Int64 // access.max_staleness
 	origins     atomic.Pointer[[]string]
 	tunings     atomic.Pointer[tunings]
 	onFirstRule atomic.Pointer[func(view string)] // nil before the first projectors are created
@@ -39,14 +40,14 @@ type Control struct {
 // ruleSets has the rules of the views that have some, by view. It is immutable.
 type ruleSets map[string]*accessrules.Policy
 
-func ruleSetsOf(defs []*views.Definition) ruleSets { return ruleSets{}.followedBy(defs) }
+func ruleSetsOf(defs []*views.Definition) ruleSets { return ruleSets{}.followedBy(defs, nil) }
 
 // followedBy returns the rules of some definitions, with those of s as the earlier ones.
-func (s ruleSets) followedBy(defs []*views.Definition) ruleSets {
+func (s ruleSets) followedBy(defs []*views.Definition, standIns StandIns) ruleSets {
 	sets := ruleSets{}
 	for _, def := range defs {
 		if len(def.Rules()) > 0 {
-			sets[def.Name] = accessrules.NewPolicy(def, s[def.Name].Versions())
+			sets[def.Name] = accessrules.NewPolicy(def, s[def.Name].Versions()).WithStandIn(standIns[def.Name])
 		}
 	}
 	return sets
@@ -67,6 +68,7 @@ func declaredRules(defs []*views.Definition) map[string][]views.Rule {
 func NewControl(cfg *config.Config, log *slog.Logger) (*Control, error) {
 	a := &Control{log: log}
 	a.rules.Store(&ruleSets{})
+	a.standIns.Store(&StandIns{})
 	a.tunings.Store(&tunings{})
 	a.definitions.Store(&map[string]*views.Definition{})
 	a.SetOrigins(cfg.HTTP.CORS)
@@ -122,15 +124,16 @@ func (a *Control) SetCallers(section *config.Access) error {
 
 // SetRules replaces the rules and tunings by those of some views. It wakes the projectors of a view that gets its first
 // rule, so that they withdraw the outdated documents of their dead letters.
-func (a *Control) SetRules(defs []*views.Definition) {
+func (a *Control) SetRules(defs []*views.Definition, standIns StandIns) {
 	named := map[string]*views.Definition{}
 	for _, def := range defs {
 		named[def.Name] = def
 	}
+	a.standIns.Store(&standIns)
 	a.definitions.Store(&named) // first, so that no new rule gets the old meaning of a claim
 	a.tunings.Store(new(tuningsOf(defs)))
 	a.mu.Lock()
-	next := a.rules.Load().followedBy(defs)
+	next := a.rules.Load().followedBy(defs, standIns)
 	was, wake := *a.rules.Swap(&next), a.onFirstRule.Load()
 	a.mu.Unlock()
 	for view := range next {

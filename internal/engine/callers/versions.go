@@ -50,7 +50,7 @@ func (a *Control) LoadVersions(ctx context.Context, store control.Store) error {
 	return nil
 }
 
-// StoreVersions stores the rules of all policies, and deletes those of other views.
+// StoreVersions stores the rules of all policies, and deletes those of other views. It also stores the Grants.
 func (a *Control) StoreVersions(ctx context.Context, store control.Store) error {
 	stored := map[string][]byte{}
 	err := store.List(ctx, keyRules, func(key string, value []byte) error {
@@ -75,5 +75,5 @@ func (a *Control) StoreVersions(ctx context.Context, store control.Store) error 
 			return fmt.Errorf("delete %s: %w", key, err)
 		}
 	}
-	return nil
+	return a.storeGrants(ctx, store)
 }

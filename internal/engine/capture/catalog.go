@@ -61,6 +61,13 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
+		if err != nil || !follow.Awaits(s.cfg) {
+			return names, err
+		}
+		names, awaited, err := s.WithoutAwaited(ctx, names)
+		if len(awaited) > 0 {
+			s.log.Warn("tables are captured as soon as they exist", "names", awaited, "fix", follow.AheadFix)
+		}
 		return names, err
 	}
 	conn, err := cdc.Connect(ctx, s.Config())
@@ -86,6 +93,27 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 		return configured, nil
 	}
 	return names, nil
+}
+
+// WithoutAwaited is follow.SplitAwaited. The daemon needs a table, so the captured ones stay if all entries wait.
+func (s *Source) WithoutAwaited(ctx context.Context, names []string) (present, awaited []string, err error) {
+	source := s.Config()
+	source.Columns = nil
+	if present, awaited, err = follow.SplitAwaited(ctx, source, names); err != nil || len(present) > 0 {
+		return present, awaited, err
+	}
+	since, err := ingest.CapturedSince(ctx, s.stores.Control)
+	if err != nil {
+		return names, nil, err
+	}
+	captured, err := s.Existing(ctx, slices.DeleteFunc(slices.Clone(s.stores.Registry.Tables()), func(t *row.Schema) bool {
+		_, ok := since[t.OID]
+		return !ok
+	}))
+	if len(captured) == 0 {
+		return names, nil, err
+	}
+	return cdc.TableNames(captured), awaited, nil
 }
 
 // tablesByName returns, for each name, the OIDs of the tables that ever had it while they were captured. Lost and

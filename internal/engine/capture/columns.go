@@ -58,20 +58,33 @@ func StoredColumns(ctx context.Context, cfg *config.Config) (memory *cdc.ColumnM
 	return memory, err
 }
 
-// errExclusionsChanged refuses an apply. It could otherwise capture a new table with the columns that are to be
-// excluded.
-var errExclusionsChanged = errors.New("source.exclude_columns has changed, and takes effect only at a start: restart the daemon, which also applies the other changes")
-
-// CheckChange returns an error during an outage, or if a configuration excludes other columns than the running one.
-func (s *Source) CheckChange(next *config.Config) error {
-	if s.outage.Load() != nil {
-		return errors.New("the daemon does not read the source now; see: lanternist status")
-	}
+// Excludes reports whether a configuration excludes the same columns as the running one.
+func (s *Source) Excludes(next *config.Config) bool {
 	set := func(c *config.Config) []string {
 		return slices.Compact(slices.Sorted(slices.Values(c.Source.ExcludeColumns)))
 	}
-	if !slices.Equal(set(s.cfg), set(next)) {
-		return errExclusionsChanged
+	return slices.Equal(set(s.cfg), set(next))
+}
+
+// CheckChange returns an error during an outage, or if a start would refuse the excluded columns of a configuration. It
+// returns the memory with which the tables of that configuration are read. For other entries, that is a copy.
+func (s *Source) CheckChange(ctx context.Context, next *config.Config) (_ *cdc.ColumnMemory, err error) {
+	if s.outage.Load() != nil {
+		return nil, errors.New("the daemon does not read the source now; see: lanternist status")
 	}
-	return nil
+	if s.Excludes(next) {
+		return s.columns, nil
+	}
+	source := SourceConfig(next)
+	if source.Columns, err = s.readColumns(ctx, true); err != nil {
+		return nil, err
+	}
+	report, err := cdc.CheckExclusions(ctx, source)
+	if err != nil {
+		return nil, fmt.Errorf("look at the source: %w", err)
+	}
+	if !report.OK() {
+		err = preflightError(report)
+	}
+	return source.Columns, err
 }

@@ -33,6 +33,8 @@ type Projector struct {
 	// Next is the definition that replaces View because a table has changed, or nil.
 	Next  *views.View
 	Local bool // this node runs it
+	// Leaving reports that a file which has waited for a migration replaces tables of View, or may be about to.
+	Leaving bool
 }
 
 // Deployment has the projectors. It must be safe for concurrent use.

@@ -146,7 +146,7 @@ func (s scope) verdict(m *mirror.Mirror) (c httpapi.Confirmation) {
 	if reason := s.pause(); reason != "" && !sabotage.Off(sabotage.ReadUnpaused) {
 		return httpapi.Confirmation{Hold: reason, Paused: true}
 	}
-	if s.isSwitching() {
+	if s.Leaving || s.isSwitching() {
 		return hold("it is being rebuilt after a migration")
 	}
 	if sabotage.Off(sabotage.ReadLoaded) {

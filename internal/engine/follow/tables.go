@@ -47,17 +47,25 @@ type Difference struct{ What, Fix string }
 
 // Read is Current with the tables that the source has.
 func (t Tables) Read(ctx context.Context, source cdc.Config, configured []string) ([]string, []Difference, error) {
+	existing, err := listTables(ctx, source)
+	if err != nil {
+		return configured, nil, err
+	}
+	names, differences := t.Current(configured, existing)
+	return names, differences, nil
+}
+
+func listTables(ctx context.Context, source cdc.Config) ([]*row.Schema, error) {
 	conn, err := cdc.Connect(ctx, source)
 	if err != nil {
-		return configured, nil, fmt.Errorf("look at the source: %w", err)
+		return nil, fmt.Errorf("look at the source: %w", err)
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	existing, err := ingest.ListTables(ctx, conn)
 	if err != nil {
-		return configured, nil, fmt.Errorf("look at the source: %w", err)
+		return nil, fmt.Errorf("look at the source: %w", err)
 	}
-	names, differences := t.Current(configured, existing)
-	return names, differences, nil
+	return existing, nil
 }
 
 // Current returns the entries of source.tables without those whose tables are all gone, and with the present names of

@@ -2,7 +2,6 @@ package follow
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -91,17 +90,4 @@ func Reproduce(hash, binding string, defs []*views.Definition, catalogs ...[]*ro
 		}
 	}
 	return nil
-}
-
-// Ahead is the file of a view that cannot be compiled yet, probably because its migration has not run.
-type Ahead struct {
-	File    *views.Definition
-	Problem string
-	Tried   string // identifies the tables with which it last failed after the start
-}
-
-// Warning returns the text for the status.
-func (a *Ahead) Warning() string {
-	return fmt.Sprintf("the view keeps its earlier definition until its file fits the captured tables: %s; "+
-		"run the migration, or correct the file and run `lanternist apply`", a.Problem)
 }

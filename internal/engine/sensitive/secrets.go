@@ -56,7 +56,7 @@ func (f family) secretWarnings(excluded, reviewed columnList) (warnings []Warnin
 		if len(siblings) > 0 {
 			why = "it is excluded in " + siblings[0].Namespace
 		}
-		what, fix := " is stored and sent in events, although ", "add "+yamlText(entry)+" to source.exclude_columns and restart the daemon"
+		what, fix := " is stored and sent in events, although ", "add "+yamlText(entry)+" to source.exclude_columns and run lanternist apply"
 		if slices.Contains(found[0].Key, found[0].Column(column)) {
 			what = " is in the key, and so in the subject of events, although "
 			fix = "list the tables in source.tables without " + f.schema + "." + f.name + ", or give it another primary key and exclude the column"

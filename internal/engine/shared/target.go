@@ -22,6 +22,7 @@ type Target struct {
 	Placement map[string]string `json:"placement,omitempty"` // the preferred node, by view
 	Models    map[string]Model  `json:"models,omitempty"`    // by embedder
 	Edition   int               `json:"edition,omitempty"`   // of the views that name none
+	StandIns  map[string]string `json:"stand_ins,omitempty"` // see callers.StandIns
 	// KeepData means that the apply which stored the target keeps the documents of removed views.
 	KeepData bool `json:"keep_data,omitempty"`
 }
@@ -93,7 +94,7 @@ func (t *Target) Equal(other *Target) bool {
 		return t == other
 	}
 	return slices.Equal(t.Tables, other.Tables) && slices.Equal(t.Files, other.Files) && maps.Equal(t.Placement, other.Placement) &&
-		maps.Equal(t.Models, other.Models) && t.Edition == other.Edition
+		maps.Equal(t.Models, other.Models) && t.Edition == other.Edition && maps.Equal(t.StandIns, other.StandIns)
 }
 
 // Differences names the settings and the views that differ between two targets. A view with errors counts as missing.

@@ -190,6 +190,7 @@ async function acceptsOtherChanges(view) {
       .map((change) => `${change.action} view ${change.view}`),
     ...(plan.tables ?? []).map((change) => `${change.action} table ${change.name}`),
     ...(plan.objects ?? []).map((change) => `${change.name} (${change.summary})`),
+    ...(plan.exclusions ?? []).map((change) => `${change.name} (${change.summary})`),
     ...[...(plan.access ?? []), ...(plan.searches ?? [])].map((change) => `${change.action} ${change.name}`),
   ];
   const effect = `The configuration has further changes: ${others.join(", ")}.`;

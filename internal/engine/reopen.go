@@ -1,0 +1,84 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/row"
+)
+
+// The stream, the loads and the mirror's files all depend on source.exclude_columns, and a column can be purged only
+// while nothing reads it. So an apply that changes the list opens the deployment again, as a failover of the source does.
+// Requests wait meanwhile. The next daemon of the process continues the apply.
+
+// errReopen ends a daemon whose successor is to exclude other columns.
+var errReopen = fmt.Errorf("%w with other excluded columns", capture.ErrResumable)
+
+// begunApply is an apply after Daemon.begin.
+type begunApply struct {
+	target  *target
+	plan    *plan.Plan
+	options plan.Options
+	file    string
+}
+
+// changeOf returns the part of an apply that follows Daemon.begin.
+func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
+	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
+		if n.source.Excludes(a.target.sinks) {
+			return n.reconciler.apply(ctx, a.target, a.options, newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps))
+		}
+		close(n.reopen) // Prepare allows no second change
+		<-ctx.Done()
+		return nil
+	}}
+}
+
+// resumeApply continues the apply for which the deployment was opened again. The API does not answer yet.
+func (n *Daemon) resumeApply(ctx context.Context) error {
+	a := n.options.carriedApply()
+	if a == nil {
+		return nil
+	}
+	n.options.carried.Store(nil)
+	if l := n.options.leader; l != nil && (len(l.settings.get().stored.Target.Differences(a.target.files.Target)) > 0 || !n.source.Excludes(a.target.sinks)) {
+		return nil // another leader has applied other files since
+	}
+	n.resumed.Store(a)
+	return n.api.Apply(ctx, a.options)
+}
+
+// carriedApply returns the apply that the next daemon continues, or nil.
+func (o Options) carriedApply() *begunApply {
+	if o.carried == nil {
+		return nil
+	}
+	return o.carried.Load()
+}
+
+// checkReopen returns what keeps the deployment from being opened with other excluded columns. tables and usable lack
+// these columns; the latter has the tables of folds, too.
+func (n *Daemon) checkReopen(cfg *config.Config, tables, usable []*row.Schema) error {
+	if n.options.carried == nil || len(n.host.rules.ChangedFiles(cfg)) > 0 {
+		return errors.New("source.exclude_columns cannot change together with the files of event rules or contracts, " +
+			"or outside `lanternist run`; restart the daemon, which also applies the other changes")
+	}
+	current, _ := follow.OutboxesOf(cfg, n.stores.Registry).Current(cfg, tables)
+	return errors.Join(CheckPrivacy(cfg, usable, n.stores.Registry), events.Check(current, n.contracts, tables))
+}
+
+// isReloading reports whether a plan changes the excluded columns, and a table is not loaded yet.
+func (a *applyProgress) isReloading() bool {
+	tables := a.state.get().tables
+	return len(a.plan.Exclusions) > 0 && slices.ContainsFunc(tables.captured(), func(s *row.Schema) bool {
+		return !a.stores.Mirror.Loaded(s.OID) && tables.problems[s.QualifiedName()] == ""
+	})
+}
