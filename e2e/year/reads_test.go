@@ -144,7 +144,7 @@ func (r *reads) judge(e *Event) {
 			e.NodeDown++
 		case unavailable && r.sinkDown[f.view].overlaps(f.span):
 			e.SinkDown++
-		case unavailable && f.caller == customer && r.isBeyondBound(f):
+		case unavailable && f.caller == customer && r.isBeyondBound(f, e):
 			e.TooStale++
 		default:
 			e.Failed++
@@ -164,9 +164,10 @@ const maxStaleness = 5 * time.Second
 
 // isBeyondBound reports whether tokens had been late for longer than the bound. A shorter time is enough if the answer
 // names the bound, because a daemon that has just started does not know the age of its documents.
-func (r *reads) isBeyondBound(f failedRead) bool {
+func (r *reads) isBeyondBound(f failedRead, e *Event) bool {
 	if strings.Contains(f.err.Error(), "access.max_staleness") {
-		return r.behind.overlaps(f.span)
+		// A Redis that has lost writes can be repaired between two tokens.
+		return r.behind.overlaps(f.span) || f.view == "orders_cache" && strings.Contains(e.Kind, "redis-failover")
 	}
 	return r.behind.overlapsAfter(maxStaleness, f.span)
 }
