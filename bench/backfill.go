@@ -178,13 +178,12 @@ func dropChanges(ctx context.Context, conn *pgconn.PgConn, changes int) error {
 
 // read measures the daemon, with or without a spool.
 func (b *backfill) read(ctx context.Context, spooled bool) (_ []sample, err error) {
-	spool := b.known["source.spool"]
-	name, edits := "daemon", []string{"spool: " + spool, "spool: 0B"}
+	name, edits := "daemon", []string(nil)
 	if spooled {
-		if spool == "" {
+		if b.known["source.spool"] == "" {
 			return nil, nil
 		}
-		name, edits = "spool", nil
+		name, edits = "spool", []string{"source: {", "source: {spool: " + spoolSize + ", "}
 	}
 	if err := b.prepare(ctx); err != nil {
 		return nil, err

@@ -34,9 +34,9 @@ type session struct {
 	stack   *devstack.Stack
 	binary  string // of the daemon
 
-	known       map[string]string // the values that the daemon has accepted, by setting
-	ofInit      []harness.Setting // those of init among them
-	knowsValues bool              // the daemon accepts the key values in a view
+	known    map[string]string // the values that the daemon has accepted, by setting
+	ofConfig []harness.Setting // what each configuration gets
+	ofViews  []harness.Setting // what each view gets
 
 	dir    string
 	prefix string // of all names in Redis and Elasticsearch

@@ -19,15 +19,25 @@ const idleConfig = `source: {url: "postgres://localhost/bench", tables: [public.
 events: {consumers: {}}
 `
 
+// spoolSize is source.spool in the one measurement that has it.
+const spoolSize = "4GiB"
+
+// editionDefaults replace the edition for a daemon that has none, so that versions are compared with equal settings.
+var editionDefaults = []harness.Setting{
+	{Path: "source.schema_change", Value: "follow"},
+	{Path: "source.on_gap", Value: "recover"},
+	{Path: "mirror.index_columns", Value: "true"},
+	{Path: "snapshot.range_rows", Value: "1000000"},
+	{Path: "http.wait_for", Value: "mirror"},
+}
+
 // findSettings asks the daemon which settings it knows, because an older one refuses some.
 func (s *session) findSettings(ctx context.Context) error {
-	ofInit, err := harness.Settings()
-	if err != nil {
-		return err
-	}
+	edition := []harness.Setting{{Path: "edition", Value: "2027"}}
+	optional := []harness.Setting{{Path: "source.gather", Value: pgbenchGather}, {Path: "source.spool", Value: spoolSize}}
 	s.known = map[string]string{}
 	file := filepath.Join(s.dir, "settings.yaml")
-	for _, tried := range append(ofInit, harness.Setting{Path: "source.gather", Value: pgbenchGather}) {
+	for _, tried := range slices.Concat(edition, editionDefaults, optional) {
 		text, err := harness.Add(idleConfig, tried)
 		if err := errors.Join(err, os.WriteFile(file, []byte(text), 0o600)); err != nil {
 			return err
@@ -42,9 +52,15 @@ func (s *session) findSettings(ctx context.Context) error {
 			return fmt.Errorf("try the setting %s: %w\n%s", tried.Path, err, out)
 		}
 	}
-	s.ofInit = slices.DeleteFunc(ofInit, func(one harness.Setting) bool { return s.known[one.Path] == "" })
+	if s.known["edition"] != "" {
+		s.ofConfig = edition
+		return nil
+	}
+	s.ofConfig = slices.DeleteFunc(slices.Clone(editionDefaults), func(one harness.Setting) bool { return s.known[one.Path] == "" })
 	program, err := os.ReadFile(s.binary)
-	s.knowsValues = bytes.Contains(program, []byte("values: sql")) // the command config does not read views
+	if bytes.Contains(program, []byte("values: sql")) { // the command config does not read views
+		s.ofViews = []harness.Setting{{Path: "values", Value: "sql"}}
+	}
 	return err
 }
 
@@ -56,18 +72,15 @@ func (s *session) waitFor(what string) string {
 	return "&wait_for=" + what
 }
 
-// writeConfig writes the configuration, with the settings of init that the daemon knows.
+// writeConfig writes the configuration, with the edition or the settings that replace it.
 func (d *daemon) writeConfig(text string) error {
-	text, err := harness.Add(text, d.ofInit...)
+	text, err := harness.Add(text, d.ofConfig...)
 	return errors.Join(err, os.WriteFile(d.configFile(), []byte(text), 0o600))
 }
 
 // writeView is writeConfig for a file of views.
-func (d *daemon) writeView(name string, definition []byte) (err error) {
-	text := string(definition)
-	if d.knowsValues {
-		text, err = harness.View(text)
-	}
+func (d *daemon) writeView(name string, definition []byte) error {
+	text, err := harness.Add(string(definition), d.ofViews...)
 	return errors.Join(err, os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o600))
 }
 
