@@ -1,6 +1,5 @@
 view: account
 from: public.accounts
-values: sql
 fields:
   id:
   owner: {as: keyword}

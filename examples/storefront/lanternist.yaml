@@ -1,7 +1,7 @@
 # The daemon of the example page. `lanternist demo` fills in the variables.
+edition: 2027
 source:
   url: ${DATABASE_URL}
-  on_gap: recover   # after a failover or a lost slot, the daemon finds what it has missed
   tables: [public.orders]
   slot: ${SLOT}
 postgres:

@@ -1,10 +1,8 @@
 # Lanternist beside the services of compose.yaml, with the settings that `lanternist init` writes.
 # No other deployment uses these services, so the slot and the prefixes keep their default names.
+edition: 2027
 source:
   url: ${DATABASE_URL}
-  schema_change: follow   # views follow renamed columns, changed types and new tenants
-  spool: 4GiB             # disk space for large transactions, which then arrive before their commit
-  on_gap: recover         # after a failover or a lost slot, the daemon finds what it has missed
   tables:
     - public.customers
     - public.addresses
@@ -14,12 +12,11 @@ source:
     - public.order_items
     - public.payments
     - public.shipments
-journal: {dir: /var/lib/lanternist/journal, retention: {age: 7d, size: 50GiB}}
-mirror: {dir: /var/lib/lanternist/mirror, index_columns: true}
-snapshot: {range_rows: 1000000}
+journal: {dir: /var/lib/lanternist/journal}
+mirror: {dir: /var/lib/lanternist/mirror}
 control: {dir: /var/lib/lanternist/control}
 elasticsearch: {url: "http://elasticsearch:9200"}
 redis: {url: "redis://redis:6379"}
-http: {listen: "0.0.0.0:8080", token: "${LANTERNIST_TOKEN}", wait_for: mirror}
+http: {listen: "0.0.0.0:8080", token: "${LANTERNIST_TOKEN}"}
 views: [views/*.yaml]
 events: {contracts: {dir: events}, rules: [events/*.yaml]}

@@ -1,7 +1,6 @@
 # A category with its parent, its children and its products.
 view: category_page
 from: public.categories
-values: sql
 fields:
   id:
   name:

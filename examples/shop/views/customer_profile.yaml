@@ -1,7 +1,6 @@
 # A customer with addresses, the latest orders and figures over all of them.
 view: customer_profile
 from: public.customers
-values: sql
 fields:
   id:
   email: {as: keyword}

@@ -1,7 +1,6 @@
 # The sales of one day to one country. Drafts and cancelled orders do not count.
 view: daily_sales
 from: public.orders
-values: sql
 group_by: {day: "day(created_at, Europe/Oslo)", country: }
 rows: {where: "!(row.status in ['draft', 'cancelled'])"}
 fields:

@@ -1,7 +1,6 @@
 # One order as its page shows it: who, where to, what, and what has been paid.
 view: order_summary
 from: public.orders
-values: sql
 fields:
   id:
   status: {as: keyword}

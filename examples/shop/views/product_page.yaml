@@ -1,7 +1,6 @@
 # A product with its category path and the orders that contain it (through the link table order_items).
 view: product_page
 from: public.products
-values: sql
 fields:
   id:
   sku: {as: keyword}

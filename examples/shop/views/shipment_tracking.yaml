@@ -1,7 +1,6 @@
 # A parcel, found by its tracking number, with the order and the customer behind it.
 view: shipment_tracking
 from: public.shipments
-values: sql
 fields:
   tracking:
   carrier: {as: keyword}

@@ -1,7 +1,6 @@
 # A customer reads, searches and follows only their own orders, and never sees the margin.
 view: orders
 from: public.orders
-values: sql
 fields:
   id:
   customer_id:

@@ -174,7 +174,8 @@ func (c *demonstration) configure(ctx context.Context, dir, database string) ([]
 	if err := os.WriteFile(file+".postgres", []byte(database), 0o600); err != nil {
 		return nil, err
 	}
-	text := fmt.Sprintf(`source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
+	text := fmt.Sprintf(`edition: 2027
+source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
 postgres: {url: "${file:%[1]s.postgres}"}
 views: {files: [views/*.yaml], editable: true}
 events:
@@ -192,7 +193,7 @@ processes: {services: {payments: {url: %[3]q}, carrier: {url: %[3]q}}}
 	return []string{file}, os.WriteFile(file, fmt.Appendf([]byte(text), httpSection, c.Listen), 0o600)
 }
 
-const httpSection = "http: {listen: %q, wait_for: mirror}\n"
+const httpSection = "http: {listen: %q}\n"
 
 // configureNodes writes a file for each node, with the shared settings and its own.
 func (c *demonstration) configureNodes(ctx context.Context, dir, shared string) (files []string, err error) {
