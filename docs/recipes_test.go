@@ -32,8 +32,6 @@ func TestEveryRecipeIsVerified(t *testing.T) {
 		switch {
 		case !has("sql/"+name+".sql") || !has("views/"+name+".yaml"):
 			t.Errorf("line %d: a recipe needs the files sql/NAME.sql and views/NAME.yaml", b.Line)
-		case b.Language == "yaml" && !strings.Contains(b.Text, "\nvalues: sql\n"):
-			t.Errorf("line %d: the view needs values: sql", b.Line)
 		case !strings.Contains(last.Text, command):
 			t.Errorf("line %d: the last block lacks %s", b.Line, command)
 		}

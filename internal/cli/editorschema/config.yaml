@@ -283,7 +283,7 @@ properties:
       - "null"
   edition:
     $ref: '#/definitions/int'
-    description: '2027 chooses better defaults than those in the tables of this page. Default: 2026.'
+    description: 'The set of defaults. Write 2027 in a new file. Default: 2026.'
   elasticsearch:
     description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
     properties:
@@ -380,7 +380,7 @@ properties:
           description: deadletters configures the alert about documents and events that sinks refuse.
         edition:
           $ref: '#/properties/edition'
-          description: '2027 chooses better defaults than those in the tables of this page. Default: 2026.'
+          description: 'The set of defaults. Write 2027 in a new file. Default: 2026.'
         elasticsearch:
           $ref: '#/properties/elasticsearch'
           description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
@@ -831,7 +831,7 @@ properties:
               - sink
               - mirror
           - $ref: '#/definitions/reference'
-        description: 'What a read by id with a token waits for: sink, or mirror, which composes the document if the sink is behind or unavailable. init writes mirror. Default: sink.'
+        description: 'What a read by id with a token waits for: sink, or mirror, which composes the document if the sink is behind or unavailable. Default: mirror in the edition 2027.'
     type:
       - object
       - "null"
@@ -904,7 +904,7 @@ properties:
         description: 'Directory of the mirror. Default: data/mirror.'
       index_columns:
         $ref: '#/definitions/bool'
-        description: 'With true, the index of a join also holds the columns that views read, so that documents need fewer reads. See the mirror''s indexes. Default: off.'
+        description: 'With true, the index of a join also holds the columns that views read, so that documents need fewer reads. See the mirror''s indexes. Default: true in the edition 2027.'
     type:
       - object
       - "null"
@@ -1017,7 +1017,7 @@ properties:
     properties:
       backoff_first:
         $ref: '#/definitions/Duration'
-        description: 'The pause before a retry is random. This is its first limit, which doubles with each attempt. Default: 50ms.'
+        description: 'The pause before a retry is random. This is its first limit, which doubles with each attempt. After a nack in a queue, the edition 2027 has the default 10s. Default: 50ms.'
       backoff_max:
         $ref: '#/definitions/Duration'
         description: 'The limit of the pause stops growing at this value. Default: 30s.'
@@ -1118,7 +1118,7 @@ properties:
     properties:
       range_rows:
         $ref: '#/definitions/int'
-        description: 'Approximate number of rows in a range, which is the unit that a worker copies. A low rate makes ranges smaller, and so do rows that would take more than about 256 MiB. init writes 1000000, which suits random keys. Default: 50000.'
+        description: 'Approximate number of rows in a range, which is the unit that a worker copies. A low rate makes ranges smaller, and so do rows that would take more than about 256 MiB. Large ranges suit random keys. Default: 1000000 in the edition 2027.'
       rate:
         $ref: '#/definitions/int'
         description: 'Most rows per second, for all workers together. Default: none.'
@@ -1157,7 +1157,7 @@ properties:
               - wait
               - recover
           - $ref: '#/definitions/reference'
-        description: 'What the daemon does if changes can no longer be read: exit, wait or recover. See Recovery. Default: exit.'
+        description: 'What the daemon does if changes can no longer be read: exit, wait or recover. See Recovery. Default: recover in the edition 2027.'
       publication:
         $ref: '#/definitions/string'
         description: 'Name of the publication, which tells Postgres the tables to send. Default: lanternist.'
@@ -1175,7 +1175,7 @@ properties:
               - halt
               - follow
           - $ref: '#/definitions/reference'
-        description: 'Which views a changed table pauses. follow pauses those that no longer compile, evolve those that use what has changed, and halt all views of the table. Default: evolve.'
+        description: 'Which views a changed table pauses. follow pauses those that no longer compile, evolve those that use what has changed, and halt all views of the table. Default: follow in the edition 2027.'
       schema_change_except:
         description: 'Tables that use halt, or evolve if the mode is halt. Default: none.'
         items:
@@ -1191,7 +1191,7 @@ properties:
         description: 'Name of the replication slot. Each deployment on a server needs its own. Default: lanternist.'
       spool:
         $ref: '#/definitions/Size'
-        description: 'Disk space for large transactions that arrive before their commit, at least 1MiB. init writes 4GiB. Default: none.'
+        description: 'Disk space for large transactions that arrive before their commit, at least 1MiB. Default: none.'
       tables:
         description: The tables to capture, as a list of schema.table or schema.*. The schema can be a pattern, as in tenant_*.orders. Required.
         items:
