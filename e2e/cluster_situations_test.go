@@ -39,7 +39,8 @@ func situations() []situation {
 	return []situation{
 		{name: "idle", what: "while nothing is written", enter: func(r *drill) (*node, func()) { return r.leader(), nil }},
 		{name: "busy", what: fmt.Sprintf("under %d transactions/s", drillBusyRate), enter: enterBusy},
-		{name: "large-transaction", what: "with a part of a large transaction in the journal", enter: enterLargeTransaction},
+		{name: "large-transaction", what: "with a part of a large transaction in the journal", enter: enterLargeTransaction,
+			prepare: func(_ *testing.T, o *clusterOptions) { o.settings = append(o.settings, withSpool) }},
 		firstLoad(),
 		{name: "rebuild", what: "while a view is rebuilt", rebuilt: []string{"ledger"}, enter: enterRebuild(projectors.StepCatchingUp)},
 		{name: "promotion", what: "while a generation is promoted", rebuilt: []string{"ledger"}, enter: enterRebuild(projectors.StepPromoting)},

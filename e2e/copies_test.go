@@ -130,6 +130,7 @@ func newCopyRound(t *testing.T, seed uint64) *copyRound {
 		tables: []string{"public.parts", "public.lines"}, views: map[string][]byte{"part": []byte("view: part\nfrom: parts\nfields: {id: }\ncache:\n")},
 		more: fmt.Sprintf(copyConsumers, r.variant.from, hook("relay.hook"), 1+r.random.IntN(20), hook("relay.ownerhook")),
 	})
+	r.in.edit("projectors: {", "projectors: {backoff_first: 50ms, ") // the workers fail many messages
 	r.tables = newCopyTables(t, r.in.database, r.random)
 	r.proxy, r.stream = proxyTo(t, r.in.cache), newStreamConsumer(t, r.in, r.copies["relay.stream"])
 	address, err := url.Parse(throughProxy(t, r.in.cache, r.proxy))

@@ -5,7 +5,7 @@
 // and reads the sinks over their own protocols, without code of the daemon. Plain SQL on the source defines the correct
 // documents.
 //
-// The harness adds the settings of `lanternist init` to the configuration and the views. Only a test of another value
+// The harness adds the edition of `lanternist init` to the configuration. Only a test of another default
 // names that value. The mirror may answer a read by id, so a test calls reach or askSink before it reads a sink.
 //
 // The tests need real services and are skipped under -short. A test that begins with testplan.Subject runs only if -run

@@ -149,6 +149,7 @@ func largeRowPasses(t *testing.T, o options, fault faults.Fault) {
 	result := faults.Cause(t, fault)
 	o.tables, o.views = []string{"public.papers"}, paperViews
 	in := install(t, o)
+	in.setInSource(withSpool)
 	in.database.Exec(`CREATE TABLE papers (id int PRIMARY KEY, title text NOT NULL, body text NOT NULL)`,
 		`ALTER TABLE papers ALTER body SET STORAGE EXTERNAL`,
 		`INSERT INTO papers SELECT i, 'p' || i, repeat(md5(i::text), 100) FROM generate_series(2, 20) i`)

@@ -69,6 +69,7 @@ func installMeasurements(t *testing.T, o options) *installation {
 	t.Helper()
 	o.tables, o.views = []string{"public.sensors", "public.measurements"}, measurementViews
 	in := install(t, o)
+	in.setInSource(withSpool)
 	in.database.Exec(
 		`CREATE TABLE sensors (id int PRIMARY KEY, name text NOT NULL)`,
 		`CREATE TABLE measurements (id bigint PRIMARY KEY, sensor_id int NOT NULL, value int NOT NULL, note text NOT NULL)`,

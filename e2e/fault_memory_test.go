@@ -49,6 +49,7 @@ cache: {}
 		o.toSearch, o.toCache = slowed(t, cluster.URL(), delay), slowed(t, space.URL(), delay)
 	}
 	in := install(t, o)
+	in.setInSource(withSpool)
 	in.edit("projectors: {", fmt.Sprintf("projectors: {memory: %d, ", projectorsMost))
 	database.Exec(`CREATE TABLE wide (id bigint PRIMARY KEY, body text NOT NULL)`)
 	database.Exec(`ALTER TABLE wide ALTER body SET STORAGE EXTERNAL`)

@@ -97,6 +97,9 @@ func newStorm(t *testing.T, random *rand.Rand, ownSearch bool) *storm {
 		source: throughProxy(t, database.URL(), s.source), toSearch: throughProxy(t, search, s.search),
 		toCache: throughProxy(t, s.stack.Redis(), s.cache), extra: map[string]string{"public.ledger": ledgerView},
 	}, small)
+	if s.seed%2 == 1 {
+		s.setInSource(withSpool)
+	}
 	database.Exec(ledgerTable)
 	s.audit = s.startAudit(append(shop.Tables(), "public.ledger"))
 	pool, err := pgxpool.New(t.Context(), database.URL()+"&pool_max_conns=20&connect_timeout=5")

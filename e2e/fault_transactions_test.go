@@ -26,11 +26,12 @@ cache:
 
 const entryTruth = `SELECT id::text, jsonb_build_object('id', id, 'title', title, 'n', n) FROM entries`
 
-// installEntries creates an installation with a small table, and an audit of it.
+// installEntries creates an installation with a spool and a small table, and an audit of that table.
 func installEntries(t *testing.T, o options) (*installation, *audit) {
 	t.Helper()
 	o.tables, o.views = []string{"public.entries"}, entryView
 	in := install(t, o)
+	in.setInSource(withSpool)
 	in.database.Exec(`CREATE TABLE entries (id int PRIMARY KEY, title text NOT NULL, n int NOT NULL, ballast text)`,
 		`INSERT INTO entries SELECT i, 'entry ' || i, 0, NULL FROM generate_series(1, 100) i`)
 	return in, in.startAudit(o.tables)
@@ -313,9 +314,10 @@ func TestFaultSubtransactionsRolledBack(t *testing.T) {
 	})
 	t.Parallel()
 	in, a := installEntries(t, options{})
+	in.database.Exec("ALTER DATABASE " + in.database.Name() + " SET logical_decoding_work_mem = '64kB'")
 	d := in.start()
 	d.ready()
-	_, exec := in.session()
+	conn, exec := in.session()
 	exec("BEGIN", "INSERT INTO entries VALUES (1000, 'kept', 1)",
 		"SAVEPOINT a", "INSERT INTO entries VALUES (1001, 'never', 1)", "UPDATE entries SET title = 'never' WHERE id <= 50", "ROLLBACK TO a",
 		"INSERT INTO entries VALUES (1001, 'after a', 1)",
@@ -341,5 +343,9 @@ func TestFaultSubtransactionsRolledBack(t *testing.T) {
 	began := time.Now()
 	d.reach()
 	result.Recovered(time.Since(began))
+	devstack.Eventually(t, reachWithin, func() error { // the spool was used
+		const streamed = "SELECT FROM pg_stat_replication_slots WHERE slot_name = $1 AND stream_txns > 0"
+		return conn.QueryRow(t.Context(), streamed, in.slot).Scan()
+	})
 	d.entriesAreRight(a)
 }

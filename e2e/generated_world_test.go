@@ -106,10 +106,8 @@ views: [views/*.yaml]
 }
 
 func (w *generatedWorld) writeViews() {
-	// The evaluator describes a view without values: sql, which compares the texts of all types.
-	w.postgres.writeVerbatim("views/generated.yaml", w.schema.view(true))
-	w.search.writeVerbatim("views/generated.yaml", w.schema.view(false))
 	for _, in := range []*installation{w.postgres, w.search} {
+		in.write("views/generated.yaml", append(w.schema.view(in == w.postgres), comparesTexts...)) // as the evaluator does
 		in.write("views/catalogue.yaml", w.catalogue.view())
 	}
 }

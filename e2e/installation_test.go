@@ -42,7 +42,7 @@ type installation struct {
 	base        string // of the API
 	credential  string // that ask sends; default: none
 	environment []string
-	verbatim    bool // write adds no settings, because the files are those of init or of an earlier release
+	verbatim    bool // write adds no edition, because the files are those of init or of an earlier release
 
 	database     *devstack.Database
 	search       string
@@ -121,25 +121,21 @@ projectors: {backoff_max: 1s}
 // natsStream is the name of a journal's stream.
 const natsStream = "shop"
 
-// ownSettings is a file with the configuration as the test has written it. Edits start from this text, so they can name
-// any setting of init without repeating a key.
+// ownSettings is a file with the configuration as the test has written it. Edits start from this text, so they can
+// append to its last section or name an edition.
 const ownSettings = "lanternist.own"
 
-// write writes a file of the installation. The configuration and the views get the settings of init that they lack.
+// write writes a file of the installation. The configuration gets the edition of init, unless it names one.
 func (in *installation) write(name string, text []byte) {
 	in.t.Helper()
-	switch {
-	case in.verbatim:
-	case name == "lanternist.yaml":
+	if name == "lanternist.yaml" && !in.verbatim {
 		in.writeVerbatim(ownSettings, text)
 		text = []byte(harness.MustConfig(in.t, string(text)))
-	case filepath.Dir(name) == "views":
-		text = []byte(harness.MustView(in.t, string(text)))
 	}
 	in.writeVerbatim(name, text)
 }
 
-// configuration returns the text of the configuration, without the settings that write has added.
+// configuration returns the text of the configuration, without the edition that write has added.
 func (in *installation) configuration() string {
 	in.t.Helper()
 	text, err := os.ReadFile(ifElse(in.verbatim, in.file, filepath.Join(in.dir, ownSettings)))
@@ -147,11 +143,17 @@ func (in *installation) configuration() string {
 	return string(text)
 }
 
-// The defaults of the daemon that init replaces. Only a test of such a default names it.
+// Defaults of the edition 2026. Only a test of such a default names it.
 const (
 	evolve    = "schema_change: evolve"
 	exitAtGap = "on_gap: exit"
 )
+
+// withSpool makes the daemon receive a large transaction before its commit. No edition sets it.
+const withSpool = "spool: 4GiB"
+
+// comparesTexts is the line for a view without values: sql, whose filters compare the texts of all types.
+const comparesTexts = "edition: 2026\n"
 
 // setInSource adds settings to the section source, as install and installCluster write it.
 func (in *installation) setInSource(settings ...string) {

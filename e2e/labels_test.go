@@ -13,7 +13,6 @@ const (
 		INSERT INTO notes VALUES (1, 1, 'high', 'a'), (2, 1, 'low', 'B')`
 	labeledView = `view: v
 from: items
-values: sql
 fields:
   title: {hidden: true}
   levels: {many: notes, on: {item_id: id}, order_by: level, value: level}

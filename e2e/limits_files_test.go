@@ -122,7 +122,6 @@ func (s *limitSite) checkFile(kind, text string, moreTables ...string) string {
 	settings := map[string]string{
 		"rule": "rules: [file.yaml], consumers: {}", "process": "processes: [file.yaml]", "consumer": "consumers: {c: " + text + "}",
 	}[kind] + "}\nviews: " + ifElse(kind == "view", "[file.yaml]", "[]")
-	text = "{values: sql, " + text[1:]
 	dir := s.t.TempDir()
 	file := filepath.Join(dir, "lanternist.yaml")
 	s.t.Setenv("URL", s.database.URL())

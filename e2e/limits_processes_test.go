@@ -95,7 +95,7 @@ func withProcess(keys string) func(*limitSite) {
 		}))
 		s.t.Cleanup(service.Close)
 		s.edit("services: {", "services: {sized: {url: '"+service.URL+"', timeout: 1m}, ")
-		s.write("processes/p.yaml", []byte("{process: p, values: sql, start: begun, key: data.id, columns: {n: bigint}, "+keys+"}"))
+		s.write("processes/p.yaml", []byte("{process: p, start: begun, key: data.id, columns: {n: bigint}, "+keys+"}"))
 	}
 }
 

@@ -87,6 +87,6 @@ func inLockCall(size int, arguments string) limitProbe {
 
 // preview returns the preview of one document of the table t.
 func (s *limitSite) preview(fields string, id int) string {
-	view := "{view: p, from: t, values: sql, search: {}, " + fields + "}"
+	view := "{view: p, from: t, search: {}, " + fields + "}"
 	return s.request(limitToken, http.MethodPost, "/v1/preview", fmt.Sprintf(`{"yaml": %q, "ids": ["%d"]}`, view, id))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// limitSite is a daemon with the settings of init, an event store, and all tables of the schema public.
+// limitSite is a daemon with a spool, an event store, and all tables of the schema public.
 type limitSite struct {
 	*sagas
 	daemon *daemon
@@ -27,6 +27,7 @@ func startLimitSite(t *testing.T, setup func(*limitSite)) *limitSite {
 	s.Exec("CREATE TABLE t (id int PRIMARY KEY, parent int, body text, attrs jsonb, tags text[], code character(16384), at timestamptz, price numeric)")
 	s.credential, s.environment = limitToken, append(s.environment, "TOKEN="+limitToken)
 	s.edit("[lanternist.events]", "[lanternist.events, public.*]", "http: {", `http: {token: "${TOKEN}", read_timeout: 60s, `)
+	s.edit("source: {", "source: {"+withSpool+", ")
 	setup(s)
 	s.daemon = s.start()
 	s.daemon.ready()
@@ -38,7 +39,7 @@ func (s *limitSite) addItems() {
 	s.Exec("INSERT INTO t (id, body) VALUES (1, 'lamp')")
 	s.put("v", "{view: v, from: t, search: {}, fields: [id, body, code, at, price, {word: {column: body, as: keyword}}, "+
 		numberedList(17, "{f#: {column: id}}", ", ")+"]}")
-	s.writeVerbatim("views/padded.yaml", []byte("{view: padded, from: t, search: {}, fields: [code]}")) // without values: sql
+	s.write("views/padded.yaml", []byte("view: padded\nfrom: t\nsearch: {}\nfields: [code]\n"+comparesTexts))
 	s.edit("events: {", "events: {consumers: {q: {queue: {}}}, ")
 }
 

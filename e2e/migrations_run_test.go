@@ -108,6 +108,7 @@ func (r *migrationRun) writeFiles(f migrationgen.Files) {
 	if r.sequence.Has(migrationgen.Unwatched) {
 		interval = "3s"
 	}
+	spool := ifElse(r.sequence.Has(migrationgen.Listed), withSpool, "") // any option that only some sequences have
 	if r.blocks {
 		f.Tables = append([]string{"public.ballast"}, f.Tables...)
 	}
@@ -118,7 +119,8 @@ func (r *migrationRun) writeFiles(f migrationgen.Files) {
   exclude_columns: [%s]
   schema_change: %s
   schema_check: %s
-%s`, r.in.database.Name(), strings.Join(f.Tables, ", "), strings.Join(f.Excluded, ", "), r.mode, interval, r.sections))
+  %s
+%s`, r.in.database.Name(), strings.Join(f.Tables, ", "), strings.Join(f.Excluded, ", "), r.mode, interval, spool, r.sections))
 	for name, text := range f.Views {
 		r.in.put(name, text)
 	}

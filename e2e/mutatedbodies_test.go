@@ -17,7 +17,7 @@ func exampleBodies(token, lease string) map[string]string {
 		events = `"expected_version": -1, "events": [{"type": "a.b", "type_version": 1, "data": {"n": 1.5}, "metadata": {"by": "me"},
  "correlation_id": "c", "causation_id": "d"}]`
 		why  = `{"why": "a test", "by": "me"}`
-		view = `"yaml": "{view: v, from: t, values: sql, fields: [id], search: {}}"`
+		view = `"yaml": "{view: v, from: t, fields: [id], search: {}}"`
 	)
 	leases := fmt.Sprintf(`{"lease_ids": [%q]`, lease)
 	return map[string]string{

@@ -77,9 +77,7 @@ func valuesRoundTrip(t *testing.T, database *devstack.Database) {
 		w.insert(random, id)
 	}
 	in := install(t, options{database: w.database, tables: []string{"public.every"}, views: map[string][]byte{"every": w.view()}})
-	// Without values: sql, a filter compares the text of any type.
-	in.writeVerbatim("views/as_text.yaml", bytes.Replace(w.view(), []byte("view: every"), []byte("view: as_text"), 1))
-	in.views = append(in.views, "as_text")
+	in.put("as_text", strings.Replace(string(w.view()), "view: every", "view: as_text", 1)+comparesTexts)
 	d := in.start()
 	d.ready()
 	for id := rows / 2; id < rows; id++ {

@@ -51,14 +51,16 @@ func newNode(y *world, name string) *node {
 	y.must(os.CopyFS(n.home, os.DirFS("testdata")))
 	config, err := os.ReadFile("testdata/lanternist.yaml")
 	y.must(err)
+	if y.report.Seed/2%2 == 1 { // the lowest bit chooses the Redis
+		config = bytes.Replace(config, []byte("source:\n"), []byte("source:\n  spool: 4GiB\n"), 1)
+	}
 	if y.report.State == "source" {
 		config = fmt.Appendln(config, `journal: {url: "${file:database-url}"}`)
 	}
 	if y.report.Nodes > 1 {
 		config = fmt.Appendf(config, "cluster: {node: %s}\n", name)
 	}
-	y.must(n.write("lanternist.yaml", string(config)))
-	harness.Complete(y.t, n.home)
+	y.must(n.write("lanternist.yaml", harness.MustConfig(y.t, string(config))))
 	n.log, err = os.Create(filepath.Join(y.dir, name+".log"))
 	y.must(err)
 	y.t.Cleanup(n.close)

@@ -26,13 +26,14 @@ type deployment struct {
 // deploy writes a configuration with further sections, and views of the table people.
 func deploy(t *testing.T, binary string, source *devstack.Database, sections string, views ...string) *deployment {
 	d := &deployment{t: t, binary: binary, dir: t.TempDir(), address: harness.Address(t)}
-	write := func(complete func(testing.TB, string) string, name, format string, args ...any) {
-		must(t, os.WriteFile(filepath.Join(d.dir, name), []byte(complete(t, fmt.Sprintf(format, args...))), 0o600))
+	write := func(name, text string) {
+		must(t, os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o600))
 	}
-	write(harness.MustConfig, "lanternist.yaml", "source: {url: %q, slot: %s, tables: [public.people]}\nhttp: {listen: %q}\nviews: ['*.view.yaml']\n%s",
+	config := fmt.Sprintf("source: {url: %q, slot: %s, tables: [public.people]}\nhttp: {listen: %q}\nviews: ['*.view.yaml']\n%s",
 		secret(t, source.URL()), source.Name(), d.address, sections)
+	write("lanternist.yaml", harness.MustConfig(t, config))
 	for _, view := range views {
-		write(harness.MustView, view+".view.yaml", "view: %s\nfrom: public.people\nfields: {id: , name: }\ncache: {}\n", view)
+		write(view+".view.yaml", "view: "+view+"\nfrom: public.people\nfields: {id: , name: }\ncache: {}\n")
 	}
 	return d
 }

@@ -23,7 +23,7 @@ func (d *deployment) startNode(t *testing.T, name string) (address string, stop 
 	t.Setenv("URL", d.db.URL())
 	t.Setenv("TOKEN", token)
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "notes.yaml"), []byte(harness.MustView(t, "view: notes\nfrom: notes\nfields: [id]\nsearch: {}\n")), 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "notes.yaml"), []byte("view: notes\nfrom: notes\nfields: [id]\nsearch: {}\n"), 0o644))
 	must(t, os.WriteFile(filepath.Join(dir, "lanternist.yaml"), fmt.Appendf(nil, `source: {url: "${URL}", slot: %s, tables: [public.notes]}
 postgres: {url: "${URL}"}
 journal: {url: "${URL}"}

@@ -60,7 +60,7 @@ func deployWith(t *testing.T, size shop.Size, source, sql string, views map[stri
 	t.Cleanup(webhook.Close)
 	cfg := d.configure(t, source, webhook.URL)
 	for name, text := range views {
-		must(t, os.WriteFile(filepath.Join(d.dir, "views", name+".yaml"), []byte(harness.MustView(t, text)), 0o644))
+		must(t, os.WriteFile(filepath.Join(d.dir, "views", name+".yaml"), []byte(text), 0o644))
 	}
 	d.startProxy(t, cfg.HTTP.Listen)
 	d.serve(t, cfg)

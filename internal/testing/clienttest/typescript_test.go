@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // TestTypeScript builds, checks and packs the client in a copy of its folder. It then installs the package in an
@@ -27,7 +25,7 @@ func TestTypeScript(t *testing.T) {
 		copyFolder(t, "testdata/typescript", app)
 		npm(t, app, "install", "--offline", packed)
 		d.db.Exec(readFile(t, "testdata/typescript/kinds.sql"))
-		writeFile(t, filepath.Join(d.dir, "views", "kinds.yaml"), harness.MustView(t, readFile(t, "testdata/typescript/kinds.yaml")))
+		writeFile(t, filepath.Join(d.dir, "views", "kinds.yaml"), readFile(t, "testdata/typescript/kinds.yaml"))
 		d.run(t, d.dir, d.binary, "apply", "--wait")
 		writeFile(t, filepath.Join(app, "all.ts"), d.run(t, app, d.binary, "types", "--lang", "ts"))
 		writeFile(t, filepath.Join(app, "customer.ts"), d.run(t, app, d.binary, "types", "--lang", "ts", "--rule", "customer"))

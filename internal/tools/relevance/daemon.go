@@ -40,8 +40,7 @@ func startDaemon(binary, dir, config string, views map[string]string, env ...str
 	config, err = harness.Config(fmt.Sprintf("%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address))
 	errs := []error{err, os.MkdirAll(filepath.Join(dir, "views"), 0o700), os.WriteFile(file, []byte(config), 0o600)}
 	for name, text := range views {
-		text, err := harness.View(text)
-		errs = append(errs, err, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
+		errs = append(errs, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, fmt.Errorf("configure the daemon: %w", err)

@@ -35,7 +35,7 @@ fields:
   last: {merge: children, by: last_writer, at: id, source: name}
   greatest: {merge: children.big, cel: "a > b ? a : b"}
   long: {cel: "row.id + 0.5 + 1234567890123456789"}
-  infinite: {cel: "double(row.id) / 0"}
+  infinite: {cel: "double(row.id) * double('Infinity')"}
   maybe: {cel: "row.id == 1 ? 'one' : null"}
   list: {cel: "[row.big, 1]"}
   lists: {cel: "[[row.big], [1]]"}
