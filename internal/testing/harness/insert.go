@@ -12,8 +12,11 @@ import (
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
-// sinks lists the sections that Add never creates, because they need a URL.
-var sinks = []string{"elasticsearch", "redis", "postgres"}
+// Setting is one value of a file.
+type Setting struct {
+	Path  string // keys, separated by dots
+	Value string // YAML on one line
+}
 
 // Add inserts the settings that a text does not name, in each of its documents. A setting becomes the last one of a
 // block, or the first one between braces. A section that is not a mapping is left for the daemon to refuse.
@@ -25,7 +28,7 @@ func Add(text string, settings ...Setting) (string, error) {
 	for _, s := range settings {
 		path := strings.Split(s.Path, ".")
 		for _, root := range slices.Backward(roots) { // an insertion moves the nodes after it
-			if root.Kind == yaml.MappingNode && (!slices.Contains(sinks, path[0]) || yamlfile.Find(root, path[0]) != nil) {
+			if root.Kind == yaml.MappingNode {
 				text = insert(text, root, path, s.Value)
 			}
 		}
