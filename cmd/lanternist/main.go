@@ -1,7 +1,7 @@
 // Command lanternist keeps documents in Elasticsearch, Redis and Postgres up to date with a Postgres database.
 //
 // It is the daemon (run), the commands that operate it (check, status, rebuild, deadletters, journal) and a
-// demonstration that starts its own services (demo). lanternist --help lists everything.
+// demonstration that starts its own services (demo). lanternist --help | more lists everything.
 package main
 
 import (
@@ -112,7 +112,7 @@ func realMain(args []string, stdout, stderr io.Writer) int {
 	a := &app{ctx: ctx, stdout: stdout, stderr: stderr}
 	c, err := newProgram().Parse(args)
 	if errors.Is(err, command.ErrHelp) {
-		return exitCode(c.PrintHelp(stdout), stderr)
+		return exitCode(printHelp(stdout, c), stderr)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lanternist: %v\n\nSee: %s --help\n", err, c.Path())
@@ -120,6 +120,22 @@ func realMain(args []string, stdout, stderr io.Writer) int {
 	}
 	a.json = wantsJSON(c)
 	return exitCode(c.Value().(runnable).Run(a), stderr)
+}
+
+// printHelp prints the help of a command. That of the program fits on one screen of a terminal. A pipe gets all
+// commands, because scripts read that list.
+func printHelp(out io.Writer, c *command.Command) error {
+	if _, isProgram := c.Value().(*commands); !isProgram || !output.IsTerminal(out) {
+		return c.PrintHelp(out)
+	}
+	if err := c.PrintOverview(out); err != nil {
+		return err
+	}
+	_, err := io.WriteString(out, `
+The flags of a command:        lanternist <command> --help
+All commands and exit codes:   lanternist --help | more
+`)
+	return err
 }
 
 // runnable is implemented by every command.

@@ -32,9 +32,16 @@ func (c *Command) PrintHelp(w io.Writer) error {
 	}
 	b.WriteString("\nFlags:\n" + table(rows))
 	if len(c.Commands) > 0 {
-		fmt.Fprintf(&b, "\nCommands:\n%s\nRun \"%s <command> --help\" for more information on a command.\n", c.commandList(), c.Path())
+		fmt.Fprintf(&b, "\nCommands:\n%s\nRun \"%s <command> --help\" for more information on a command.\n", c.commandList(c.Sections()), c.Path())
 	}
 	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// PrintOverview prints the first paragraph of a group's help, and the commands of its first section.
+func (c *Command) PrintOverview(w io.Writer) error {
+	intro, _, _ := strings.Cut(c.Help, "\n\n")
+	_, err := fmt.Fprintf(w, "Usage: %s\n\n%s\n%s", c.usage(), wrap(intro, width, ""), c.commandList(c.Sections()[:1]))
 	return err
 }
 
@@ -68,9 +75,9 @@ func (c *Command) leaves() (all []*Command) {
 }
 
 // commandList returns a table for each section. A command in a group has the group's name before its own.
-func (c *Command) commandList() string {
+func (c *Command) commandList(sections []Section) string {
 	var b strings.Builder
-	for _, section := range c.Sections() {
+	for _, section := range sections {
 		if section.Heading != "" {
 			b.WriteString("\n" + section.Heading + "\n")
 		}
