@@ -34,8 +34,9 @@ func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) e
 func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.Info) error) error {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
+	const find = `SELECT (SELECT relkind = 'v' FROM pg_class WHERE oid = to_regclass($1))`
 	var isView *bool
-	if err := s.client.pool.QueryRow(ctx, `SELECT (SELECT relkind = 'v' FROM pg_class WHERE oid = to_regclass($1))`, s.client.table(s.view)).Scan(&isView); err != nil {
+	if err := s.client.pool.QueryRow(ctx, find, s.client.table(s.view)).Scan(&isView); err != nil {
 		return fmt.Errorf("find SQL view of %s: %w", s.view, classify(err))
 	}
 	if known := s.warnings.Load(); isView != nil && *isView && known != nil && len(*known) == 0 {
@@ -53,6 +54,10 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 		live := slices.IndexFunc(records, func(r *record) bool { return r.Live && owned(r.Info) == nil })
 		if repaired = live >= 0; !repaired {
 			return nil
+		}
+		// The first promotion may have created it before this transaction got the lock.
+		if err := tx.QueryRow(ctx, find, s.client.table(s.view)).Scan(&isView); err != nil {
+			return err
 		}
 		return s.showAndWarn(ctx, tx, records[live], true)
 	})
