@@ -13,6 +13,9 @@ func TestFirstBuildThenFollow(t *testing.T) {
 	s, sink := newSource(t, view), newMemory()
 	s.commit(insert(customers, "1", "Ada"), insert(customers, "2", "Bob"), insert(orders, "10", "1", "new"))
 	r := s.runner(view, sink)
+	if got := r.Status().State; got != StateStarting {
+		t.Errorf("state before the first run: %s", got)
+	}
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(items, "10", "1", "pen")))
 	wantDocuments(t, sink, s.documents(view))

@@ -17,8 +17,8 @@ type State string
 
 // The states of a runner.
 const (
-	StateStopped  State = "stopped"  // not running; Status.Error says why when it stopped by itself
-	StateStarting State = "starting" // asking the sink what it holds
+	StateStopped  State = "stopped"  // no longer running; Status.Error says why when it stopped by itself
+	StateStarting State = "starting" // about to run, or asking the sink what it holds
 	StateWaiting  State = "waiting"  // for a load of the view's tables, or for the comparison with the sink
 	StateBuilding State = "building" // a generation, because none can be continued
 	StateRunning  State = "running"  // following the journal
@@ -152,7 +152,7 @@ func (s *state) get() (State, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == "" {
-		return StateStopped, nil
+		return StateStarting, nil
 	}
 	return s.current, s.cause
 }

@@ -93,7 +93,7 @@ func New(cfg Config, handler Handler, parts Parts, log *slog.Logger) (*Projector
 	p := &Projector{
 		cfg: cfg.withDefaults(), handler: handler, parts: parts, log: log.With("projector", cfg.Name),
 		handling: make(chan struct{}, 1), ordering: make(chan struct{}, 1), redriving: make(chan struct{}, 1),
-		state: projectors.StateStopped,
+		state: projectors.StateStarting,
 	}
 	parts.Journal.Retain(cfg.Name, 0)
 	return p, nil
@@ -104,7 +104,12 @@ func (p *Projector) Name() string { return p.cfg.Name }
 
 // Close ends the projector's claim on the journal. The projector must not be running. It can be created again later, as
 // long as the journal or its archive has the events after its checkpoint.
-func (p *Projector) Close() { p.parts.Journal.Release(p.cfg.Name) }
+func (p *Projector) Close() {
+	p.parts.Journal.Release(p.cfg.Name)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.state = projectors.StateStopped // also if it has never run
+}
 
 // Run hands events on until the context is done or an error is fatal. It returns the cause of the context, or the
 // error. It may be called again after it has returned. If the events with which it must begin are no longer stored, it

@@ -178,6 +178,15 @@ func cut(p *Projector, d time.Duration) error {
 	return nil
 }
 
+func TestStateOfAProjectorThatHasNotRun(t *testing.T) {
+	p := trimmed(t).projector(newFile(), func(*Config) {})
+	before := p.Status().State
+	p.Close()
+	if after := p.Status().State; before != projectors.StateStarting || after != projectors.StateStopped {
+		t.Errorf("it is %s, and %s when it is closed", before, after)
+	}
+}
+
 // If the events at the start are no longer stored, there is an error before any event is handed on.
 func TestStartInWhatIsGone(t *testing.T) {
 	w := trimmed(t)
