@@ -337,6 +337,10 @@ func (p *vectorPass) embed(ctx context.Context, texts []string) ([]embedder.Resu
 	}
 	shortened := 0
 	for i, r := range results {
+		if r.ReducedBatch > 0 {
+			p.set.log.Warn("batches were reduced because the embedder refused larger ones; set batch to its limit",
+				"setting", "embedders."+p.settings.Embedder+".batch", "texts", r.ReducedBatch)
+		}
 		if r.Shortened {
 			shortened++
 		}

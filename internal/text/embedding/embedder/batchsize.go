@@ -8,6 +8,8 @@ import (
 const (
 	// growAfter is the number of accepted requests after which a reduced size is doubled.
 	growAfter = 16
+	// limitLasts is the number of further requests for which the size stays at a limit of the service.
+	limitLasts = 1000
 	// busyMax is how long a service may be busy before the size is reduced. A quota for one minute is renewed by then.
 	busyMax = 2 * time.Minute
 )
@@ -18,7 +20,8 @@ type batchSize struct {
 
 	mu           sync.Mutex
 	size         int
-	successes    int       // since size has changed
+	successes    int       // since size has changed; negative while a limit lasts
+	mostTexts    int       // of an accepted request
 	largestBytes int       // of the texts of an accepted request
 	busySince    time.Time // zero unless the last request has failed with errBusy
 }
@@ -34,6 +37,7 @@ func (b *batchSize) accepted(texts []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.largestBytes, b.busySince = max(b.largestBytes, bytesOf(texts)), time.Time{}
+	b.mostTexts = max(b.mostTexts, len(texts))
 	if b.successes++; b.successes == growAfter {
 		b.size, b.successes = min(2*b.size, b.configured), 0
 	}
@@ -56,6 +60,18 @@ func (b *batchSize) halve(failed int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.size, b.successes, b.busySince = min(b.size, (failed+1)/2), 0, time.Time{}
+}
+
+// limit records a refused request whose texts were all accepted in smaller ones. Unless the service has ever taken as
+// many at once, it reduces the size. It returns the new size, or 0 if that has not changed.
+func (b *batchSize) limit(refused int) int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.mostTexts >= min(refused, b.size) {
+		return 0
+	}
+	b.size, b.successes = b.mostTexts, -limitLasts
+	return b.size
 }
 
 func bytesOf(texts []string) (n int) {

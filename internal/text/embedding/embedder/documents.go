@@ -25,6 +25,8 @@ type Result struct {
 	Refusal error
 	// Shortened reports that Values is the vector of a beginning of the text.
 	Shortened bool
+	// ReducedBatch is the new size of batches if the request with this text has shown a limit of the service, else 0.
+	ReducedBatch int
 }
 
 // ErrPostponed is wrapped if some texts must be sent again later, while others can be sent now.
@@ -101,15 +103,19 @@ func (s *Set) batches(ctx context.Context, settings *embedding.Settings, jobs []
 
 // batch fills the results of some texts. If the request fails while the probe works, it sends each half by itself.
 func (c caller) batch(ctx context.Context, jobs []*job) error {
+	if len(jobs) > c.size.get() { // it was reduced meanwhile
+		return c.halves(ctx, jobs)
+	}
 	failure, err := c.try(ctx, jobs)
 	if failure == nil || err != nil {
 		return err
 	}
-	if half := len(jobs) / 2; half > 0 {
-		if err := c.batch(ctx, jobs[:half]); err != nil {
-			return err
+	if len(jobs) > 1 {
+		err := c.halves(ctx, jobs)
+		if !isPassing(failure) && !slices.ContainsFunc(jobs, func(j *job) bool { return j.Values == nil || j.Shortened }) {
+			jobs[0].ReducedBatch = cmp.Or(c.size.limit(len(jobs)), jobs[0].ReducedBatch)
 		}
-		return c.batch(ctx, jobs[half:])
+		return err
 	}
 	// The whole text is sent once more, so that a single failure does not shorten it.
 	j := jobs[0]
@@ -127,6 +133,14 @@ func (c caller) batch(ctx context.Context, jobs []*job) error {
 		j.Refusal = failure
 	}
 	return nil
+}
+
+// halves calls batch for each half of at least two texts.
+func (c caller) halves(ctx context.Context, jobs []*job) error {
+	if err := c.batch(ctx, jobs[:len(jobs)/2]); err != nil {
+		return err
+	}
+	return c.batch(ctx, jobs[len(jobs)/2:])
 }
 
 // try sends some texts. It returns their failure if the probe works afterwards, and otherwise an error.

@@ -288,3 +288,35 @@ func TestVoyage(t *testing.T) {
 		wantError(t, err, want)
 	}
 }
+
+func TestLimitOfTextsIsLearned(t *testing.T) {
+	texts := numbered(640, 5)
+	for name, c := range map[string]struct {
+		refuses func([]string) bool
+		reduced []int
+	}{
+		"ten texts":    {func(sent []string) bool { return len(sent) > 10 }, []int{8}},
+		"one bad text": {func(sent []string) bool { return slices.Contains(sent, texts[0]) }, nil},
+	} {
+		var refused atomic.Int64
+		results, err := service(func(_ context.Context, sent []string) int {
+			if c.refuses(sent) {
+				refused.Add(1)
+				return http.StatusBadRequest
+			}
+			return http.StatusOK
+		}).set().Documents(t.Context(), settings, texts)
+		var reduced []int
+		for i, r := range results {
+			if r.ReducedBatch > 0 {
+				reduced = append(reduced, r.ReducedBatch)
+			}
+			if (r.Values == nil) != c.refuses(texts[i:i+1]) {
+				t.Errorf("%s: text %d has the result %+v", name, i, r)
+			}
+		}
+		if err != nil || refused.Load() > 7 || !slices.Equal(reduced, c.reduced) {
+			t.Errorf("%s: %d refused requests, reduced to %v: %v", name, refused.Load(), reduced, err)
+		}
+	}
+}
