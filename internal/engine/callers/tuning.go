@@ -16,9 +16,7 @@ type tunings map[string]searchbox.Tuning
 func tuningsOf(defs []*views.Definition) tunings {
 	all := tunings{}
 	for _, def := range defs {
-		if IsTuned(def) {
-			all[def.Name] = searchbox.NewTuning(def.Tuning())
-		}
+		all[def.Name] = searchbox.NewTuning(def.Tuning())
 	}
 	return all
 }
@@ -41,7 +39,9 @@ func (t tunings) describe() (all []plan.Object) {
 		for _, line := range t[view].Outline() {
 			addSetting(&o, line.Path, line.Text)
 		}
-		all = append(all, o)
+		if len(o.Settings) > 0 {
+			all = append(all, o)
+		}
 	}
 	return all
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
@@ -27,6 +28,7 @@ func spellingCatalogue() (all []product) {
 		8: "Red pen", 9: "Red sofa", 10: "Shoes", 11: "Milk", 12: "New Delhi", 13: "New York", 14: "USB-C adapter", 15: "USB-C keyboard", 16: "Iris bulbs",
 		17: "Crème Brûlée", 18: "Peanut butter", 19: "Butter dish", 20: "Pancake batter", 21: "Cheat sheet", 22: "Холодильник", 23: "A baker's dozen",
 		24: "Cheddar block", 25: "Door lock", 26: "Baby cucumber", 27: "Baby cucumbers",
+		28: "Headphones", 29: "Headphones", 30: "Headphones", 31: "Case for headphnes",
 	} {
 		all = append(all, product{ID: i, Name: name, Price: price("5")})
 	}
@@ -105,6 +107,7 @@ func (m misspeller) run(t *testing.T) {
 		m.want(t, "i*", "all 16 3 4", "")
 	})
 	t.Run("misspelled products", m.misspelledProducts)
+	t.Run("typo of a rare word", m.typoOfARareWord)
 	t.Run("left out", m.leftOut)
 }
 
@@ -128,6 +131,16 @@ func (m misspeller) misspelledProducts(t *testing.T) {
 		wantSame(t, "the first hits of "+typedText, []string{described(answer, ""), answer.Corrected}, []string{"all 151 152 153", ""})
 	}
 	wantSame(t, "the right word under a filter", described(m.find(t, filtered(t, m.text("mozzarella"), "id>=150")), ""), "all 150")
+}
+
+func (m misspeller) typoOfARareWord(t *testing.T) {
+	defer func(was int) { m.box.Tuning.Edition = was }(m.box.Tuning.Edition)
+	m.box.Tuning.Edition = edition.Of2026
+	m.want(t, "headphnes", "all 31", "")
+	m.box.Tuning.Edition = edition.Of2027
+	m.want(t, "headphnes", "all 28 29 30 31", "headphones")
+	m.want(t, "headphones", "all 28 29 30", "")
+	m.want(t, "batter", "all 20", "")
 }
 
 func (m misspeller) leftOut(t *testing.T) {

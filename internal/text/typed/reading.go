@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 )
@@ -78,6 +79,9 @@ const (
 	EnoughMatches = 10
 	// farMore is how many times the documents of a rare word its correction needs.
 	farMore = 10
+	// clearlyMore replaces farMore for a word of longLetters or more, which is seldom one mistake from another word.
+	clearlyMore = 2
+	longLetters = 7
 	// keywordsMax is the length of the texts in which each word matters. A longer one is a sentence.
 	keywordsMax = 5
 	// typosMax is how many words of a text are corrected.
@@ -176,12 +180,20 @@ func (r *reader) doubts(ctx context.Context) (first, further []Doubt, err error)
 			first = append(first, Doubt{Word: at})
 		case !r.isKeywords():
 		case n < EnoughMatches:
-			first, further = append(first, Doubt{Word: at, Least: n * farMore}), append(further, Doubt{Word: at, Least: 1})
+			first, further = append(first, Doubt{Word: at, Least: n * r.factorFor(r.words[at])}), append(further, Doubt{Word: at, Least: 1})
 		default:
 			further = append(further, Doubt{Word: at, Least: n + 1})
 		}
 	}
 	return first[:min(len(first), typosMax)], further, err
+}
+
+// factorFor returns how many times the documents of a rare word its correction needs.
+func (r *reader) factorFor(w word) int64 {
+	if r.in.Edition >= edition.Of2027 && utf8.RuneCountInString(w.Spelling) >= longLetters {
+		return clearlyMore
+	}
+	return farMore
 }
 
 // correct adds the corrections of some words to the reading, unless their synonyms would make the query too large.
