@@ -48,7 +48,7 @@ type rebuildBody struct {
 
 type sinkRebuild struct {
 	State JobState `json:"state" enum:"running,done,failed"`
-	Done  int64    `json:"done" doc:"Documents composed; for a rollback, batches of the journal read."`
+	Done  int64    `json:"done" doc:"Rows read, and at the end documents composed; for a rollback, batches of the journal read."`
 	Total int64    `json:"total" doc:"About how many there are."`
 	Step  string   `json:"step,omitempty" doc:"What it is doing, while it runs: creating, filling, saving the checkpoint, opening, catching up, verifying, preparing the promotion, handing over, saving the live checkpoint, promoting, adopting letters, releasing the journal, retiring."`
 	Error string   `json:"error,omitempty"`

@@ -11,6 +11,7 @@ import (
 )
 
 // Progress receives the progress of a build: the number of root rows that were composed, and about how many there are.
+// The last call of a rebuild has the number of documents twice, which is lower if the view leaves rows out.
 // While an older generation catches up, it counts batches of the journal. It is called by one goroutine.
 type Progress func(done, total int64)
 
@@ -186,7 +187,11 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 	if err := f.pool.drain(); err != nil {
 		return err
 	}
-	report(rows)
+	r.status.change.count(rows, max(rows, total))
+	if settled := f.pool.tally.read(); progress != nil {
+		composed := settled.documents + settled.parked
+		progress(composed, composed)
+	}
 	r.status.change.stepDone()
 	at := snapshot.Progress()
 	at.LSN = max(at.LSN, loaded)

@@ -328,3 +328,16 @@ func TestTableLoadedAgainDuringAFill(t *testing.T) {
 	s.reach(r, pglsn(s.lsn.Load()))
 	wantDocuments(t, sink, s.documents(view))
 }
+
+func TestRebuildCountsDocuments(t *testing.T) {
+	view := compile(t, orderView)
+	s := newSource(t, view)
+	r := s.runner(view, newMemory())
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "draft"), insert(orders, "3", "1", "draft")))
+	var last [2]int64
+	check(t, r.Rebuild(t.Context(), func(done, total int64) { last = [2]int64{done, total} }))
+	if last != [2]int64{1, 1} {
+		t.Errorf("the progress ends with %v, want one document", last)
+	}
+}

@@ -56,6 +56,8 @@ type SinkResult struct {
 	Extra     int64  `json:"extra"`     // should not
 	Different int64  `json:"different"` //
 	Repaired  int64  `json:"repaired"`  // of those
+	// WithoutDocument counts those of Compared that rightly have no document, such as rows that where leaves out.
+	WithoutDocument int64 `json:"without_document,omitempty"`
 	// Unsettled counts documents that changed each time they were compared.
 	Unsettled int64 `json:"unsettled"`
 	// UnsettledIDs are the first of these, in a comparison with a query.

@@ -275,6 +275,9 @@ func (r *run) recordFirst(t task, sink int, s *observation) error {
 	}
 	result.Compared++
 	if !wrong {
+		if s.want == nil {
+			result.WithoutDocument++
+		}
 		return nil
 	}
 	if r.options.Against == AgainstQuery && len(r.suspects[sink]) == suspectsMax {

@@ -307,3 +307,17 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func TestVerifyCountsRowsWithoutADocument(t *testing.T) {
+	c, s := world(t)
+	defs, err := views.Parse("test.yaml", []byte("view: orders\nfrom: public.orders\nfields: [id, status]\nwhere: row.id == 'order 1'\nsearch: {}"))
+	must(t, err)
+	compiled, err := views.Compile(defs, []*row.Schema{orders})
+	must(t, err)
+	c.View, s.bodies = compiled[0], map[string]string{"order 1": document(1), "order 2": document(2)}
+	result, err := Run(t.Context(), c, Options{Rate: fast}, nil)
+	must(t, err)
+	if got := result.Sinks[0]; got.Compared != size || got.WithoutDocument != size-2 || got.Extra != 1 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/verify"
 )
 
 func TestHistoryWithoutChanges(t *testing.T) {
@@ -28,5 +29,14 @@ func TestInitNamesTheKindOfARelation(t *testing.T) {
 		if code != exitBadInput || !strings.Contains(stderr, want) {
 			t.Errorf("exit code %d: %s; want %s", code, stderr, want)
 		}
+	}
+}
+
+func TestVerifyPrintsTheNumberOfDocuments(t *testing.T) {
+	var out strings.Builder
+	sinks := []verify.SinkResult{{Sink: "cache", Compared: 17, WithoutDocument: 14}}
+	new(verifyCmd).printResult(&out, &verifyAnswer{Result: &verify.Result{Sinks: sinks}})
+	if !strings.HasPrefix(out.String(), "cache: 3 documents compared") {
+		t.Errorf("got: %s", &out)
 	}
 }

@@ -132,7 +132,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 	printColumns(w, answer.Result)
 	took := output.Duration(answer.Finished.Sub(answer.Started))
 	for _, s := range answer.Result.Sinks {
-		fmt.Fprintf(w, "%s: %s compared with the %s in %s: ", s.Sink, output.Count(s.Compared, "document", "documents"), answer.Result.Against, took)
+		fmt.Fprintf(w, "%s: %s compared with the %s in %s: ", s.Sink, output.Count(s.Compared-s.WithoutDocument, "document", "documents"), answer.Result.Against, took)
 		switch wrong := s.Missing + s.Extra + s.Different; {
 		case wrong == 0 && len(answer.Result.FieldsWithoutColumn)+len(answer.Result.ColumnsWithoutField) > 0:
 			fmt.Fprint(w, "the other fields are right")
