@@ -52,7 +52,7 @@ func TestDjangoOscar(t *testing.T) {
 	loaded, streamed := rand.Text(), rand.Text() // last names: as random as a hash, but captured
 	s.orm("user", "before", loaded)
 	s.initialize()
-	s.want(t, 0, "Nothing is wrong. Next: lanternist run\n", "check")
+	s.want(t, 0, " notes. Next: lanternist run\n", "check")
 	d := s.start()
 	d.ready()
 

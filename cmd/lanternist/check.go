@@ -106,8 +106,8 @@ func printEditionReport(out io.Writer, r *check.Report, year string) {
 
 // printFindings prints the notes, the problems and the verdict.
 func printFindings(out io.Writer, r *check.Report, next string) {
-	for _, n := range r.Notes {
-		fmt.Fprintf(out, "Note: %s\n   %s\n\n", indent(n.What), indent(n.Fix))
+	for _, group := range groupNotes(r.Notes) {
+		printNotes(out, group)
 	}
 	if len(r.Problems) > 0 {
 		printProblems(out, r.Problems)
@@ -116,7 +116,7 @@ func printFindings(out io.Writer, r *check.Report, next string) {
 	fmt.Fprintln(out, verdict(r, next))
 }
 
-// verdict returns the numbers of problems and warnings. next is appended if there is no problem.
+// verdict returns the numbers of problems and warnings, or else of notes. next is appended if there is no problem.
 func verdict(r *check.Report, next string) string {
 	problems, warnings := 0, 0
 	for _, p := range r.Problems {
@@ -136,6 +136,8 @@ func verdict(r *check.Report, next string) string {
 		return fmt.Sprintf("Found %s. Next: correct the above, and check again", output.Count(problems, "problem", "problems"))
 	case warnings > 0:
 		return fmt.Sprintf("Found no problem, but %s.%s", output.Count(warnings, "warning", "warnings"), next)
+	case len(r.Notes) > 0:
+		return fmt.Sprintf("Found no problem, but %s.%s", output.Count(len(groupNotes(r.Notes)), "note", "notes"), next)
 	}
 	return "Nothing is wrong." + next
 }

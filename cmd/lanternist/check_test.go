@@ -1,18 +1,22 @@
 package main
 
 import (
+	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/plan"
 )
 
 func TestCheckEndsWithItsVerdict(t *testing.T) {
 	problem, warning := kind.Problem{Where: "source", What: "a"}, kind.Problem{Where: "views", What: "b", Warning: true}
 	for want, r := range map[string]*check.Report{
-		"Nothing is wrong. Next: lanternist run":                                   {Plan: &plan.Plan{}, Notes: []kind.Problem{{What: "c", Fix: "d"}}},
+		"Nothing is wrong. Next: lanternist run":                                   {Plan: &plan.Plan{}},
+		"Found no problem, but 1 note. Next: lanternist run":                       {Plan: &plan.Plan{}, Notes: []kind.Problem{{What: "c", Fix: "d"}}},
 		"Found no problem, but 1 warning. Next: lanternist apply":                  {Plan: &plan.Plan{Warnings: []string{"e"}}, Against: check.AgainstDaemon},
 		"Found 1 problem. Next: correct the above, and check again":                {Plan: &plan.Plan{}, Problems: []kind.Problem{problem}},
 		"Found 2 problems and 1 warning. Next: correct the above, and check again": {Problems: []kind.Problem{problem, warning, problem}},
@@ -36,5 +40,24 @@ func TestCheckRefusesFlagsThatConflict(t *testing.T) {
 		if code := realMain(strings.Fields("check "+flags), &out, &out); code != exitBadInput || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: exit code %d: %s", flags, code, out.String())
 		}
+	}
+}
+
+func TestCheckPrintsEachNoteOnce(t *testing.T) {
+	db, dir := devstack.Postgres(t), t.TempDir()
+	t.Setenv("DATABASE_URL", db.URL())
+	for i := range 12 {
+		db.Exec(fmt.Sprintf("CREATE TABLE t%d (id int PRIMARY KEY, price numeric)", i))
+	}
+	runInit(t, dir)
+	args := []string{"check", "--schema-only", "--config", filepath.Join(dir, "lanternist.yaml")}
+	code, text, _ := lanternist(args...)
+	for _, want := range []string{"can differ from SQL", "this matters only", "view t0: NaN", "and 2 more", "Found no problem, but 1 note.\n"} {
+		if code != exitOK || strings.Count(text, want) != 1 {
+			t.Errorf("exit code %d; want %q once:\n%s", code, want, text)
+		}
+	}
+	if _, text, _ = lanternist(append(args, "--json")...); strings.Count(text, "can differ from SQL") != 12 {
+		t.Errorf("want a note for each view:\n%s", text)
 	}
 }

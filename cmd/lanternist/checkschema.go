@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 )
 
-// reasonsShown is how many reasons of one effect are printed. The JSON has all.
+// reasonsShown is how many reasons of one effect, or cases of one note, are printed. The JSON has all.
 const reasonsShown = 10
 
 var outcomeTexts = map[engine.Outcome]string{

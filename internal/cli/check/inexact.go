@@ -18,6 +18,9 @@ func inexactNotes(compiled []*views.View, hasElasticsearch bool) (notes []kind.P
 				Where: "views",
 				What:  fmt.Sprintf("%s: reads of view %s can differ from SQL for %s", list[0].File, v.Name(), describeInexact(list)),
 				Fix:   `this matters only if rows have such values; "Limits of reads" in docs/views/values.md has the fix for each`,
+
+				Shared: "reads of these views can differ from SQL for some values",
+				Own:    fmt.Sprintf("%s: view %s: %s", list[0].File, v.Name(), describeInexact(list)),
 			})
 		}
 	}

@@ -16,6 +16,8 @@ type Problem struct {
 	Warning bool `json:"warning,omitempty"`
 
 	Code string `json:"-"` // of the source or of identity, for internal use
+	// Shared and Own are What in two parts, for a note that many views can have. Check prints Shared only once.
+	Shared, Own string `json:"-"`
 }
 
 // CheckTimeout limits the check of each service.
