@@ -1,6 +1,7 @@
 package cdc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -30,6 +31,8 @@ type tableIdentity struct {
 	deferrable bool   // the primary key
 	index      string // the columns of the replica identity index, quoted; "" without one
 	covers     bool   // that index has the primary key's columns
+	unique     string // without a primary key: the columns of a unique index that could be one, quoted; or ""
+	nullable   bool   // one of those columns
 	keySent    bool   // the publication sends all columns of the key
 	idSent     bool   // the publication sends all columns of the replica identity that it has to send
 }
@@ -48,7 +51,8 @@ func identityProblems(ctx context.Context, conn *pgx.Conn, publication string, t
 	problems := map[uint32]*identityProblem{}
 	var t tableIdentity
 	_, err = pgx.ForEachRow(rows, []any{
-		&t.root, &t.name.Namespace, &t.name.Name, &t.kind, &t.isRoot, &t.setting, &t.key, &t.constraint, &t.deferrable, &t.index, &t.covers, &t.keySent, &t.idSent,
+		&t.root, &t.name.Namespace, &t.name.Name, &t.kind, &t.isRoot, &t.setting, &t.key, &t.constraint, &t.deferrable, &t.index, &t.covers,
+		&t.unique, &t.nullable, &t.keySent, &t.idSent,
 	}, func() error {
 		switch next, have := t.problem(), problems[t.root]; {
 		case next == nil:
@@ -93,6 +97,7 @@ func identityQuery(version int) string {
 	index := func(which string) string {
 		return `LEFT JOIN LATERAL (
 			SELECT i.indimmediate, k.columns, x.relname::text AS name,
+			       EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum = ANY(k.columns) AND NOT a.attnotnull) AS nullable,
 			       (SELECT string_agg(quote_ident(a.attname), ', ' ORDER BY array_position(k.columns, a.attnum))
 			          FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum = ANY(k.columns)) AS names
 			  FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid,
@@ -102,6 +107,7 @@ func identityQuery(version int) string {
 	return withPartitions + `
 		SELECT t.root, n.nspname, c.relname, c.relkind::text, c.oid = t.root, c.relreplident::text, coalesce(pk.names, ''), coalesce(pk.name, ''),
 		       coalesce(NOT pk.indimmediate, false), coalesce(ri.names, ''), coalesce(pk.columns <@ ri.columns, true),
+		       coalesce(uq.names, ''), coalesce(uq.nullable, false),
 		       NOT EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum = ANY(coalesce(pk.columns, ri.columns)) AND NOT ` + published + `),
 		       NOT EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND NOT ` + required + `
 		                      AND CASE c.relreplident WHEN 'f' THEN true WHEN 'd' THEN a.attnum = ANY(pk.columns) ELSE a.attnum = ANY(ri.columns) END)` + wholeRow + `
@@ -110,6 +116,8 @@ func identityQuery(version int) string {
 		  JOIN pg_namespace n ON n.oid = c.relnamespace
 		  ` + index(`i.indisprimary`) + ` pk ON true
 		  ` + index(`i.indisreplident AND i.indisvalid AND i.indisunique AND i.indimmediate AND i.indpred IS NULL`) + ` ri ON true
+		  ` + index(`pk.name IS NULL AND i.indisvalid AND i.indisunique AND i.indimmediate AND i.indpred IS NULL AND i.indexprs IS NULL
+		             ORDER BY nullable, i.indnkeyatts, x.relname`) + ` uq ON true
 		  ` + join + `
 		 WHERE $2::text IS NOT NULL
 		 ORDER BY t.root, c.oid <> t.root, n.nspname, c.relname`
@@ -127,7 +135,10 @@ func (t *tableIdentity) problem() *identityProblem {
 	case t.isRoot && (t.key == "" && t.index == "" || !t.keySent):
 		p.code = "table-key"
 		p.what = fmt.Sprintf("%s has no primary key among its captured columns, and no replica identity index: its rows cannot be told apart", t.name)
-		p.fix = fmt.Sprintf("ALTER TABLE %s ADD PRIMARY KEY (…);", table)
+		p.fix = fmt.Sprintf("ALTER TABLE %s ADD PRIMARY KEY (%s);", table, cmp.Or(t.unique, "…"))
+		if t.nullable {
+			p.fix += " -- these columns then refuse null"
+		}
 	case t.isRoot && t.deferrable && t.kind == "p":
 		p.code = "table-key"
 		p.what = fmt.Sprintf("the primary key of %s is deferrable: two rows can have the same key within a transaction, and the server does not use it as replica identity", t.name)
@@ -169,7 +180,7 @@ func (t *tableIdentity) refused() bool {
 }
 
 // Uncapturable returns, by OID, why tables cannot be captured: their rows cannot be told apart, or the server would
-// refuse their application's updates and deletes.
+// refuse their application's updates and deletes. Each reason ends with its fix.
 func Uncapturable(ctx context.Context, conn *pgx.Conn, tables []*row.Schema) (map[uint32]string, error) {
 	var oids []uint32
 	for _, s := range tables {
@@ -181,7 +192,7 @@ func Uncapturable(ctx context.Context, conn *pgx.Conn, tables []*row.Schema) (ma
 	}
 	reasons := map[uint32]string{}
 	for oid, p := range problems {
-		reasons[oid] = p.what
+		reasons[oid] = p.what + "; fix: " + p.fix
 	}
 	return reasons, nil
 }
