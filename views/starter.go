@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -40,6 +42,12 @@ type StarterOptions struct {
 	Roots []*row.Schema
 	// Elasticsearch and Redis are set if these engines are configured. Default: Postgres holds the views.
 	Elasticsearch, Redis bool
+	// Named reports whether the user has asked for a table. Without Roots, each such table gets a view. It may be nil.
+	Named func(*row.Schema) bool
+	// OneToOne has the keys whose columns are unique. The referencing row becomes an object, and not a list.
+	OneToOne []ForeignKey
+	// Edition is that of the configuration. From 2027 on, views need no "values: sql", and tables of codes get no view.
+	Edition int
 }
 
 // Starter guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
@@ -55,7 +63,7 @@ func Starter(schemas []*row.Schema, keys []ForeignKey) []StarterView {
 func StarterWith(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (list []StarterView, used []*row.Schema) {
 	g := newGuesser(schemas, keys, o)
 	for _, s := range schemas {
-		if len(s.Key) == 0 || g.lean && !slices.Contains(o.Roots, s) || !g.lean && g.isDetail(s) {
+		if !g.getsView(s) {
 			continue
 		}
 		name := viewNameFor(s)
@@ -98,10 +106,20 @@ func newGuesser(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) *gue
 	return g
 }
 
-// isDetail reports whether a table references others and no other references it.
+func (g *guesser) getsView(s *row.Schema) bool {
+	switch {
+	case len(s.Key) == 0:
+		return false
+	case g.lean:
+		return slices.Contains(g.options.Roots, s)
+	}
+	return g.options.Named != nil && g.options.Named(s) || !g.isDetail(s) && !g.hasCodes(s.QualifiedName())
+}
+
+// isDetail reports whether a table references others, apart from tables of codes, and no other references it.
 func (g *guesser) isDetail(s *row.Schema) bool {
 	joinsTwo := func(fk ForeignKey) bool {
-		return fk.Table != fk.RefTable && g.byName[fk.Table] != nil && g.byName[fk.RefTable] != nil
+		return fk.Table != fk.RefTable && g.byName[fk.Table] != nil && g.byName[fk.RefTable] != nil && !g.hasCodes(fk.RefTable)
 	}
 	return slices.ContainsFunc(g.outgoing[s.QualifiedName()], joinsTwo) && !slices.ContainsFunc(g.incoming[s.QualifiedName()], joinsTwo)
 }
@@ -110,12 +128,15 @@ func (g *guesser) isDetail(s *row.Schema) bool {
 func (g *guesser) view(name string, s *row.Schema) []byte {
 	g.out.Reset()
 	g.used[s], g.lists = true, nil
-	g.line(0, "# %s, one document for each row of %s. Guessed from the tables: take out what you do not need.", name, s.QualifiedName())
+	g.line(0, "# %s, one JSON object for each row of %s. Guessed from the tables: take out what you do not need.", name, s.QualifiedName())
 	if g.lean {
-		g.line(0, "# To use a join that is a comment, remove the # and make sure that source.tables has its table.")
+		g.line(0, "# To use a join that is a comment, remove the # and make sure that lanternist.yaml lists its table.")
 	}
 	g.line(0, "view: %s", name)
 	g.line(0, "from: %s", yamlWord(s.QualifiedName()))
+	if g.options.Edition < edition.Of2027 {
+		g.line(0, "values: sql   # compare and sort as Postgres does")
+	}
 	g.line(0, "fields:")
 	taken := map[string]bool{}
 	var found []string // columns by which documents can be looked up
@@ -135,7 +156,7 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 	for _, fk := range g.incoming[s.QualifiedName()] {
 		g.many(s, fk, best, taken)
 	}
-	g.line(0, "# where: \"row.%s != null\"      # CEL: only rows for which it is true have a document", s.Columns[s.Key[0]].Name)
+	g.line(0, "# where: \"row.%s != null\"      # keeps only the rows for which this is true", s.Columns[s.Key[0]].Name)
 	g.alphabetical(shown)
 	g.engines(found)
 	return []byte(g.out.String())
@@ -171,7 +192,7 @@ func (g *guesser) line(indent int, format string, args ...any) {
 }
 
 // column writes a field for a column, and reports whether it did. Unless the column is part of the key, one that may
-// hold a secret, binary data, or personal data in a list, is written as a comment.
+// hold a secret, a file, or personal data in a list, is written as a comment.
 func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]bool) (written bool) {
 	c, isKey := s.Columns[at], slices.Contains(s.Key, at)
 	name := strings.ReplaceAll(c.Name, ".", "_")
@@ -198,6 +219,9 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 	case c.Type.Class == row.Bytea:
 		g.line(indent, "# %s      # %s", text, c.Type.Name)
 		return false
+	case starter.HoldsFile(s, c):
+		g.line(indent, "# %s      # may hold a file", text)
+		return false
 	}
 	g.line(indent, "%s", text)
 	return true
@@ -207,7 +231,7 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 func (g *guesser) one(indent int, s *row.Schema, fk ForeignKey, taken map[string]bool) {
 	target := g.byName[fk.RefTable]
 	if target == nil {
-		g.line(indent, "# %s is not captured, or has no key", fk.RefTable)
+		g.line(indent, "# %s is not among the tables that are read", fk.RefTable)
 		return
 	}
 	name := target.Name
@@ -249,15 +273,22 @@ func (g *guesser) whyNotListed(root, child *row.Schema, fk ForeignKey, best []*r
 	switch {
 	case g.isAboutPeople(root, child, fk):
 		return "personal data"
+	case g.lean && !slices.Contains(best, child) && g.isOneToOne(fk):
+		return "optional"
 	case g.lean && !slices.Contains(best, child):
 		return "optional; may be long"
+	case g.isOneToOne(fk):
 	case !g.lean && !g.isDetail(child) && !isPart(child, root):
-		return "may be long: " + child.QualifiedName() + " has a view of its own"
+		return "may be long: " + child.QualifiedName() + " has a file of its own"
 	}
 	return ""
 }
 
-// many writes a list of the rows that point to this one. best is the result of bestLists.
+func (g *guesser) isOneToOne(fk ForeignKey) bool {
+	return slices.ContainsFunc(g.options.OneToOne, func(k ForeignKey) bool { return k.Table == fk.Table && slices.Equal(k.Columns, fk.Columns) })
+}
+
+// many writes a list of the rows that point to this one, or an object if only one can. best is the result of bestLists.
 func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken map[string]bool) {
 	child := g.byName[fk.Table]
 	if child == nil {
@@ -265,20 +296,35 @@ func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken m
 	}
 	name := child.Name
 	if taken[name] && len(fk.Columns) > 0 {
-		name += "_by_" + joinName(fk.Columns[0], s.Name)
+		name += "_by_" + starter.JoinName(fk.Columns[len(fk.Columns)-1], s.Name)
 	}
 	name = freeName(strings.ReplaceAll(name, ".", "_"), taken)
 	pairs, why := joinPairs(child, fk.Columns, s, fk.RefColumns)
+	isList, kind, limit := !g.isOneToOne(fk), "one", ""
+	if isList {
+		kind, limit = "many", fmt.Sprintf("limit: %d, ", starterRows)
+	}
 	if why = cmp.Or(why, g.whyNotListed(s, child, fk, best)); why != "" {
-		g.line(1, "# %s: {many: %s, on: {%s}, limit: %d, fields: {%s}}      # %s", yamlWord(name), yamlWord(fk.Table), pairs,
-			starterRows, briefFields(child, child.Columns, fk.Columns), why)
+		g.line(1, "# %s: {%s: %s, on: {%s}, %sfields: {%s}}      # %s", yamlWord(name), kind, yamlWord(fk.Table), pairs,
+			limit, briefFields(child, child.Columns, fk.Columns), why)
 		return
 	}
-	g.used[child], g.lists = true, append(g.lists, fk.Table)
+	g.used[child] = true
 	g.line(1, "%s:", yamlWord(name))
-	g.line(2, "many: %s", yamlWord(fk.Table))
+	g.line(2, "%s: %s", kind, yamlWord(fk.Table))
 	g.line(2, "on: {%s}", pairs)
+	if !isList {
+		g.childFields(child, fk)
+		return
+	}
+	g.lists = append(g.lists, fk.Table)
 	g.line(2, "limit: %d      # counts and sums are over all rows", starterRows)
+	g.childFields(child, fk)
+	g.line(1, "%s: {count: %s}", yamlWord(freeName(name+"_count", taken)), yamlWord(name))
+}
+
+// childFields writes the fields of a row that references the root by fk.
+func (g *guesser) childFields(child *row.Schema, fk ForeignKey) {
 	g.line(2, "fields:")
 	inner, empty := map[string]bool{}, true
 	for i, c := range child.Columns {
@@ -295,7 +341,6 @@ func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken m
 			g.one(inList, child, other, inner)
 		}
 	}
-	g.line(1, "%s: {count: %s}", yamlWord(freeName(name+"_count", taken)), yamlWord(name))
 }
 
 // pointsAway reports whether a column is a foreign key by itself.
@@ -333,7 +378,7 @@ func briefFields(s *row.Schema, columns []row.Column, without []string) string {
 	for _, c := range columns {
 		switch {
 		case len(names) == starterColumns, slices.Contains(without, c.Name), strings.Contains(c.Name, "."):
-		case c.Type.Class == row.Bytea, c.Type.Class == row.JSON, isSecret(s, c):
+		case starter.HoldsFile(s, c), c.Type.Class == row.JSON, isSecret(s, c):
 		default:
 			names = append(names, yamlWord(c.Name)+": ")
 		}

@@ -5,41 +5,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
+	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
 )
 
-// joinName names the object that a foreign key's column points to: "customer_id", "customerId", "customerID" and
-// "id_customer" give "customer". A lower-case "genreid" gives "genre" only if the table that it points to has that
-// name, or its plural.
-func joinName(column, table string) string {
-	for _, suffix := range []string{"_id", "_ID", "_Id", "_uuid", "_fk", "_fkey", "-id", " id"} {
-		if stem, ok := strings.CutSuffix(column, suffix); ok && stem != "" {
-			return stem
-		}
-	}
-	for _, suffix := range []string{"Id", "ID", "Uuid", "UUID"} {
-		if stem, ok := strings.CutSuffix(column, suffix); ok && stem != "" && unicode.IsLower(rune(stem[len(stem)-1])) {
-			return stem
-		}
-	}
-	if stem, ok := strings.CutPrefix(column, "id_"); ok && stem != "" {
-		return stem
-	}
-	if stem, ok := strings.CutSuffix(column, "id"); ok && stem != "" {
-		plurals := []string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}
-		if slices.Contains(plurals, strings.ToLower(table)) {
-			return stem
-		}
-	}
-	return column
-}
-
-// joinedName returns joinName, with "_row" added if a field already has that name: the column "owner" references the
-// row "owner_row".
+// joinedName returns starter.JoinName, with "_row" added if a field already has that name: the column "owner"
+// references the row "owner_row".
 func joinedName(column, table string, taken map[string]bool) string {
-	name := joinName(column, table)
+	name := starter.JoinName(column, table)
 	if taken[strings.ReplaceAll(name, ".", "_")] {
 		name += "_row"
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -65,4 +66,17 @@ func SecretColumns(s *row.Schema) []string {
 		}
 	}
 	return names
+}
+
+// codeTable matches the words of a table's name that indicate a list of allowed values.
+var codeTable = regexp.MustCompile(`\b(type|status(es)?|state|kind|format|packaging|priorit(y|ie)|gender|language|locale|script|` +
+	`countr(y|ie)|currenc(y|ie)|unit|reason|allowed value)s?$`)
+
+// hasCodes reports whether a table only lists the values that columns of other tables can have, as order_status does.
+// Such a table references only others of its kind.
+func (g *guesser) hasCodes(table string) bool {
+	isOther := func(table string) bool { return !codeTable.MatchString(spacedWords(table)) }
+	return g.options.Edition >= edition.Of2027 && !isOther(table) &&
+		slices.ContainsFunc(g.incoming[table], func(fk ForeignKey) bool { return g.byName[fk.Table] != nil && isOther(fk.Table) }) &&
+		!slices.ContainsFunc(g.outgoing[table], func(fk ForeignKey) bool { return isOther(fk.RefTable) && !namesEditor(fk) })
 }

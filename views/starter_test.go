@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -165,7 +166,7 @@ func TestJoinName(t *testing.T) {
 		{"ORDER_ID", "orders", "ORDER"}, {"id_country", "countries", "country"}, {"author_uuid", "users", "author"}, {"genreid", "genre", "genre"},
 		{"created_by", "users", "created_by"}, {"paid", "payments", "paid"}, {"UUID", "things", "UUID"}, {"id", "people", "id"}, {"_id", "people", "_id"}, {"Id", "people", "Id"},
 	} {
-		if got := joinName(c[0], c[1]); got != c[2] {
+		if got := starter.JoinName(c[0], c[1]); got != c[2] {
 			t.Errorf("the column %s that points to %s gives %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/demo"
@@ -82,7 +83,10 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 		found.roots, found.others = views.CentralTables(found.tables, found.keys)
 	}
 	search, cache := c.sinkURLs()
-	starters, used := views.StarterWith(found.tables, found.keys, views.StarterOptions{Roots: found.roots, Elasticsearch: search != "", Redis: cache != ""})
+	starters, used := views.StarterWith(found.tables, found.keys, views.StarterOptions{
+		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne,
+		Edition: edition.Of2027, Elasticsearch: search != "", Redis: cache != "",
+	})
 	found.captured = slices.DeleteFunc(slices.Clone(found.tables), func(s *row.Schema) bool {
 		return len(found.roots) > 0 && !slices.Contains(used, s) && !found.named(s)
 	})
@@ -95,7 +99,15 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 	for _, s := range starters {
 		fmt.Fprintf(out, "  %s\n", filepath.Join(c.Dir, "views", s.Name+".yaml"))
 	}
-	c.reportDetails(out, found, starters)
+	if len(found.roots) == 0 && len(starters) < len(found.captured) {
+		fmt.Fprintln(out, "The other tables are only joined. To give one a view of its own, name it in --tables.")
+	}
+	if err := c.compile(starters, found.captured); err != nil {
+		printList(out, "Correct or delete these lines of the views:", strings.Split(err.Error(), "\n"))
+	}
+	if len(found.refused) > 0 {
+		printList(out, "Tables that cannot be captured as they are:", found.refused)
+	}
 	if len(found.leftOut) > 0 {
 		printList(out, "Tables that are left out. To capture one all the same, name it: --tables public.*,SCHEMA.TABLE", found.leftOut)
 	}
@@ -114,39 +126,24 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 	}
 }
 
-// reportDetails prints the tables that --tables names and that got no view, and the command that writes views for them.
-func (c *initCmd) reportDetails(out io.Writer, found *starterSource, starters []views.StarterView) {
-	if len(c.Views) > 0 {
-		return
-	}
-	var lines []string
-	var roots []*row.Schema
-	for _, s := range found.tables {
-		if slices.ContainsFunc(starters, func(v views.StarterView) bool { return v.Table == s.QualifiedName() }) {
-			roots = append(roots, s)
-		} else if found.named(s) {
-			roots, lines = append(roots, s), append(lines, s.QualifiedName()+": "+placeOfDetail(s.QualifiedName(), found.keys, starters))
+// compile returns the problems that the written views have in the edition of the configuration.
+func (c *initCmd) compile(starters []views.StarterView, tables []*row.Schema) error {
+	var all []*views.Definition
+	for _, s := range starters {
+		file := filepath.Join(c.Dir, "views", s.Name+".yaml")
+		text, err := os.ReadFile(file) // it has a line for editors, which s.Text lacks
+		if err != nil {
+			return err
 		}
-	}
-	if len(lines) == 0 {
-		return
-	}
-	printList(out, "Tables without a view of their own, because they reference another table and no captured table references them:", lines)
-	fmt.Fprintf(out, "To give each a view: %s\n", escape.Line(fmt.Sprintf("%s --tables %s --views %s", c.commandAgain(),
-		commandArgument(strings.Join(c.Tables, ",")), commandArgument(strings.Join(tableNames(roots), ",")))))
-}
-
-// placeOfDetail describes in which views the rows of a table are a list.
-func placeOfDetail(table string, keys []views.ForeignKey, starters []views.StarterView) string {
-	var places []string
-	for _, v := range starters {
-		if slices.Contains(v.Lists, table) {
-			places = append(places, "a list in the view "+v.Name)
-		} else if slices.ContainsFunc(keys, func(k views.ForeignKey) bool { return k.Table == table && k.RefTable == v.Table }) {
-			places = append(places, "a commented-out list in the view "+v.Name)
+		defs, err := views.Parse(file, text)
+		if err != nil {
+			return err
 		}
+		defs[0].UseEdition(edition.Of2027)
+		all = append(all, defs[0])
 	}
-	return strings.Join(places, ", ")
+	_, err := views.Compile(all, tables)
+	return err
 }
 
 // commandAgain returns the command that overwrites the files, without the flags that choose tables.

@@ -106,25 +106,61 @@ func TestInitRefusesAPooler(t *testing.T) {
 	}
 }
 
-func TestInitExplainsANamedTableWithoutAView(t *testing.T) {
+func TestInitWritesAViewOfEachNamedTable(t *testing.T) {
 	db := devstack.Postgres(t)
 	t.Setenv("DATABASE_URL", db.URL())
 	db.Exec(`CREATE TABLE customers (id int PRIMARY KEY, name text);
-		CREATE TABLE orders (id int PRIMARY KEY, customer_id int REFERENCES customers);
-		CREATE TABLE addresses (id int PRIMARY KEY, customer_id int REFERENCES customers, street text, email text)`)
-	dir := t.TempDir()
-	got := runInit(t, dir, "--tables", "orders,customers,addresses")
-	for _, want := range []string{"public.orders: a list in the view customers\n", "public.addresses: a commented-out list in the view customers\n"} {
-		if !strings.Contains(got.stdout, want) || len(got.views) != 1 {
-			t.Errorf("%d views; want one, and %q:\n%s", len(got.views), want, got.stdout)
-		}
-	}
-	_, flags, _ := strings.Cut(got.stdout, "To give each a view: lanternist init --force --dir "+commandArgument(dir))
-	flags, _, _ = strings.Cut(flags, "\n")
-	if got = runInit(t, dir, strings.Fields("--force"+flags)...); len(got.views) != 3 || strings.Contains(got.stdout, "without a view") {
-		t.Errorf("with%s:\n%s", flags, got.stdout)
-	}
-	if got = runInit(t, t.TempDir()); strings.Contains(got.stdout, "without a view") {
+		CREATE TABLE orders (id int PRIMARY KEY, customer_id int REFERENCES customers)`)
+	runInit(t, t.TempDir(), "--tables", "orders,customers").want(t, "orders customers", "customers orders")
+	got := runInit(t, t.TempDir())
+	if got.want(t, "customers orders", "customers"); !strings.Contains(got.stdout, "name it in --tables") {
 		t.Errorf("without --tables:\n%s", got.stdout)
 	}
+}
+
+func TestInitGuessesObjectsFilesAndCodes(t *testing.T) {
+	db := devstack.Postgres(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE "DocumentData" (id int PRIMARY KEY, data text, "initialData" text);
+		CREATE TABLE ticket_status (id int PRIMARY KEY, name text, parent int REFERENCES ticket_status);
+		CREATE TABLE tickets (id int PRIMARY KEY, status_id int REFERENCES ticket_status);
+		CREATE TABLE documents (id int PRIMARY KEY, content text, signed_pdf text, file_id int REFERENCES "DocumentData");
+		CREATE TABLE meta (id int PRIMARY KEY, document_id int UNIQUE REFERENCES documents, zone text);
+		CREATE TABLE pages (document_id int REFERENCES documents, n int, PRIMARY KEY (document_id, n))`)
+	got := runInit(t, t.TempDir())
+	got.want(t, "DocumentData documents meta pages ticket_status tickets", "documentdata documents tickets")
+	all := got.views["documentdata"] + got.views["documents"] + got.views["tickets"]
+	for text, want := range map[string]bool{
+		"one: public.meta": true, "many: public.pages": true, "one: public.ticket_status": true, "content:": true,
+		"meta_count": false, "data:": false, "initialData": false, "signed_pdf": false, "values:": false,
+	} {
+		if strings.Contains(all, text) != want {
+			t.Errorf("the views have %q: %t, want %t\n%s", text, !want, want, all)
+		}
+	}
+}
+
+func TestInitAndCheckNameTheKeyToAdd(t *testing.T) {
+	db, dir := devstack.Postgres(t), t.TempDir()
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE posts (id int PRIMARY KEY);
+		CREATE TABLE post_tags (post int NOT NULL REFERENCES posts, tag text NOT NULL, slug text UNIQUE, UNIQUE (post, tag));
+		CREATE UNIQUE INDEX ON post_tags (post) WHERE tag = 'main';
+		CREATE UNIQUE INDEX ON post_tags (lower(slug));
+		CREATE TABLE loose ("Code" text UNIQUE)`)
+	const fix = `ALTER TABLE "public"."post_tags" ADD PRIMARY KEY (post, tag);` + "\n"
+	got := runInit(t, dir, "--tables", "posts,post_tags,loose").stdout
+	if !strings.Contains(got, fix) || !strings.Contains(got, `("Code"); -- these columns then refuse null`) || strings.Contains(got, "name it") {
+		t.Errorf("init prints:\n%s", got)
+	}
+	file := filepath.Join(dir, "lanternist.yaml")
+	text := strings.Replace(string(readFile(t, file)), "  tables:\n", "  tables:\n    - post_tags\n", 1)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, got, _ := lanternist("check", "--config", file); !strings.Contains(got, fix) {
+		t.Errorf("check prints:\n%s", got)
+	}
+	db.Exec(fix)
+	runInit(t, t.TempDir()).want(t, "post_tags posts", "posts")
 }

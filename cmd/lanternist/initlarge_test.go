@@ -51,8 +51,8 @@ type initialized struct {
 func runInit(t *testing.T, dir string, flags ...string) initialized {
 	t.Helper()
 	code, stdout, stderr := lanternist(append([]string{"init", "--dir", dir}, flags...)...)
-	if code != exitOK {
-		t.Fatalf("init %v: exit code %d\n%s", flags, code, stderr)
+	if code != exitOK || strings.Contains(stdout, "Correct or delete") {
+		t.Fatalf("init %v: exit code %d\n%s%s", flags, code, stdout, stderr)
 	}
 	file := filepath.Join(dir, "lanternist.yaml")
 	cfg, err := config.Load(file)

@@ -23,7 +23,9 @@ type starterSource struct {
 	roots    []*row.Schema // the tables that get a view, if not all do
 	others   []*row.Schema // after roots, the best candidates for views
 	keys     []views.ForeignKey
-	leftOut  []string               // tables that are not captured, with the reason
+	oneToOne []views.ForeignKey     // the keys whose columns are unique
+	leftOut  []string               // tables that are captured only if a flag names them, with the reason
+	refused  []string               // tables that cannot be captured, with the reason
 	named    func(*row.Schema) bool // reports whether a flag names a table
 }
 
@@ -56,12 +58,15 @@ func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 	}
 	for _, k := range keys {
 		found.keys = append(found.keys, views.ForeignKey{Table: k.Table, Columns: k.Columns, RefTable: k.References, RefColumns: k.ReferencedColumns})
+		if k.Unique {
+			found.oneToOne = append(found.oneToOne, found.keys[len(found.keys)-1])
+		}
 	}
 	if err := c.choose(ctx, conn, found, tables); err != nil {
 		return nil, err
 	}
 	if len(found.tables) == 0 {
-		return nil, badInput(fmt.Errorf("no table that can be captured matches %s\n%s", strings.Join(patterns, ", "), strings.Join(found.leftOut, "\n")))
+		return nil, badInput(fmt.Errorf("no table that can be captured matches %s\n%s", strings.Join(patterns, ", "), strings.Join(slices.Concat(found.refused, found.leftOut), "\n")))
 	}
 	return found, nil
 }
@@ -111,19 +116,19 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 	}
 	var problems []error
 	for _, s := range tables {
-		why := ""
+		why, list := "", &found.refused
 		switch {
 		case kinds[s.OID] != "":
 			why = "it is " + kinds[s.OID] + ", and Postgres sends only the changes of its own tables; name the tables that it reads"
+		case refused[s.OID] != "":
+			why = strings.Replace(refused[s.OID], s.QualifiedName()+" has", "it has", 1)
 		case len(s.Key) == 0:
 			why = "it has no primary key"
-		case refused[s.OID] != "":
-			why = refused[s.OID]
 		case found.named(s):
 		case extensions[s.OID] != "":
-			why = "it belongs to the extension " + extensions[s.OID]
+			why, list = "it belongs to the extension "+extensions[s.OID], &found.leftOut
 		default:
-			why = views.Unsuitable(s)
+			why, list = views.Unsuitable(s), &found.leftOut
 		}
 		switch {
 		case why == "" && isRoot(s):
@@ -133,7 +138,7 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 		case isRoot(s) && found.named(s):
 			problems = append(problems, fmt.Errorf("--views: %s cannot have a view: %s", s.QualifiedName(), why))
 		default:
-			found.leftOut = append(found.leftOut, s.QualifiedName()+": "+why)
+			*list = append(*list, s.QualifiedName()+": "+why)
 		}
 	}
 	if len(problems) > 0 {

@@ -1,4 +1,4 @@
-# categories, one document for each row of public.categories. Guessed from the tables: take out what you do not need.
+# categories, one JSON object for each row of public.categories. Guessed from the tables: take out what you do not need.
 view: categories
 from: public.categories
 values: sql   # compare and sort as Postgres does
@@ -7,14 +7,14 @@ fields:
   name:
   parent_id:
   parent: {one: public.categories, on: {id: parent_id}, fields: {id: , name: , parent_id: }}
-  # products: {many: public.products, on: {category_id: id}, limit: 100, fields: {id: , sku: , name: , weight: , code: }}      # may be long: public.products has a view of its own
-  # categories: {many: public.categories, on: {parent_id: id}, limit: 100, fields: {id: , name: }}      # may be long: public.categories has a view of its own
-# where: "row.id != null"      # CEL: only rows for which it is true have a document
+  # products: {many: public.products, on: {category_id: id}, limit: 100, fields: {id: , sku: , name: , weight: , code: }}      # may be long: public.products has a file of its own
+  # categories: {many: public.categories, on: {parent_id: id}, limit: 100, fields: {id: , name: }}      # may be long: public.categories has a file of its own
+# where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {lookups: [parent_id]}      # into Postgres, found by id and by these
 ---
-# customers, one document for each row of public.customers. Guessed from the tables: take out what you do not need.
+# customers, one JSON object for each row of public.customers. Guessed from the tables: take out what you do not need.
 view: customers
 from: public.customers
 values: sql   # compare and sort as Postgres does
@@ -24,13 +24,13 @@ fields:
   country:
   email:
   vip:
-  # orders: {many: public.orders, on: {customer_id: id}, limit: 100, fields: {id: , status: , total: , created_at: , tags: }}      # may be long: public.orders has a view of its own
-# where: "row.id != null"      # CEL: only rows for which it is true have a document
+  # orders: {many: public.orders, on: {customer_id: id}, limit: 100, fields: {id: , status: , total: , created_at: , tags: }}      # may be long: public.orders has a file of its own
+# where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {}      # into Postgres, found by id
 ---
-# orders, one document for each row of public.orders. Guessed from the tables: take out what you do not need.
+# orders, one JSON object for each row of public.orders. Guessed from the tables: take out what you do not need.
 view: orders
 from: public.orders
 values: sql   # compare and sort as Postgres does
@@ -64,13 +64,13 @@ fields:
       id:
       amount:
       paid_at:
-      # public.accounts is not captured, or has no key
+      # public.accounts is not among the tables that are read
   payments_count: {count: payments}
-# where: "row.id != null"      # CEL: only rows for which it is true have a document
+# where: "row.id != null"      # keeps only the rows for which this is true
 search: {}      # into Postgres, found by words and filters
 cache: {lookups: [customer_id]}      # into Postgres, found by id and by these
 ---
-# products, one document for each row of public.products. Guessed from the tables: take out what you do not need.
+# products, one JSON object for each row of public.products. Guessed from the tables: take out what you do not need.
 view: products
 from: public.products
 values: sql   # compare and sort as Postgres does
@@ -83,7 +83,7 @@ fields:
   code:
   category: {one: public.categories, on: {id: category_id}, fields: {id: , name: , parent_id: }}
   # order_items: {many: public.order_items, on: {product_id: id}, limit: 100, fields: {order_id: , line_no: , qty: , price: , discount: }}      # personal data
-# where: "row.id != null"      # CEL: only rows for which it is true have a document
+# where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {lookups: [category_id]}      # into Postgres, found by id and by these

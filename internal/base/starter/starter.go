@@ -1,4 +1,5 @@
 // Package starter has the settings that `lanternist init` writes. Tests take their configuration from the same code.
+// It also has the guesses about fields that init shares with the console's designer.
 package starter
 
 import (
