@@ -6,11 +6,14 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -49,6 +52,11 @@ type viewPlanner interface {
 	Plan(v *views.View, rows map[uint32]int64) *plan.Plan // rows has the sizes of its tables, by OID
 }
 
+// editionSource is a Designer that knows the edition of the configuration.
+type editionSource interface {
+	Edition() int
+}
+
 // designRoutes answers requests for tables and previews, and saves views.
 type designRoutes struct {
 	designer Designer
@@ -67,6 +75,7 @@ type tablesBody struct {
 	Tables   []tableEntry `json:"tables"`
 	Sections []string     `json:"sections" doc:"The sections for sinks that a view can have."`
 	Editable bool         `json:"editable" doc:"Views can be saved: views.editable is set."`
+	Edition  int          `json:"edition,omitempty" doc:"The edition of views that name none. Absent for 2026."`
 	Notes    []string     `json:"notes,omitempty" doc:"Why foreign keys are missing."`
 }
 
@@ -75,6 +84,7 @@ type tableEntry struct {
 	Columns     []SchemaColumn `json:"columns"`
 	Key         []string       `json:"key"`
 	Secret      []string       `json:"secret,omitempty" doc:"Columns whose names suggest passwords or keys."`
+	Files       []string       `json:"files,omitempty" doc:"Columns that are binary, or whose names suggest stored files."`
 	ForeignKeys []foreignKey   `json:"foreign_keys"`
 }
 
@@ -83,6 +93,7 @@ type foreignKey struct {
 	References string   `json:"references" doc:"The table that the columns point at. It may not be captured."`
 	To         []string `json:"to" doc:"The columns that they point at."`
 	Unique     bool     `json:"unique,omitempty" doc:"At most one row points at each row."`
+	Field      string   `json:"field,omitempty" doc:"The name that lanternist init gives to the referenced row."`
 }
 
 type saveViewInput struct {
@@ -138,6 +149,9 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 		return nil, noDesigner()
 	}
 	body := tablesBody{Tables: []tableEntry{}, Sections: s.designer.Sections(), Editable: s.designer.Editable()}
+	if source, ok := s.designer.(editionSource); ok {
+		body.Edition = source.Edition()
+	}
 	keys, err := s.designer.ForeignKeys(ctx)
 	if err != nil && ctx.Err() == nil {
 		s.log.Warn("foreign keys not read", "error", err)
@@ -145,7 +159,10 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 	}
 	for _, table := range s.designer.Tables() {
 		entry := tableEntry{Table: table.QualifiedName(), Secret: views.SecretColumns(table), Key: []string{}, ForeignKeys: []foreignKey{}}
-		for _, c := range table.Columns {
+		for i, c := range table.Columns {
+			if starter.HoldsFile(table, c) && !slices.Contains(table.Key, i) {
+				entry.Files = append(entry.Files, c.Name)
+			}
 			entry.Columns = append(entry.Columns, SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})
 		}
 		for _, i := range table.Key {
@@ -153,12 +170,20 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 		}
 		for _, k := range keys {
 			if k.Table == entry.Table {
-				entry.ForeignKeys = append(entry.ForeignKeys, foreignKey{k.Columns, k.References, k.ReferencedColumns, k.Unique})
+				entry.ForeignKeys = append(entry.ForeignKeys, foreignKeyOf(k))
 			}
 		}
 		body.Tables = append(body.Tables, entry)
 	}
 	return &tablesOutput{Body: body}, nil
+}
+
+func foreignKeyOf(k cdc.ForeignKey) foreignKey {
+	_, field, _ := strings.Cut(k.References, ".")
+	if n := len(k.Columns); n > 0 {
+		field = starter.JoinName(k.Columns[n-1], field)
+	}
+	return foreignKey{k.Columns, k.References, k.ReferencedColumns, k.Unique, field}
 }
 
 func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveViewOutput, error) {

@@ -128,6 +128,9 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 	return plan.New(deployed, &wanted, plan.Options{})
 }
 
+// Edition returns the edition of views that name none, or 0.
+func (d *designer) Edition() int { return cmp.Or(d.host.state.get().config, d.host.Config).Edition }
+
 func (d *designer) Editable() bool { return d.host.Config.Views.Editable }
 
 func (d *designer) Save(view, text string, replace bool) (string, error) {

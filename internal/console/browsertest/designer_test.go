@@ -165,6 +165,27 @@ func TestDesignerWithManyTables(t *testing.T) {
 	u.screenshot("many-schemas", 1280)
 }
 
+func TestDesignerWritesLikeInit(t *testing.T) {
+	testplan.Subject(t, "console")
+	program := findChromium(t)
+	const schema = `CREATE TABLE teams (id int PRIMARY KEY, scan bytea, rules_pdf text);
+		CREATE TABLE games (id int PRIMARY KEY, "guestId" int REFERENCES teams, host int REFERENCES teams)`
+	u := &user{t, deployWith(t, shop.Size{Customers: 5, Products: 5, Orders: 5}, "", schema, nil), startChromium(t, program)}
+	defer u.finish()
+	u.signIn()
+	u.open("designer", "Designer")
+	u.choose("One document for each row of", "games")
+	u.see(".join", "guest one", "host_row one")
+	u.choose("One document for each row of", "teams")
+	u.see(".join", "games many", "games_by_host many")
+	u.await(yamlHas("from: public.teams\nfields:\n  id:\nsearch:"))
+
+	// Without an edition in the configuration, the view names it.
+	u.await(`import("./parts/draft.js").then(({draftOf, yamlOf}) => {
+		window.written = yamlOf(draftOf({table: "public.t", columns: [{name: "id"}]}, []));
+	}) && Boolean(window.written?.includes("\nedition: 2027\n"))`)
+}
+
 // noBrokenWord is a condition: no word in a table or a list is split between lines.
 const noBrokenWord = `[...document.querySelectorAll("td, td *, .list a *")].flatMap((e) => [...e.childNodes])
 	.filter((node) => node.nodeType === Node.TEXT_NODE)

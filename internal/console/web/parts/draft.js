@@ -70,19 +70,21 @@ export function columnField(column, fields) {
   return key === column ? { key, text: `${scalar(key)}:\n` } : inline(key, [["column", column]]);
 }
 
-/** Returns fields for a table's columns, except secret ones and those in `without`. */
+/** Returns fields for a table's columns, except secrets, files and those in `without`. */
 function defaultFields(table, without = []) {
-  const left = [...(table.secret ?? []), ...without];
+  const left = [...(table.secret ?? []), ...(table.files ?? []), ...without];
   const names = table.columns.map((column) => column.name).filter((name) => !left.includes(name));
   return (names.length ? names : table.key).reduce((fields, name) => [...fields, columnField(name, fields)], []);
 }
 
 export const suggestedName = (table) => `${bareName(table).toLowerCase().replace(/\W/g, "_")}_view`;
 
-export function draftOf(table, sections) {
+/** Returns a new view. It has the edition that `lanternist init` writes, also if the configuration names none. */
+export function draftOf(table, sections, edition) {
+  const own = edition ? [] : [{ key: "edition", value: "2027", text: "edition: 2027\n" }];
   const fields = { key: "fields", members: defaultFields(table) };
   const sinks = sections.map((key) => inline(key, []));
-  return { members: [leaf("view", suggestedName(table.table)), leaf("from", table.table), fields, ...sinks] };
+  return { members: [leaf("view", suggestedName(table.table)), leaf("from", table.table), ...own, fields, ...sinks] };
 }
 
 /** Returns the field for a join. table is the joined one. */
@@ -122,14 +124,15 @@ export function joinsOf(table, tables) {
   const joins = [];
   const pairs = (joined, own) => joined.map((column, i) => [column, own[i]]);
   const captured = (key) => tables.some((other) => other.table === key.references);
+  const taken = (name) => [...table.columns, ...joins].some((other) => other.name === name && !other.through);
+  const free = (name, suffix) => (taken(name) ? name + suffix : name); // as in `lanternist init`
+  const stem = (key) => key.field ?? bareName(key.references); // an older leader of a cluster sends no field
   const add = (name, kind, other, on, through, to) => {
     const id = joinID(other, on, through, to);
-    if (table.columns.some((column) => column.name === name)) name += kind === "one" ? "_row" : "_rows";
     if (!joins.some((join) => join.id === id)) joins.push({ id, name, kind, table: other, on, through, to });
   };
   for (const key of table.foreign_keys.filter(captured)) {
-    const name = key.columns.length === 1 ? key.columns[0].replace(/(.)_id$/, "$1") : bareName(key.references);
-    add(name, "one", key.references, pairs(key.to, key.columns));
+    add(free(stem(key), "_row"), "one", key.references, pairs(key.to, key.columns));
   }
   const incoming = tables.flatMap((other) =>
     other.foreign_keys.filter((key) => key.references === table.table).map((key) => [other, key]),
@@ -137,10 +140,11 @@ export function joinsOf(table, tables) {
   for (const [link, key] of incoming.filter(([other]) => isLink(other))) {
     const far = link.foreign_keys.find((other) => other !== key);
     const [on, to] = [pairs(key.columns, key.to), pairs(far.to, far.columns)];
-    if (captured(far)) add(bareName(far.references), "many", far.references, on, link.table, to);
+    if (captured(far)) add(free(bareName(far.references), "_rows"), "many", far.references, on, link.table, to);
   }
   for (const [other, key] of incoming) {
-    add(bareName(other.table), key.unique ? "one" : "many", other.table, pairs(key.columns, key.to));
+    const name = free(bareName(other.table), `_by_${stem(key)}`);
+    add(name, key.unique ? "one" : "many", other.table, pairs(key.columns, key.to));
   }
   return joins;
 }
