@@ -118,10 +118,10 @@ func TestApply(t *testing.T) {
 func (in *installation) refused(d *daemon) {
 	in.t.Helper()
 	original := in.configuration()
-	in.configure(original, "public.shipments", "public.shipments, public.missing")
+	in.configure(original, "public.shipments", "public.shipments, lanternist.missing")
 	in.put("review", strings.Replace(reviewView, "stars: ", "starz: ", 1))
 	code, stdout, stderr := in.run("apply")
-	if code != 2 || !mentions(stdout+stderr, "public.missing", "public.reviews") {
+	if code != 2 || !mentions(stdout+stderr, "lanternist.missing", "public.reviews") {
 		in.t.Errorf("apply exited with %d:\n%s%s", code, stdout, stderr)
 	}
 	in.drop("review")

@@ -27,7 +27,8 @@ views: [views/*.yaml]
 	s.writeVerbatim("views/book.yaml", []byte(mirrorBookView+"values: sql\n"))
 	d := s.running()
 	s.readBook(fromSink)
-	s.want(t, 0, "2027\n  sync with ids waits for the sink\n\n", "check", "--edition", "2027")
+	s.want(t, 0, "2027\n  apply lets files wait", "check", "--edition", "2027")          // no setting comes before it
+	s.want(t, 0, "  sync with ids waits for the sink\n\n", "check", "--edition", "2027") // and no view after it
 	d.stop()
 
 	configure("", "", "edition: 2027")

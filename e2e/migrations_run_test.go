@@ -280,7 +280,7 @@ func (r *migrationRun) await(fault migrationFault, try func() error) (final erro
 
 func (r *migrationRun) apply(f migrationgen.Files) error {
 	r.writeFiles(f)
-	if code, stdout, stderr := r.in.run("apply", "--wait"); code != 0 {
+	if code, stdout, stderr := r.in.run("apply", "--wait"); code != 0 || strings.Contains(stdout, "Waiting for a migration") {
 		return fmt.Errorf("%w: apply exited with %d:\n%s%s", faultFailedFix, code, stdout, stderr)
 	}
 	return nil

@@ -19,7 +19,7 @@ DEFINITIONS. A YAML file has a process in each document:
 - rows: {NAME: {SCHEMA.TABLE: key}}: rows that are read from the mirror when a call is made. A value in body or with may be rows.NAME.COLUMN; no event stores it. A key of several columns is a list. A missing row refuses the call.
 - versions: {TYPE: number}: the versions of contracts that the definition is written for. Events are cast to them, and emitted in them.
 - start_from: end (default) or beginning: where a new process begins to read the journal.
-- values: sql refuses a key that is a column whose equal values can look different, such as citext. Write it in new files.
+- values: sql refuses a key that is a column whose equal values can look different, such as citext. The edition 2027 implies it.
 
 A STATE has
 - do: an action that runs when the state is entered.

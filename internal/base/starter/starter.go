@@ -1,4 +1,4 @@
-// Package starter has the settings that `lanternist init` writes. Tests take their configuration from the same code.
+// Package starter has the settings that `lanternist init` writes.
 // It also has the guesses about fields that init shares with the console's designer.
 package starter
 

@@ -60,6 +60,10 @@ func changedBehavior(now, then *config.Config) (changes []string) {
 	if then.Edition < edition.Of2027 {
 		return changes
 	}
+	if then.Source.Follows() {
+		changes = append(changes, "apply lets files wait that name missing tables or columns, and claims outlast a dropped table for access.max_staleness")
+	}
+	changes = append(changes, "a search for typed text corrects more typos of rare, long words")
 	if now.HTTP.WaitFor == "mirror" {
 		changes = append(changes, "sync with ids waits for the sink")
 	}

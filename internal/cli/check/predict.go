@@ -73,7 +73,7 @@ func judge(p engine.Prediction) []kind.Problem {
 	fails := p.Apply.Is(engine.ViewPauses) || p.Apply.Is(engine.ViewRefused)
 	switch {
 	case pauses && !fails && p.Edited:
-		return problem("pauses between the migration and `lanternist apply`", "apply directly after the migration; until then reads with a token wait", true)
+		return problem("pauses between the migration and `lanternist apply`", "apply before the migration if the daemon takes the files, or else directly after it; reads with a token wait during a pause", true)
 	case pauses && len(p.Migration.Tenants) > 0:
 		return problem("pauses for the tenants "+strings.Join(p.Migration.Tenants, ", "), p.Migration.Fix, false)
 	case pauses:
@@ -88,18 +88,15 @@ func judge(p engine.Prediction) []kind.Problem {
 
 // effectsOnReaders returns notes on what readers notice of a migration.
 func effectsOnReaders(cfg *config.Config, p engine.Prediction) (notes []kind.Problem) {
-	note := func(what string) {
-		notes = append(notes, kind.Problem{Where: "migration", What: fmt.Sprintf(what, p.View)})
+	note := func(what, fix string) {
+		notes = append(notes, kind.Problem{Where: "migration", What: fmt.Sprintf(what, p.View), Fix: fix})
 	}
 	pauses, rebuilt := p.Migration.Is(engine.ViewPauses), p.Migration.Is(engine.ViewRebuilt)
 	if rebuilt {
-		note("reads of view %s with a token wait until it is rebuilt, or fail with 504")
+		note("reads of view %s with a token wait until it is rebuilt, or fail with 504", "let clients repeat such reads")
 	}
 	if (pauses || rebuilt) && callers.GivesClaims(cfg, p.View) {
-		note("end users get their claims from view %s; until it continues, they may get 503 for every view")
-	}
-	if pauses && p.Edited && p.Apply.Is(engine.ViewRebuilt) && follow.Awaits(cfg) {
-		note("if the files are applied before the migration, view %s switches by itself")
+		note("end users get their claims from view %s; until it continues, they may get 503 for every view", `see "When claims are not available" in docs/access/claims.md`)
 	}
 	return notes
 }
