@@ -94,7 +94,7 @@ func TestRedesignUnderTraffic(t *testing.T) {
 	in.want(t, 0, "view duty is not built until", "status")
 	in.choresAfter("ALTER TABLE chores RENAME kind TO sort; UPDATE chores SET title = 'still served'", c, http.StatusOK, "still served")
 	in.choresAfter("ALTER TABLE chores RENAME sort TO kind", c, http.StatusOK, "still served")
-	in.redesignCrews(c, dropOldCrews)
+	in.redesignCrews(c, dropOldCrews+"; CREATE TABLE berths (crew bigint, sailor uuid PRIMARY KEY)") // the old view would fit it
 	stop()
 	d.stop()
 }
@@ -199,7 +199,14 @@ func TestApplyChangesExclusions(t *testing.T) {
 
 	f.database.Exec("ALTER TABLE spare DROP pin")
 	f.edit(", public.spare.pin", "")
+	var reading errgroup.Group
+	conn, xid := f.database.Conn(t.Context()), ""
+	tx, err := conn.Begin(t.Context())
+	check(t, err)
+	check(t, tx.QueryRow(t.Context(), "UPDATE items SET b = 9 RETURNING pg_current_xact_id()::text").Scan(&xid))
+	reading.Go(func() error { return f.viewAnswers("", http.StatusOK, `"b":9`, "v/1?wait=30s&after=xid:"+xid) })
 	f.want(t, 0, "no longer excluded", "apply", "--wait")
+	check(t, errors.Join(tx.Commit(t.Context()), reading.Wait()))
 	f.want(t, 0, "Nothing to do", "apply")
 	f.shows("1", `"a":5`)
 	f.wantGeneration(1)

@@ -37,6 +37,8 @@ type Config struct {
 	Policy func(view string) *rules.Policy
 	// MaxStaleness returns how old documents may be for a caller whose rule compares rows. Default, or 0: no bound.
 	MaxStaleness func() time.Duration
+	// Reopens reports that another Server follows at once in the Lobby. That one then answers the waiting reads. Optional.
+	Reopens func() bool
 	// Ages has what earlier servers of the process knew for that bound. Default: none.
 	Ages *Ages
 	// Tuning returns the current synonyms and other settings of a view's searches. Default: no view has any.

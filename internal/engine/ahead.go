@@ -228,7 +228,7 @@ func waitWarnings(now *state, ps *pauser) (warnings []string) {
 		}
 	}
 	for _, v := range now.filter(func(v deployedView) bool { return v.ahead != nil && v.wanted == nil }) {
-		warnings = append(warnings, fmt.Sprintf("view %s is not built until its file fits the captured tables: %s; %s", v.name, ps.shorten(v.ahead.Problem), follow.AheadFix))
+		warnings = append(warnings, fmt.Sprintf("view %s is not built %s", v.name, ps.shorten(v.ahead.Until())))
 	}
 	return warnings
 }

@@ -51,6 +51,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	lineage := n.source.Lineage()
 	cfg.Epoch, cfg.Deployment = lineage.Epoch, lineage.Deployment
 	cfg.Embed = n.options.embedders.Query
+	cfg.Reopens = func() bool { return n.options.carriedApply() != nil }
 	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
 	check := verifier{
 		cfg: n.cfg, log: n.log, stores: n.stores, state: n.state, source: n.source, ask: n.capture.Reader.RequestPosition,

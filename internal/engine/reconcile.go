@@ -14,8 +14,8 @@ const (
 var rules = []func(*reconciler, *state) []step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
+	compileAhead,                   // when tables have changed, and a file waits; its earlier definition need not follow then
 	(*reconciler).compileChanged,   // when a table of the view has changed
-	compileAhead,                   // when a file does not fit the tables, and these have changed
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
 	(*reconciler).addProjectors,    // when the mirror has the view's indexes
 	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view

@@ -85,7 +85,7 @@ func (p *runner) Status() projectors.Status {
 	if list := p.differences.Load(); list != nil {
 		s.Warnings = append(slices.Clip(s.Warnings), *list...)
 	}
-	if p.access != nil && s.Generation != 0 {
+	if p.access != nil && s.Generation != 0 && !p.access.StandsIn(p.view().Declared()) {
 		if why := p.access.PolicyOf(s.View).Affected(p.view().Declared()); why != "" {
 			s.Warnings = append(slices.Clip(s.Warnings), "end users may get 503, or what the earlier version showed them, until a generation of the view's file is live: "+why)
 		}

@@ -27,8 +27,11 @@ type Ahead struct {
 }
 
 // Warning returns the text for the status of a view that is served.
-func (a *Ahead) Warning() string {
-	return fmt.Sprintf("the view keeps its earlier definition until its file fits the captured tables: %s; %s", a.Problem, AheadFix)
+func (a *Ahead) Warning() string { return "the view keeps its earlier definition " + a.Until() }
+
+// Until returns what the file waits for, and the fix, on one line.
+func (a *Ahead) Until() string {
+	return fmt.Sprintf("until its file fits the captured tables: %s; %s", strings.ReplaceAll(a.Problem, "\n", "; "), AheadFix)
 }
 
 // AheadFix is the advice for a file that waits.
