@@ -123,7 +123,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	change.Begin = func(ctx context.Context) error {
 		defer n.reconciler.steps.wake()
 		err := n.begin(ctx, t, p)
-		if err == nil && !n.source.Excludes(t.sinks) {
+		if err == nil && !capture.SameExclusions(n.cfg, t.sinks) {
 			n.options.carried.Store(a)
 		}
 		return err
@@ -218,7 +218,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
 	add(err)
 	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
-	if !n.source.Excludes(&merged) {
+	if !capture.SameExclusions(n.cfg, &merged) {
 		add(n.checkReopen(&merged, tables, usable))
 	}
 	compiled, served, err := n.compileFiles(ctx, t, usable)

@@ -33,7 +33,7 @@ type begunApply struct {
 // changeOf returns the part of an apply that follows Daemon.begin.
 func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
 	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		if n.source.Excludes(a.target.sinks) {
+		if capture.SameExclusions(n.cfg, a.target.sinks) {
 			return n.reconciler.apply(ctx, a.target, a.options, newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps))
 		}
 		close(n.reopen) // Prepare allows no second change
@@ -49,7 +49,8 @@ func (n *Daemon) resumeApply(ctx context.Context) error {
 		return nil
 	}
 	n.options.carried.Store(nil)
-	if l := n.options.leader; l != nil && (len(l.settings.get().stored.Target.Differences(a.target.files.Target)) > 0 || !n.source.Excludes(a.target.sinks)) {
+	if l := n.options.leader; l != nil && (len(l.settings.get().stored.Target.Differences(a.target.files.Target)) > 0 ||
+		!capture.SameExclusions(n.cfg, a.target.sinks)) {
 		return nil // another leader has applied other files since
 	}
 	n.resumed.Store(a)

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 )
 
 // Load reads and registers the definitions of the named tables.
@@ -76,7 +77,7 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	var names []string
-	hadName := s.tablesByName(lost)
+	hadName := tablesByName(s.stores.Registry, lost)
 	for _, name := range configured {
 		now, err := cdc.CurrentName(ctx, conn, name, hadName[name])
 		if err != nil {
@@ -118,12 +119,12 @@ func (s *Source) WithoutAwaited(ctx context.Context, names []string) (present, a
 
 // tablesByName returns, for each name, the OIDs of the tables that ever had it while they were captured. Lost and
 // ended tables have the OID 0.
-func (s *Source) tablesByName(lost []uint32) map[string][]uint32 {
+func tablesByName(registry *schemas.Registry, lost []uint32) map[string][]uint32 {
 	oids := map[string][]uint32{}
-	for _, latest := range s.stores.Registry.Tables() {
-		for _, t := range s.stores.Registry.Versions(latest.OID) {
+	for _, latest := range registry.Tables() {
+		for _, t := range registry.Versions(latest.OID) {
 			oid := t.OID
-			if s.stores.Registry.Ended(t) || slices.Contains(lost, oid) {
+			if registry.Ended(t) || slices.Contains(lost, oid) {
 				oid = 0
 			}
 			if name := t.QualifiedName(); !slices.Contains(oids[name], oid) {

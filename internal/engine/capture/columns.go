@@ -58,12 +58,12 @@ func StoredColumns(ctx context.Context, cfg *config.Config) (memory *cdc.ColumnM
 	return memory, err
 }
 
-// Excludes reports whether a configuration excludes the same columns as the running one.
-func (s *Source) Excludes(next *config.Config) bool {
+// SameExclusions reports whether two configurations exclude the same columns.
+func SameExclusions(a, b *config.Config) bool {
 	set := func(c *config.Config) []string {
 		return slices.Compact(slices.Sorted(slices.Values(c.Source.ExcludeColumns)))
 	}
-	return slices.Equal(set(s.cfg), set(next))
+	return slices.Equal(set(a), set(b))
 }
 
 // CheckChange returns an error during an outage, or if a start would refuse the excluded columns of a configuration. It
@@ -72,7 +72,7 @@ func (s *Source) CheckChange(ctx context.Context, next *config.Config) (_ *cdc.C
 	if s.outage.Load() != nil {
 		return nil, errors.New("the daemon does not read the source now; see: lanternist status")
 	}
-	if s.Excludes(next) {
+	if SameExclusions(s.cfg, next) {
 		return s.columns, nil
 	}
 	source := SourceConfig(next)
