@@ -26,6 +26,9 @@ func RunQuery(ctx context.Context, stored Stored, q Query, rate int, progress fu
 	if err != nil {
 		return nil, err
 	}
+	if _, err := stored.Describe(ctx, 0); err != nil { // a missing view or daemon is reported before the source is asked
+		return nil, err
+	}
 	lsn, err := cdc.FlushLSN(ctx, q.Source)
 	if err != nil {
 		return nil, err
