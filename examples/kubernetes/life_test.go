@@ -74,16 +74,16 @@ func TestLifeOfOnePod(t *testing.T) {
 	p.expect(order, http.StatusOK, "Harbor Inn")
 
 	t.Log("a view has a mistake")
-	c.edit(viewFile, "{name: }", "{name: , contry: }")
+	c.edit(viewFile, "{name: }", "{name: , country: {colum: country}}")
 	mistaken := c.render("--set=apply.awaitFiles=1ms")
 	job := p.job(mistaken)
 	job.run(1, "the daemon's files differ", job.Args...)
 	p.mountConfigMap(mistaken)
-	job.run(2, "contry", job.Args...)
+	job.run(2, "colum", job.Args...)
 	job.run(2, "positive duration", "apply", "--await-files=-1s")
 
 	t.Log("the next upgrade corrects it")
-	c.edit(viewFile, "contry", "country")
+	c.edit(viewFile, "colum:", "column:")
 	upgrade(t, c.render(), p)
 	p.expect(order, http.StatusOK, `"country":"US"`)
 
