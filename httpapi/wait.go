@@ -332,8 +332,8 @@ func (w *waiter) resolve(ctx context.Context, p Projector, token Token) (pglogre
 
 // unfinished returns the problem of a transaction that did not end in time. p may be nil.
 func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error {
-	if !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
-		return problem(codeClientGone, "the client has gone")
+	if refused := w.refusal(ctx, projectors.Status{}, context.Cause(ctx)); refused != nil {
+		return refused.retryAfter(time.Second)
 	}
 	late := problem(codeTokenNotReached, "transaction %d has not ended in time", token.XID).retryAfter(time.Second)
 	if late.Wanted = token.String(); p == nil {
