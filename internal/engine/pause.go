@@ -143,7 +143,7 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint str
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
 		return []string{"its migration has run; the view continues when its new generation is built"}, ""
-	case deployed.lacksCorrection(v):
+	case deployed.lacksCorrection(v) && (follow.Awaits(ps.cfg) || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
 		return []string{"its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}, ""
 	}
@@ -153,6 +153,12 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint str
 		reasons = follow.StillBlocking(reasons, why)
 	}
 	return reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != "")
+}
+
+// hasShiftedMoney reports whether a table has money without two decimals. Releases showed all such values wrongly, so
+// its views do not continue in any edition.
+func hasShiftedMoney(s *row.Schema) bool {
+	return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Type.Element().Shift != 0 })
 }
 
 // onDefinition is called with each new definition before a row of it is stored. Views that do not fit it are then
