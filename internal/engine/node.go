@@ -46,6 +46,7 @@ type nodeParts struct {
 	embedders *embedder.Set
 
 	sinkReader atomic.Pointer[sinkreader.Reader] // nil if none is open
+	started    atomic.Bool                       // a reader has tried all views once
 }
 
 // node is a daemon in a cluster. It is a follower until it holds the duty cluster.Source, and then the leader until it
@@ -127,7 +128,7 @@ func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
 	}
 	n.front, err = front.Listen(context.WithoutCancel(ctx), api, front.Options{
 		Member: n.member, CAFile: cfg.Path(cfg.Cluster.CAFile), StepDown: n.stepDown, Refusing: n.settings.access.differs,
-		Digest: func() string { return n.settings.get().sum },
+		Digest: func() string { return n.settings.get().sum }, Starting: n.isStarting,
 	}, n.log)
 	if err != nil {
 		return err

@@ -63,6 +63,14 @@ func (r *nodeReader) update(ctx context.Context) error {
 	return nil
 }
 
+// isStarting implements front.Options.Starting. A node that may not read the sinks forwards all reads.
+func (n *nodeParts) isStarting() bool {
+	if r := n.sinkReader.Load(); !n.started.Load() && r != nil && r.HasTriedAll() {
+		n.started.Store(true)
+	}
+	return !n.started.Load() && n.settings.get().mayRead()
+}
+
 // mayRead reports whether the settings are good enough to read the sinks. New settings reach the nodes' files one by one,
 // and reads depend on few of them.
 func (s *settingsState) mayRead() bool {

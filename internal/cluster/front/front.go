@@ -37,6 +37,9 @@ type Options struct {
 	Digest func() string
 	// Refusing returns why the node refuses its clients, or "". The node is not ready meanwhile. It does no I/O.
 	Refusing func() string
+	// Starting reports whether the node has yet to look up its views in the sinks. A follower is not ready meanwhile,
+	// because a rolling restart would stop the only node that can read them. It does no I/O.
+	Starting func() bool
 	// StepDown releases the leader's duty for a node, or for any node if to is "". With adopt, it stores the digest of
 	// that node. It is called on the leader, or with adopt on the node to if no leader is alive. A refusal is a
 	// *httpapi.RefusedError.

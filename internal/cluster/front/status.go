@@ -68,6 +68,14 @@ func (f *Front) NotReady(forReads bool) []string {
 		}
 	}
 	s := f.state.Load()
+	if f.options.Starting != nil && f.options.Starting() && !s.leads() {
+		return append(s.withoutLeader(), "the node has not looked up all views in the sinks yet")
+	}
+	return s.viewsNotReady(forReads)
+}
+
+// viewsNotReady is NotReady for a node that has started.
+func (s *state) viewsNotReady(forReads bool) []string {
 	var reasons []string
 	readable, own := false, false
 	for _, view := range s.views() {

@@ -62,6 +62,17 @@ func TestReadiness(t *testing.T) {
 	a.send("GET /v1/views/orders/1").want(t, 200)
 }
 
+func TestStartingFollowerIsNotReady(t *testing.T) {
+	w := newWorld(t)
+	w.options.Starting = func() bool { return true }
+	a, b := w.node("a"), w.node("b")
+	a.lead()
+	a.send("GET /readyz?for=reads").want(t, 200)
+	b.send("GET /readyz?for=reads").want(t, 503, "has not looked up all views")
+	b.front.SetReader(sinks{}) // one view is not enough
+	b.send("GET /readyz?for=takeover").want(t, 503, "has not looked up all views")
+}
+
 func TestStepDown(t *testing.T) {
 	const path = "POST /v1/cluster/step-down"
 	w := newWorld(t)

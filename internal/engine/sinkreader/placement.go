@@ -38,6 +38,7 @@ func (r reason) Error() string { return string(r) }
 
 const (
 	errNotAsked      reason = "its sink has not answered yet"
+	errNoTables      reason = "the definitions of its tables have not been read"
 	errNoAnswer      reason = "its sink does not answer"
 	errNotBuilt      reason = "it has no documents"
 	errOutdated      reason = "its documents belong to another journal or another history of the source"
@@ -122,6 +123,9 @@ func (p *placement) isRenewed(ctx context.Context, v *views.View) bool {
 // because a store remembers what the former generation has shown.
 func (p *placement) switchTo(ctx context.Context, info projectors.Info, record *identity.Record) error {
 	compiled, err := p.compile(ctx, info)
+	if errors.Is(err, errNoTables) {
+		return err
+	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNotCompilable, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -152,6 +153,13 @@ func (r *Reader) Views() ([]string, bool) {
 		return c.names, true
 	}
 	return nil, false
+}
+
+// HasTriedAll reports whether every view has been looked up in its sinks, with or without success. Until then, reads
+// depend on the control store.
+func (r *Reader) HasTriedAll() bool {
+	c := r.catalog.Load()
+	return c != nil && !slices.ContainsFunc(c.names, func(name string) bool { return c.views[name].isUntried() })
 }
 
 // View returns a view that has documents in a sink, or nil.

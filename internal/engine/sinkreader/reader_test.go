@@ -57,6 +57,16 @@ type failing struct {
 	control.Store
 	away   atomic.Bool
 	missed atomic.Int64
+
+	listsFail atomic.Bool
+}
+
+func (f *failing) List(ctx context.Context, prefix string, visit func(string, []byte) error) error {
+	if f.listsFail.Load() {
+		f.missed.Add(1)
+		return errors.New("the state database is away")
+	}
+	return f.Store.List(ctx, prefix, visit)
 }
 
 func (f *failing) Get(ctx context.Context, key string) ([]byte, bool, error) {
@@ -219,6 +229,29 @@ func (w *world) awaitUnreadable(why reason) {
 		}
 		return nil
 	})
+}
+
+func TestStateFailsDuringTheStart(t *testing.T) {
+	w := newWorld(t, false)
+	if w.reader.HasTriedAll() {
+		t.Error("the reader has tried views that it does not know")
+	}
+	w.read.listsFail.Store(true)
+	w.apply(plain)
+	devstack.Eventually(t, 30*time.Second, func() error {
+		if w.read.missed.Load() < 2 {
+			return errors.New("the tables were not asked for twice")
+		}
+		return nil
+	})
+	if w.reader.HasTriedAll() {
+		t.Error("the reader has tried a view without its tables")
+	}
+	w.read.listsFail.Store(false)
+	w.awaitUnreadable(errNotBuilt)
+	if !w.reader.HasTriedAll() {
+		t.Error("a view without documents delays the start")
+	}
 }
 
 func TestFollowsViews(t *testing.T) {

@@ -54,15 +54,18 @@ func (c *tableCache) expire() {
 func (c *tableCache) compile(ctx context.Context, def *views.Definition, built projectors.Info) (*views.View, error) {
 	registry, err := c.open(ctx)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", errNoTables, err)
 	}
 	compiled, err := compileBuilt(def, catalogOf(registry, nil), built)
 	if err == nil {
 		return compiled, nil
 	}
 	text, ok, readErr := c.store.Get(ctx, shared.KeyAccepted+def.Name)
-	if readErr != nil || !ok {
-		return nil, cmp.Or(readErr, err)
+	if readErr != nil {
+		return nil, fmt.Errorf("%w: %w", errNoTables, readErr)
+	}
+	if !ok {
+		return nil, err
 	}
 	var accepted shared.Acceptance
 	if err := json.Unmarshal(text, &accepted); err != nil {

@@ -2,6 +2,7 @@ package sinkreader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -133,6 +134,19 @@ func (v *view) unreadable() string {
 		}
 	}
 	return ""
+}
+
+// isUntried reports whether the view has not been looked up in each of its sinks.
+func (v *view) isUntried() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if len(v.placements) == 0 {
+		return v.problem == nil || errors.Is(v.problem, errNoTables)
+	}
+	return slices.ContainsFunc(v.placements, func(p *placement) bool {
+		why := reason(p.unreadable())
+		return why == errNotAsked || why == errNoTables
+	})
 }
 
 // needsHolder implements Reader.NeedsHolder.
