@@ -23,7 +23,7 @@ func TestFaultLateOldWrite(t *testing.T) {
 	result := faults.Cause(t, faults.Fault{
 		ID: "late-old-write", Area: "Sinks",
 		Fault: "A daemon that was replaced while it was paused wakes up with an old write to make, the document was deleted meanwhile, and the shard has restarted",
-		Promise: "The document does not come back: a process that has not been the journal's only writer a few seconds ago asks the journal before it writes, " +
+		Promise: "The document does not come back: a process that has not been the journal's only writer a moment ago asks the journal before it writes, " +
 			"and stops when another one has appended.",
 		Answer: "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
 	})

@@ -17,12 +17,12 @@ type Forgetful interface {
 }
 
 // aloneShare is how many times within Forgetful.Remembers the journal is asked whether this process is still its
-// writer.
-const aloneShare = 4
+// writer. A shard of Elasticsearch can forget at any time, so its share must be shorter than the start of a successor.
+const aloneShare = 100
 
 // writerCheck keeps a process that was paused, and replaced meanwhile, from writing. After the time for which the sink
 // remembers deletions, it could not tell such a write from a newer one. A process may write if it was the journal's
-// only writer within the last quarter of that time; otherwise the journal is asked. It is safe for concurrent use.
+// only writer within the last share of that time; otherwise the journal is asked. It is safe for concurrent use.
 type writerCheck struct {
 	mu sync.Mutex
 	at time.Time // when the journal last confirmed that this process is its only writer

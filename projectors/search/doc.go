@@ -11,7 +11,7 @@
 // Invariants:
 //   - A write carries the journal offset as an external version (external_gte). An older write changes nothing, and a
 //     deleted document does not come back while Elasticsearch remembers the deletion. It can forget deletions at any
-//     time, because it keeps them in memory only. So package projectors checks the journal every few seconds for
+//     time, because it keeps them in memory only. So package projectors checks the journal before it writes for
 //     another process that has replaced this one (Store.Remembers), and a Write that was paused for longer sends
 //     nothing more.
 //   - In a cluster, the writers' alias names the term, and Store.Fence replaces it. A bulk request that Elasticsearch
