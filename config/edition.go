@@ -21,7 +21,10 @@ func LoadInEdition(file string, year int) (*Config, error) {
 
 // applyEdition sets the defaults of the file's edition that differ from those of SetDefaults.
 func (p *parser) applyEdition(root *yaml.Node, c *Config) {
-	c.Edition = cmp.Or(p.edition, c.Edition, edition.Of2026)
+	if n := yamlfile.Find(root, edition.Key); n == nil || !yamlfile.IsText(n) {
+		c.Edition = edition.Of2026
+	}
+	c.Edition = cmp.Or(p.edition, c.Edition)
 	if _, err := edition.Parse(strconv.Itoa(c.Edition)); err != nil {
 		p.add(p.line(edition.Key), "%v", err)
 	}

@@ -11,6 +11,7 @@ func TestEditionChoosesDefaults(t *testing.T) {
 		"":              "0 evolve exit sink false 50000 50ms",
 		"edition: 2026": "0 evolve exit sink false 50000 50ms",
 		"edition: 2027": "2027 follow recover mirror true 1000000 10s",
+		"edition: 0":    "edition must be 2027",
 		"edition: 2028": "edition must be 2027",
 
 		"edition: 2027\nmirror: {index_columns: }\nprojectors: {backoff_max: 2s}": "true 1000000 2s",
