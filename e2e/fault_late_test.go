@@ -47,6 +47,9 @@ func TestFaultLateOldWrite(t *testing.T) {
 	}
 	database.Exec("UPDATE ledger SET serial = 2, body = 'late' WHERE id = 1")
 	first.reachIn("/v1/views/ledger/none", in.position())
+	if !first.AwaitLog(readyWithin, "msg=retrying projector=ledger.search") { // so that it is between two attempts
+		t.Fatalf("the first daemon has not tried to write:\n%s", first.Tail(20))
+	}
 	first.signal(syscall.SIGSTOP)
 	if err := source.Refuse(); err != nil { // so that the slot does not stop it either
 		t.Fatal(err)
