@@ -3,7 +3,6 @@ package asof
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/row"
@@ -72,28 +72,17 @@ func (r *Record) key() string { return recordPrefix + r.Name }
 
 func (s *Service) save(ctx context.Context, r *Record) error {
 	r.Format = recordFormat
-	text, err := json.Marshal(r)
-	if err != nil {
-		return fmt.Errorf("encode record of view %s: %w", r.Name, err)
-	}
-	if err := s.Control.Put(ctx, r.key(), text); err != nil {
-		return fmt.Errorf("write record of view %s: %w", r.Name, err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, s.Control, r.key(), r)
 }
 
 // Records reads what a control store has of views as of moments, by name.
 func Records(ctx context.Context, store control.Store) ([]Record, error) {
 	var records []Record
-	err := store.List(ctx, recordPrefix, func(key string, value []byte) error {
-		var r Record
-		if err := json.Unmarshal(value, &r); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
+	err := jsonrecord.Each(ctx, store, recordPrefix, recordFormat, func(name string, r *Record) error {
+		if key := recordPrefix + name; r.Format == 0 || r.key() != key {
+			return fmt.Errorf("%s is damaged: it has format %d and the view %q", key, r.Format, r.Name)
 		}
-		if r.Format != recordFormat || r.key() != key {
-			return fmt.Errorf("%s: format %d of view %q, this version reads %d", key, r.Format, r.Name, recordFormat)
-		}
-		records = append(records, r)
+		records = append(records, *r)
 		return nil
 	})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -43,11 +45,11 @@ type columnState struct {
 // ReadColumnMemory returns the memory whose state was passed to the function of SaveWith.
 func ReadColumnMemory(stored []byte) (*ColumnMemory, error) {
 	m := &ColumnMemory{stored: bytes.Clone(stored)}
-	if err := json.Unmarshal(stored, &m.state); err != nil {
+	if err := jsonrecord.Decode(stored, columnFormat, &m.state); err != nil {
 		return nil, fmt.Errorf("read withheld columns: %w", err)
 	}
-	if m.state.Format != columnFormat {
-		return nil, fmt.Errorf("read withheld columns: they have format %d, and this release reads format %d", m.state.Format, columnFormat)
+	if m.state.Format < columnFormat {
+		return nil, errors.New("read withheld columns: they have no format")
 	}
 	return m, nil
 }

@@ -2,7 +2,6 @@ package consumers
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // keyPrefix begins the key under which the record of a consumer is stored. The consumer's name follows.
@@ -54,15 +54,9 @@ func (s *Set) Restore(ctx context.Context, store control.Store) error {
 	}
 	byName, before := s.all(), map[string]map[string]Seen{}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		value, found, err := store.Get(ctx, keyPrefix+name)
-		if err != nil {
-			return fmt.Errorf("read record of consumer %s: %w", name, err)
-		}
 		types := map[string]Seen{}
-		if found {
-			if err := json.Unmarshal(value, &types); err != nil {
-				return fmt.Errorf("read record of consumer %s: %w", name, err)
-			}
+		if _, err := jsonrecord.Read(ctx, store, keyPrefix+name, jsonrecord.First, &types); err != nil {
+			return fmt.Errorf("record of consumer %s: %w", name, err)
 		}
 		before[name] = types
 	}
@@ -97,13 +91,9 @@ func (s *Set) Save(ctx context.Context, store control.Store) error {
 		if types == nil {
 			continue
 		}
-		value, err := json.Marshal(types)
-		if err == nil {
-			err = store.Put(ctx, keyPrefix+name, value)
-		}
-		if err != nil {
+		if err := jsonrecord.Write(ctx, store, keyPrefix+name, types); err != nil {
 			seen.unsaved()
-			return fmt.Errorf("write record of consumer %s: %w", name, err)
+			return fmt.Errorf("record of consumer %s: %w", name, err)
 		}
 	}
 	return nil

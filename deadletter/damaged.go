@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Damaged is the class of letters that cannot be read any more. Such a letter has only what its keys contain:
@@ -26,7 +27,7 @@ type damaged struct {
 // read decodes a letter. For a damaged one it returns a letter of the class Damaged, so that the others can be listed.
 func (s *Store) read(ctx context.Context, id string, value []byte) (Letter, error) {
 	l, cause := decode(id, value)
-	if cause == nil || errors.Is(cause, errNewer) {
+	if cause == nil || errors.Is(cause, jsonrecord.ErrNewer) {
 		return l, cause
 	}
 	projector, at, _ := split(id)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // A letter of a later version is not taken for a damaged one, which the messages would advise to discard.
@@ -13,7 +15,7 @@ func TestLaterFormatIsRefused(t *testing.T) {
 		t.Fatalf("a letter is stored as %s: %v", value, err)
 	}
 	_, err = (&Store{}).read(t.Context(), "id", []byte(`{"keys":{"a":1},"format":3}`))
-	if !errors.Is(err, errNewer) || !strings.Contains(err.Error(), "format 3") {
+	if !errors.Is(err, jsonrecord.ErrNewer) || !strings.Contains(err.Error(), "format 3") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Waiting is the class of events that were not refused, but wait behind a refused one of the same key.
@@ -119,9 +120,6 @@ func letterID(l *Letter) string {
 // existing row.
 const format = 2
 
-// errNewer means that a letter is whole, but has a later format.
-var errNewer = errors.New("run the version of Lanternist that wrote it")
-
 // storedLetter is a letter in the control store.
 type storedLetter struct {
 	*Letter
@@ -137,10 +135,9 @@ func encode(l *Letter) ([]byte, error) {
 
 func decode(id string, value []byte) (Letter, error) {
 	var l Letter
-	stored := storedLetter{Letter: &l}
-	err := json.Unmarshal(value, &stored) // it also reads the format if other members have new types
-	if stored.Format > format {
-		return Letter{}, fmt.Errorf("dead letter %q has format %d, and this version reads up to %d: %w", id, stored.Format, format, errNewer)
+	err := jsonrecord.Decode(value, format, &storedLetter{Letter: &l})
+	if errors.Is(err, jsonrecord.ErrNewer) {
+		return Letter{}, fmt.Errorf("dead letter %q: %w", id, err)
 	}
 	if err != nil {
 		return Letter{}, fmt.Errorf("dead letter %q is damaged: %w", id, err)

@@ -2,12 +2,12 @@ package deadletter
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // formerPrefix is where letters were kept before, each with its payload in one value, under their ids.
@@ -43,7 +43,7 @@ func (s *Store) migrate(ctx context.Context) error {
 	}
 	err := s.control.List(ctx, formerPrefix, func(key string, value []byte) error {
 		var f former
-		if err := json.Unmarshal(value, &f); err != nil {
+		if err := jsonrecord.Decode(value, jsonrecord.First, &f); err != nil {
 			return fmt.Errorf("dead letter %q is damaged: %w", key[len(formerPrefix):], err)
 		}
 		l := Letter{

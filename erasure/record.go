@@ -4,12 +4,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"
 )
@@ -44,39 +43,21 @@ func (r *Record) add(k *keys.Key) {
 }
 
 func save(ctx context.Context, store control.Store, r *Record) error {
-	value, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return store.Put(ctx, r.key(), value)
+	return jsonrecord.Write(ctx, store, r.key(), r)
 }
 
 // read returns the record of a subject. It has no keys if the subject was never erased.
 func read(ctx context.Context, store control.Store, s privacy.Subject) (*Record, error) {
 	r := &Record{Subject: s}
-	value, found, err := store.Get(ctx, r.key())
-	if err != nil || !found {
-		return r, err
-	}
-	return r, decode(r.key(), value, r)
+	_, err := jsonrecord.Read(ctx, store, r.key(), jsonrecord.First, r)
+	return r, err
 }
 
 // Records returns the records of all subjects, in no particular order.
 func Records(ctx context.Context, store control.Store) (all []Record, err error) {
-	err = store.List(ctx, recordPrefix, func(key string, value []byte) error {
-		var r Record
-		if err := decode(key, value, &r); err != nil {
-			return err
-		}
-		all = append(all, r)
+	err = jsonrecord.Each(ctx, store, recordPrefix, jsonrecord.First, func(_ string, r *Record) error {
+		all = append(all, *r)
 		return nil
 	})
 	return all, err
-}
-
-func decode(key string, value []byte, r *Record) error {
-	if err := json.Unmarshal(value, r); err != nil {
-		return fmt.Errorf("record of an erasure %q is damaged: %w", key, err)
-	}
-	return nil
 }

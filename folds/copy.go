@@ -2,13 +2,13 @@ package folds
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -21,7 +21,7 @@ func readRecords(ctx context.Context, store control.Store) (map[string]record, e
 	records := map[string]record{}
 	err := store.List(ctx, keyRecord, func(key string, value []byte) error {
 		var r record
-		if err := json.Unmarshal(value, &r); err != nil || !Owns(r.OID) {
+		if err := jsonrecord.Decode(value, jsonrecord.First, &r); err != nil || !Owns(r.OID) {
 			return errors.Join(fmt.Errorf("%s is damaged: %q", key, value), err)
 		}
 		records[strings.TrimPrefix(key, keyRecord)] = r

@@ -13,7 +13,6 @@ package identity
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,6 +23,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // The keys of the record, and of the source's name, which versions without a record stored.
@@ -97,36 +97,24 @@ type Undone struct {
 // Read returns the record, or nil if none was written. If an older version, which wrote no record, used the store, early
 // is the name of the source that it stored.
 func Read(ctx context.Context, store control.Store) (r *Record, early string, err error) {
-	text, ok, err := store.Get(ctx, keyRecord)
+	r = &Record{}
+	if found, err := jsonrecord.Read(ctx, store, keyRecord, format, r); err != nil {
+		return nil, "", err
+	} else if found {
+		return r, "", nil
+	}
+	text, _, err := store.Get(ctx, keyEarly)
 	if err != nil {
 		return nil, "", fmt.Errorf("read identity: %w", err)
 	}
-	if !ok {
-		text, _, err := store.Get(ctx, keyEarly)
-		if err != nil {
-			return nil, "", fmt.Errorf("read identity: %w", err)
-		}
-		return nil, string(text), nil
-	}
-	r = &Record{}
-	if err := json.Unmarshal(text, r); err != nil {
-		return nil, "", fmt.Errorf("read identity: %w", err)
-	}
-	if r.Format > format {
-		return nil, "", fmt.Errorf("read identity: format %d, this version reads %d: run the version that wrote it", r.Format, format)
-	}
-	return r, "", nil
+	return nil, string(text), nil
 }
 
 // Write writes the record, durably.
 func (r *Record) Write(ctx context.Context, store control.Store) error {
 	r.Format, r.Written = format, time.Now().UTC().Truncate(time.Second)
-	text, err := json.Marshal(r)
-	if err != nil {
-		return fmt.Errorf("write identity: %w", err)
-	}
-	if err := store.Put(ctx, keyRecord, text); err != nil {
-		return fmt.Errorf("write identity: %w", err)
+	if err := jsonrecord.Write(ctx, store, keyRecord, r); err != nil {
+		return err
 	}
 	// Versions without a record read the source's name here.
 	if err := store.Put(ctx, keyEarly, []byte(r.Source.SystemID+"/"+r.Source.Database)); err != nil {

@@ -2,12 +2,11 @@ package identity
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 const (
@@ -33,30 +32,14 @@ type Rewind struct {
 
 // ReadRewind returns the record of a journal. It has only the journal's identity if none is stored.
 func ReadRewind(ctx context.Context, store control.Store, journal string) (r Rewind, err error) {
-	text, ok, err := store.Get(ctx, keyRewind)
-	if err == nil && ok {
-		err = json.Unmarshal(text, &r)
+	if _, err = jsonrecord.Read(ctx, store, keyRewind, rewindFormat, &r); err == nil && r.Journal != journal {
+		r = Rewind{Journal: journal}
 	}
-	switch {
-	case err != nil:
-		return r, fmt.Errorf("read %s: %w", keyRewind, err)
-	case r.Format > rewindFormat:
-		return r, fmt.Errorf("read %s: format %d, this version reads %d: run the version that wrote it", keyRewind, r.Format, rewindFormat)
-	case r.Journal != journal:
-		return Rewind{Journal: journal}, nil
-	}
-	return r, nil
+	return r, err
 }
 
 // Write stores the record durably.
 func (r Rewind) Write(ctx context.Context, store control.Store) error {
 	r.Format = rewindFormat
-	text, err := json.Marshal(r)
-	if err == nil {
-		err = store.Put(ctx, keyRewind, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", keyRewind, err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, store, keyRewind, r)
 }

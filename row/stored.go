@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // The formats of a Schema as JSON. Format 1 has no number, and its types lack Base, Labels and Collation.
@@ -37,11 +39,8 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON reads a definition in any format up to the present one, and sets Incomplete.
 func (s *Schema) UnmarshalJSON(text []byte) error {
 	var stored storedSchema
-	if err := json.Unmarshal(text, &stored); err != nil {
-		return err
-	}
-	if stored.Format > localeFormat {
-		return fmt.Errorf("the definition of a table has format %d, which is newer than this program; run the version that wrote it", stored.Format)
+	if err := jsonrecord.Decode(text, localeFormat, &stored); err != nil {
+		return fmt.Errorf("definition of a table: %w", err)
 	}
 	*s = Schema(stored.plainSchema)
 	s.Incomplete = stored.Format < schemaFormat

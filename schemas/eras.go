@@ -2,12 +2,11 @@ package schemas
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -42,12 +41,8 @@ func (r *Registry) End(ctx context.Context, oids []uint32) error {
 	if !changed {
 		return nil
 	}
-	text, err := json.Marshal(storedEnds{endsFormat, ends})
-	if err == nil {
-		err = r.store.Put(ctx, keyEnds, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", keyEnds, err)
+	if err := jsonrecord.Write(ctx, r.store, keyEnds, storedEnds{endsFormat, ends}); err != nil {
+		return err
 	}
 	next.setEnds(ends)
 	r.known.Store(next)
@@ -112,16 +107,9 @@ func (d *definitions) setEnds(ends map[uint32][]eraEnd) {
 
 // readEnds reads the ends, and sets the eras of definitions that were just read.
 func (d *definitions) readEnds(ctx context.Context, store control.Store, added []*row.Schema) error {
-	text, ok, err := store.Get(ctx, keyEnds)
-	if err != nil || !ok {
-		return err
-	}
 	var stored storedEnds
-	if err := json.Unmarshal(text, &stored); err != nil {
-		return fmt.Errorf("%s: %w", keyEnds, err)
-	}
-	if stored.Format > endsFormat {
-		return fmt.Errorf("%s has format %d, which is newer than this program; run the version that wrote it", keyEnds, stored.Format)
+	if found, err := jsonrecord.Read(ctx, store, keyEnds, endsFormat, &stored); !found {
+		return err
 	}
 	for oid, list := range stored.Ends { // another process may have stored more since the definitions were read
 		stored.Ends[oid] = slices.DeleteFunc(list, func(end eraEnd) bool { return int(end.Until) >= len(d.byID) })

@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -177,11 +178,7 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	added := clone(s)
 	added.ID, added.Era = uint32(len(known.byID)), len(known.ends[s.OID])
 	added.Version = versionOf(known.tables[s.OID], s)
-	value, err := json.Marshal(added)
-	if err != nil {
-		return nil, fmt.Errorf("register schema %d of %s: %w", added.ID, s.QualifiedName(), err)
-	}
-	if err := r.store.Put(ctx, schemaKey(added.ID), value); err != nil {
+	if err := jsonrecord.Write(ctx, r.store, schemaKey(added.ID), added); err != nil {
 		return nil, fmt.Errorf("register schema %d of %s: %w", added.ID, s.QualifiedName(), err)
 	}
 	next := known.clone()
@@ -209,11 +206,7 @@ func (r *Registry) complete(ctx context.Context, old, s *row.Schema) error {
 	if completed.Partitioned == old.Partitioned && slices.EqualFunc(completed.Columns, old.Columns, sameMissing) {
 		return nil
 	}
-	value, err := json.Marshal(completed)
-	if err == nil {
-		err = r.store.Put(ctx, schemaKey(old.ID), value)
-	}
-	if err != nil {
+	if err := jsonrecord.Write(ctx, r.store, schemaKey(old.ID), completed); err != nil {
 		return fmt.Errorf("complete schema %d of %s: %w", old.ID, old.QualifiedName(), err)
 	}
 	next := r.known.Load().clone()

@@ -3,11 +3,11 @@ package schemas
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -35,11 +35,7 @@ func (r *Registry) Restore(ctx context.Context, list []*row.Schema) (int, error)
 			continue
 		}
 		added := clone(s)
-		value, err := json.Marshal(added)
-		if err != nil {
-			return restored, fmt.Errorf("restore schema %d of %s: %w", s.ID, s.QualifiedName(), err)
-		}
-		if err := r.store.Put(ctx, schemaKey(added.ID), value); err != nil {
+		if err := jsonrecord.Write(ctx, r.store, schemaKey(added.ID), added); err != nil {
 			return restored, fmt.Errorf("restore schema %d of %s: %w", s.ID, s.QualifiedName(), err)
 		}
 		with := known.clone()

@@ -10,9 +10,7 @@ package alert
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -23,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
@@ -178,12 +177,8 @@ type record struct {
 const recordPrefix = "alerts/deadletters/"
 
 func (a *Alert) load(ctx context.Context) error {
-	return a.control.List(ctx, recordPrefix, func(key string, value []byte) error {
-		var r record
-		if err := json.Unmarshal(value, &r); err != nil {
-			return fmt.Errorf("read %s: %w", key, err)
-		}
-		a.records[r.Projector] = &r
+	return jsonrecord.Each(ctx, a.control, recordPrefix, jsonrecord.First, func(_ string, r *record) error {
+		a.records[r.Projector] = r
 		return nil
 	})
 }
@@ -198,11 +193,7 @@ func (a *Alert) save(ctx context.Context, r record) error {
 		delete(a.records, r.Projector)
 		return nil
 	}
-	value, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	if err := a.control.Put(ctx, key, value); err != nil {
+	if err := jsonrecord.Write(ctx, a.control, key, r); err != nil {
 		return err
 	}
 	a.records[r.Projector] = &r

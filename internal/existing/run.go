@@ -2,8 +2,6 @@ package existing
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
 	"time"
@@ -11,6 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 const (
@@ -68,28 +67,13 @@ func runKey(projector string) string { return runPrefix + url.PathEscape(project
 
 // loadRun returns the latest run of a projector, or nil.
 func loadRun(ctx context.Context, store control.Store, projector string) (*run, error) {
-	value, found, err := store.Get(ctx, runKey(projector))
-	if err != nil || !found {
-		return nil, err
-	}
-	r := &run{}
-	err = json.Unmarshal(value, r)
-	if r.Format > runFormat {
-		return nil, fmt.Errorf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one",
-			runKey(projector), r.Format, runFormat)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", runKey(projector), err)
-	}
-	return r, nil
+	var r *run
+	_, err := jsonrecord.Read(ctx, store, runKey(projector), runFormat, &r)
+	return r, err
 }
 
 func (r *run) save(ctx context.Context, store control.Store, projector string) error {
-	value, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return store.Put(ctx, runKey(projector), value)
+	return jsonrecord.Write(ctx, store, runKey(projector), r)
 }
 
 // Forget removes the run of a projector.

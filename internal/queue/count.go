@@ -2,7 +2,6 @@ package queue
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -46,12 +46,8 @@ func HasOnlyCopies(ctx context.Context, store control.Store, j *journal.Journal,
 }
 
 func eachStored(ctx context.Context, store control.Store, name string, visit func(*message)) error {
-	err := store.List(ctx, keysOf(name).messages(), func(key string, value []byte) error {
-		var m message
-		if err := json.Unmarshal(value, &m); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		visit(&m)
+	err := jsonrecord.Each(ctx, store, keysOf(name).messages(), format, func(_ string, m *message) error {
+		visit(m)
 		return nil
 	})
 	if err != nil {

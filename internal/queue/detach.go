@@ -2,8 +2,9 @@ package queue
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
+
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Detach copies the events of a queue's messages to the control store, so that the journal may drop them. It returns
@@ -15,7 +16,7 @@ func Detach(ctx context.Context, name string, parts Parts) (messages int, err er
 	err = parts.Control.List(ctx, r.keys.messages(), func(key string, value []byte) error {
 		messages++
 		m := &message{}
-		if damaged := json.Unmarshal(value, m) != nil; damaged || m.Pieces > 0 {
+		if damaged := jsonrecord.Decode(value, format, m) != nil; damaged || m.Pieces > 0 {
 			return nil //nolint:nilerr // Open reports a damaged message
 		}
 		pieces, bytes, err := r.copy(ctx, m)

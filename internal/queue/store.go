@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // keys is the prefix of a queue's keys in the control store.
@@ -94,25 +95,15 @@ func (q *Queue) load(ctx context.Context) error {
 }
 
 func (q *Queue) loadCursor(ctx context.Context) error {
-	s := q.state
-	value, found, err := q.parts.Control.Get(ctx, s.keys.cursor())
-	if err == nil && found {
-		err = json.Unmarshal(value, &s.cursor)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.keys.cursor(), err)
-	}
-	if s.cursor.Format > format {
-		return fmt.Errorf("the queue has format %d, and this version reads up to %d; run the version that wrote it", s.cursor.Format, format)
-	}
-	return nil
+	_, err := jsonrecord.Read(ctx, q.parts.Control, q.state.keys.cursor(), format, &q.state.cursor)
+	return err
 }
 
 func (q *Queue) loadMessages(ctx context.Context) error {
 	s, pieces := q.state, map[string]bool{}
 	err := q.parts.Control.List(ctx, s.keys.messages(), func(key string, value []byte) error {
 		m := &message{}
-		if err := json.Unmarshal(value, m); err != nil {
+		if err := jsonrecord.Decode(value, format, m); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 		if m.Number >= s.cursor.Next {

@@ -2,8 +2,8 @@ package archive
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
+
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 const (
@@ -27,8 +27,8 @@ func (r *Archiver) chooseLast(ctx context.Context, first uint64) (uint64, error)
 	if r.cfg.Control == nil {
 		return r.wait(ctx, first)
 	}
-	stored, err := r.readNext(ctx)
-	if err != nil {
+	var stored nextFile
+	if _, err := jsonrecord.Read(ctx, r.cfg.Control, nextKey, nextFormat, &stored); err != nil {
 		return 0, err
 	}
 	id := r.journal.Identity()
@@ -39,27 +39,5 @@ func (r *Archiver) chooseLast(ctx context.Context, first uint64) (uint64, error)
 	if err != nil {
 		return 0, err
 	}
-	value, err := json.Marshal(nextFile{Format: nextFormat, Journal: id, First: first, Last: last})
-	if err == nil {
-		err = r.cfg.Control.Put(ctx, nextKey, value)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("store the range of the next file, batches %d-%d: %w", first, last, err)
-	}
-	return last, nil
-}
-
-// readNext returns the stored range, or the zero value.
-func (r *Archiver) readNext(ctx context.Context) (stored nextFile, err error) {
-	value, found, err := r.cfg.Control.Get(ctx, nextKey)
-	if err == nil && found {
-		err = json.Unmarshal(value, &stored)
-	}
-	if err != nil {
-		return stored, fmt.Errorf("read the range of the next file: %w", err)
-	}
-	if stored.Format > nextFormat {
-		return stored, fmt.Errorf("the range of the next file has format %d, and this version reads %d: run the version that wrote it", stored.Format, nextFormat)
-	}
-	return stored, nil
+	return last, jsonrecord.Write(ctx, r.cfg.Control, nextKey, nextFile{Format: nextFormat, Journal: id, First: first, Last: last})
 }

@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,6 +13,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -128,13 +128,12 @@ func decode(name string, text []byte) (*Manifest, error) {
 	if got := sumOf(text); got != sum {
 		return nil, fmt.Errorf("its checksum is %s, it was stored with %s", got, sum)
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
 	m := &Manifest{name: name}
-	if err := decoder.Decode(m); err != nil {
-		return nil, fmt.Errorf("not a manifest: %w", err)
+	if err := jsonrecord.Decode(text, formatSealed, m); err != nil {
+		return nil, fmt.Errorf("read manifest: %w", err)
 	}
-	if m.Format != format && m.Format != formatSealed {
-		return nil, fmt.Errorf("format %d, this version reads up to %d", m.Format, formatSealed)
+	if m.Format < format {
+		return nil, errors.New("not a manifest: it has no format")
 	}
 	for _, f := range m.Files {
 		if !filepath.IsLocal(filepath.FromSlash(f.Path)) || len(f.SHA256) != 2*sha256.Size {

@@ -3,12 +3,12 @@ package keys
 import (
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -39,9 +39,9 @@ func IsShared(record []byte) bool { return len(record) > 0 && record[0] == '{' }
 // storedIdentity returns the identity in a value of Record.
 func storedIdentity(record []byte) ([]byte, error) {
 	var r sharedRecord
-	err := json.Unmarshal(record, &r) // it also reads the format if other members have new types
-	if r.Format > sharedFormat {
-		return nil, fmt.Errorf("the keys have format %d, and this version reads up to %d: run the version of Lanternist that wrote them", r.Format, sharedFormat)
+	err := jsonrecord.Decode(record, sharedFormat, &r)
+	if errors.Is(err, jsonrecord.ErrNewer) {
+		return nil, fmt.Errorf("entry %s: %w", Record, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: entry %s is damaged: %w", ErrLost, Record, err)

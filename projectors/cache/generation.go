@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -68,7 +69,7 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 		g.fillsFrom.Store(0)
 		return cp, false, nil
 	}
-	if err := json.Unmarshal([]byte(text), &cp); err != nil {
+	if err := jsonrecord.Decode([]byte(text), jsonrecord.First, &cp); err != nil {
 		return cp, false, projectors.Fatalf("rebuild the view", "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.term != 0 {

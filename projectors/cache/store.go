@@ -15,6 +15,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -85,12 +86,13 @@ const recordFormat = 1
 
 func decodeRecord(number int, text string) (record, error) {
 	var r record
-	if err := json.Unmarshal([]byte(text), &r); err != nil {
+	switch err := jsonrecord.Decode([]byte(text), recordFormat, &r); {
+	case errors.Is(err, jsonrecord.ErrNewer):
+		return r, projectors.Fatalf("run the version that wrote it, or choose another redis.prefix", "generation %d: %w", number, err)
+	case err != nil:
 		return r, errTaken(fmt.Errorf("generation %d: record %q: %w", number, text, err))
-	}
-	if r.Format != recordFormat {
-		return r, projectors.Fatalf("run the version that wrote it, or choose another redis.prefix",
-			"generation %d: format %d, this version reads %d", number, r.Format, recordFormat)
+	case r.Format < recordFormat:
+		return r, errTaken(fmt.Errorf("generation %d: record %q has no format", number, text))
 	}
 	return r, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -184,7 +185,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 	if text == nil {
 		return cp, false, nil
 	}
-	if err := json.Unmarshal(text, &cp); err != nil {
+	if err := jsonrecord.Decode(text, jsonrecord.First, &cp); err != nil {
 		return cp, false, projectors.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.highest.Load() == 0 {

@@ -2,12 +2,12 @@ package postgres
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -36,7 +36,7 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 	var text []byte
 	_, err = pgx.ForEachRow(rows, []any{&view, &text}, func() error {
 		var info projectors.Info
-		if err := json.Unmarshal(text, &info); err != nil {
+		if err := jsonrecord.Decode(text, jsonrecord.First, &info); err != nil {
 			return err
 		}
 		holdings = appendGeneration(holdings, view, info)

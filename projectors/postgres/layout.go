@@ -134,12 +134,3 @@ func (r *record) findStem() (err error) {
 	}
 	return err
 }
-
-// checkFormat returns an error if this version cannot read the generation.
-func (r *record) checkFormat(view string) error {
-	if r.Format < firstFormat || r.Format > secondTermsFormat {
-		return projectors.Fatalf(hintRebuild, "generation %d of %s has format %d, and this version reads formats %d to %d",
-			r.Number, view, r.Format, firstFormat, secondTermsFormat)
-	}
-	return nil
-}

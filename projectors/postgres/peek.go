@@ -2,12 +2,12 @@ package postgres
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -23,7 +23,7 @@ func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp projectors.C
 	if err != nil {
 		return cp, false, fmt.Errorf("read checkpoint of %s: %w", s.view, classify(err))
 	}
-	if err := json.Unmarshal(text, &cp); err != nil {
+	if err := jsonrecord.Decode(text, jsonrecord.First, &cp); err != nil {
 		return cp, false, fmt.Errorf("checkpoint of generation %d of %s: %w", number, s.view, err)
 	}
 	return cp, true, nil

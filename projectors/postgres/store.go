@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -115,13 +115,16 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		if err := row.Scan(&number, &r.identity, &live, &info, &layout); err != nil {
 			return nil, err
 		}
-		if err := errors.Join(json.Unmarshal(info, &r.Info), json.Unmarshal(layout, &r.layout)); err != nil {
+		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, secondTermsFormat, &r.layout))
+		switch {
+		case errors.Is(err, jsonrecord.ErrNewer):
+			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s: %w", number, s.view, err)
+		case err != nil:
 			return nil, fmt.Errorf("generation %d: %w", number, err)
+		case r.Format < firstFormat:
+			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s has no format", number, s.view)
 		}
 		r.Number, r.Live, r.table = number, live, tableName(s.view, number)
-		if err := r.checkFormat(s.view); err != nil {
-			return nil, err
-		}
 		return &r, r.findStem()
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -55,7 +56,7 @@ func (g *Generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 		return projectors.Checkpoint{}, false, nil
 	}
 	var stored storedCheckpoint
-	if err := json.Unmarshal(doc.Source, &stored); err != nil || stored.Checkpoint == nil {
+	if err := jsonrecord.Decode(doc.Source, jsonrecord.First, &stored); err != nil || stored.Checkpoint == nil {
 		return projectors.Checkpoint{}, false, projectors.Fatalf("rebuild the view",
 			"checkpoint of %s cannot be read: %.200s", g.names.index, doc.Source)
 	}

@@ -2,9 +2,9 @@ package search
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -19,7 +19,7 @@ func (s *Store) PeekCheckpoint(ctx context.Context, number int) (projectors.Chec
 		return projectors.Checkpoint{}, false, nil
 	}
 	var stored storedCheckpoint
-	if err := json.Unmarshal(doc.Source, &stored); err != nil || stored.Checkpoint == nil {
+	if err := jsonrecord.Decode(doc.Source, jsonrecord.First, &stored); err != nil || stored.Checkpoint == nil {
 		return projectors.Checkpoint{}, false, fmt.Errorf("checkpoint of %s cannot be read: %.200s", index, doc.Source)
 	}
 	return *stored.Checkpoint, true, nil

@@ -2,7 +2,6 @@ package stream
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -39,7 +39,7 @@ func LoadCheckpoint(ctx context.Context, store control.Store, name string) (cp C
 	if !found {
 		return Checkpoint{}, false, nil
 	}
-	if err := json.Unmarshal(value, &cp); err != nil {
+	if err := jsonrecord.Decode(value, jsonrecord.First, &cp); err != nil {
 		return Checkpoint{}, false, projectors.Fatalf(restartHint, "read checkpoint of %s: %w", name, err)
 	}
 	return cp, true, nil
@@ -85,14 +85,7 @@ func (p *Projector) resume(ctx context.Context) (Checkpoint, error) {
 
 func (p *Projector) put(ctx context.Context, cp Checkpoint) error {
 	cp.Time = time.Now().UTC()
-	value, err := json.Marshal(cp)
-	if err != nil {
-		return err
-	}
-	if err := p.parts.Control.Put(ctx, checkpointKey(p.cfg.Name), value); err != nil {
-		return fmt.Errorf("save checkpoint: %w", err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, p.parts.Control, checkpointKey(p.cfg.Name), cp)
 }
 
 // save saves the checkpoint, when it has moved. Only then may the journal drop what is before it.

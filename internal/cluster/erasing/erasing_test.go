@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -76,7 +77,7 @@ func TestMissedErasuresAreRepeatedOnce(t *testing.T) {
 	b, forgets := openParts(t)
 	b.Control, b.Journal = a.Control, a.Journal
 	leader := openRole(t, "a", roster, a).Lead()
-	must(t, save(ctx, a.Control, keyNodes, knownNodes{Format: format, Seen: map[string]time.Time{"b": time.Now()}}))
+	must(t, jsonrecord.Write(ctx, a.Control, keyNodes, knownNodes{Format: format, Seen: map[string]time.Time{"b": time.Now()}}))
 	roster.Nodes = []cluster.Node{heartbeat(leader.Role)}
 	for range 2 {
 		must(t, leader.Announce(ctx))

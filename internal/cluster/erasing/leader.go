@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/erasure"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/privacy"
 )
@@ -64,7 +65,7 @@ func (l *Leader) Announce(ctx context.Context) error {
 	if l.node.has(last.Number) { // otherwise Run has an earlier erasure to repeat, and includes this one
 		l.own.Store(&next)
 	}
-	if err := save(ctx, l.parts.Control, keyLast, next); err != nil {
+	if err := jsonrecord.Write(ctx, l.parts.Control, keyLast, next); err != nil {
 		return fmt.Errorf("announce the erasure: %w", err)
 	}
 	return nil
@@ -129,7 +130,7 @@ func (l *Leader) RecordNodes(ctx context.Context) error {
 			}
 		}
 		if known.update(l.node.roster(), time.Now()) {
-			if err := save(ctx, l.parts.Control, keyNodes, known); err != nil {
+			if err := jsonrecord.Write(ctx, l.parts.Control, keyNodes, known); err != nil {
 				return err
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Keys of the control store.
@@ -42,28 +42,8 @@ type knownNodes struct {
 
 // load reads an entry of the control store. If it does not exist, into stays as it is.
 func load(ctx context.Context, kv control.Store, key string, into any) error {
-	value, found, err := kv.Get(ctx, key)
-	if err != nil || !found {
-		return err
-	}
-	var head struct {
-		Format int `json:"format"`
-	}
-	if json.Unmarshal(value, &head) == nil && head.Format > format {
-		return fmt.Errorf("entry %s of the control store has format %d, and this version reads up to %d: run the version of Lanternist that wrote it", key, head.Format, format)
-	}
-	if err := json.Unmarshal(value, into); err != nil {
-		return fmt.Errorf("entry %s of the control store is damaged: %w", key, err)
-	}
-	return nil
-}
-
-func save(ctx context.Context, kv control.Store, key string, v any) error {
-	value, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return kv.Put(ctx, key, value)
+	_, err := jsonrecord.Read(ctx, kv, key, format, into)
+	return err
 }
 
 // readConfirmed returns the number of the last erasure that a mirror has completed. It returns 0 if the file is missing,
@@ -77,7 +57,7 @@ func readConfirmed(dir string, last announcement) (uint64, error) {
 		return 0, err
 	}
 	var a announcement
-	if whole := json.Unmarshal(data, &a) == nil; whole && a.Format == format && (a == last || a.Number < last.Number) {
+	if whole := jsonrecord.Decode(data, format, &a) == nil; whole && a.Format == format && (a == last || a.Number < last.Number) {
 		return a.Number, nil
 	}
 	return 0, nil

@@ -15,7 +15,6 @@ package loads
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -24,6 +23,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -71,24 +71,14 @@ func Read(ctx context.Context, store control.Store) (*Record, error) {
 	if !ok {
 		return r, nil
 	}
-	if err := json.Unmarshal(text, r); err != nil {
+	if err := jsonrecord.Decode(text, Format, r); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrUnreadable, key, err)
-	}
-	if r.Format > Format {
-		return nil, fmt.Errorf("%w: they have format %d, and this version reads %d: run the version that wrote them", ErrUnreadable, r.Format, Format)
 	}
 	return r, nil
 }
 
 func (r *Record) write(ctx context.Context, store control.Store) error {
-	text, err := json.Marshal(r)
-	if err == nil {
-		err = store.Put(ctx, key, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write load numbers: %w", err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, store, key, r)
 }
 
 // Outdated returns the tables of a mirror that belong to another load than the record has.

@@ -3,7 +3,6 @@ package natsstate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -91,13 +91,13 @@ func (c *rosterCache) apply(msg *jetstream.RawStreamMsg, isDuty bool) error {
 		delete(c.nodes, msg.Subject)
 	case isDuty:
 		d := storedDuty{revision: msg.Sequence}
-		if err := json.Unmarshal(msg.Data, &d.Duty); err != nil {
+		if err := jsonrecord.Decode(msg.Data, jsonrecord.First, &d.Duty); err != nil {
 			return err
 		}
 		c.duties[msg.Subject] = d
 	default:
 		var n cluster.Node
-		if err := json.Unmarshal(msg.Data, &n); err != nil {
+		if err := jsonrecord.Decode(msg.Data, jsonrecord.First, &n); err != nil {
 			return err
 		}
 		c.nodes[msg.Subject] = n

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
@@ -57,7 +58,7 @@ func (s *State) rosterAfter(ctx context.Context, batch *pgx.Batch) (r cluster.Ro
 				return nil
 			}
 			var n cluster.Node
-			if err := json.Unmarshal(heartbeat, &n); err != nil {
+			if err := jsonrecord.Decode(heartbeat, jsonrecord.First, &n); err != nil {
 				return fmt.Errorf("heartbeat of node %s: %w", d.Name, err)
 			}
 			r.Nodes = append(r.Nodes, n)

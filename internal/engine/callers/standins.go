@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	accessrules "github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -60,29 +61,13 @@ func (a *Control) storeGrants(ctx context.Context, store control.Store) error {
 	if a.authority == nil {
 		return nil
 	}
-	text, err := json.Marshal(a.Grants())
-	if err == nil {
-		err = store.Put(ctx, keyGrants, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", keyGrants, err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, store, keyGrants, a.Grants())
 }
 
 // ReadGrants returns what was last in force. The result allows no stand-in if that is not known.
 func ReadGrants(ctx context.Context, store control.Store) (g Grants, err error) {
-	text, found, err := store.Get(ctx, keyGrants)
-	if err == nil && found {
-		err = json.Unmarshal(text, &g)
-	}
-	if g.Format > grantsFormat {
-		err = fmt.Errorf("it has format %d, and this version reads %d; upgrade Lanternist", g.Format, grantsFormat)
-	}
-	if err != nil {
-		return Grants{}, fmt.Errorf("read %s: %w", keyGrants, err)
-	}
-	return g, nil
+	_, err = jsonrecord.Read(ctx, store, keyGrants, grantsFormat, &g)
+	return g, err
 }
 
 // StandIns returns those of the served definitions that can stand in for the next files. For the others that end users

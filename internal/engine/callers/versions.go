@@ -6,10 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"strings"
 
 	"github.com/lanternist/lanternist/control"
 	accessrules "github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // keyRules is the prefix of the control store's keys that have the rules of a view's present and earlier definitions.
@@ -26,15 +26,8 @@ type storedRules struct {
 // LoadVersions adds the stored rules of earlier definitions to the policies.
 func (a *Control) LoadVersions(ctx context.Context, store control.Store) error {
 	stored := map[string][]accessrules.Version{}
-	err := store.List(ctx, keyRules, func(key string, value []byte) error {
-		var s storedRules
-		if err := json.Unmarshal(value, &s); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		if s.Format != rulesFormat {
-			return fmt.Errorf("%s has format %d, and this version reads %d; upgrade Lanternist", key, s.Format, rulesFormat)
-		}
-		stored[strings.TrimPrefix(key, keyRules)] = s.Versions
+	err := jsonrecord.Each(ctx, store, keyRules, rulesFormat, func(view string, s *storedRules) error {
+		stored[view] = s.Versions
 		return nil
 	})
 	if err != nil {

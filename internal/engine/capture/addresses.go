@@ -2,13 +2,13 @@ package capture
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 )
@@ -28,14 +28,8 @@ type usedAddresses struct {
 // readAddresses returns the stored addresses. The state of an earlier release has none.
 func readAddresses(ctx context.Context, store control.Store) ([]string, error) {
 	var used usedAddresses
-	text, ok, err := store.Get(ctx, keyAddresses)
-	if err == nil && ok {
-		err = json.Unmarshal(text, &used)
-	}
-	if used.Format > addressesFormat {
-		err = fmt.Errorf("format %d, this version reads %d: run the version that wrote it", used.Format, addressesFormat)
-	}
-	return used.Addresses, wrapError("read "+keyAddresses, err)
+	_, err := jsonrecord.Read(ctx, store, keyAddresses, addressesFormat, &used)
+	return used.Addresses, err
 }
 
 // addressBook keeps the usedAddresses of a source.
@@ -52,11 +46,7 @@ func (b addressBook) recordAddresses(ctx context.Context) error {
 	if err != nil || len(all) == len(used) {
 		return err
 	}
-	text, err := json.Marshal(usedAddresses{addressesFormat, all})
-	if err == nil {
-		err = b.source.stores.Control.Put(ctx, keyAddresses, text)
-	}
-	return wrapError("write "+keyAddresses, err)
+	return jsonrecord.Write(ctx, b.source.stores.Control, keyAddresses, usedAddresses{addressesFormat, all})
 }
 
 // suspectCopy returns what must happen if a source with a gap may be a copy or a former primary, or "". Such a server

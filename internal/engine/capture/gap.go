@@ -2,7 +2,6 @@ package capture
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
@@ -98,24 +98,14 @@ func checkAcceptable(findings identity.Findings) error {
 }
 
 func readPending(ctx context.Context, store control.Store) (*PendingGap, error) {
-	text, ok, err := store.Get(ctx, keyPending)
-	if err != nil || !ok {
-		return nil, wrapError("read accepted gap", err)
-	}
-	p := &PendingGap{}
-	if err = json.Unmarshal(text, p); p.Format > pendingFormat {
-		err = fmt.Errorf("format %d, this version reads %d: run the version that wrote it", p.Format, pendingFormat)
-	}
-	return p, wrapError("read accepted gap", err)
+	var p *PendingGap
+	_, err := jsonrecord.Read(ctx, store, keyPending, pendingFormat, &p)
+	return p, err
 }
 
 func (p *PendingGap) write(ctx context.Context, store control.Store) error {
 	p.Format = pendingFormat
-	text, err := json.Marshal(p)
-	if err == nil {
-		err = store.Put(ctx, keyPending, text)
-	}
-	return wrapError("write accepted gap", err)
+	return jsonrecord.Write(ctx, store, keyPending, p)
 }
 
 // newPending returns the gap that resolves findings.

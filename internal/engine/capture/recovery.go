@@ -2,7 +2,6 @@ package capture
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // maxPadding is how far the source's log may have gone back if the journal is to continue. The daemon writes that much
@@ -82,7 +82,7 @@ type recoveries struct {
 // recent returns the recoveries on a timeline within the last recoveryWindow.
 func (r recoveries) recent(timeline int32, now time.Time) recoveries {
 	times := slices.DeleteFunc(slices.Clone(r.Times), func(at time.Time) bool { return r.Timeline != timeline || now.Sub(at) >= recoveryWindow })
-	return recoveries{Format: 1, Timeline: timeline, Times: times}
+	return recoveries{Format: jsonrecord.First, Timeline: timeline, Times: times}
 }
 
 // obstacle returns what must happen before the next recovery, or "".
@@ -101,11 +101,8 @@ func (r recoveries) obstacle(now time.Time) string {
 }
 
 func (w *outageWatch) readRecoveries(ctx context.Context, facts *identity.Facts) (r recoveries, err error) {
-	text, ok, err := w.source.stores.Control.Get(ctx, keyRecoveries)
-	if err == nil && ok {
-		err = json.Unmarshal(text, &r)
-	}
-	return r.recent(facts.Source.Timeline, time.Now()), wrapError("read earlier recoveries", err)
+	_, err = jsonrecord.Read(ctx, w.source.stores.Control, keyRecoveries, jsonrecord.First, &r)
+	return r.recent(facts.Source.Timeline, time.Now()), err
 }
 
 func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) error {
@@ -114,11 +111,7 @@ func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) 
 		return err
 	}
 	r.Times = append(r.Times, time.Now().UTC())
-	text, err := json.Marshal(r)
-	if err == nil {
-		err = w.source.stores.Control.Put(ctx, keyRecoveries, text)
-	}
-	return wrapError("count the recovery", err)
+	return jsonrecord.Write(ctx, w.source.stores.Control, keyRecoveries, r)
 }
 
 // mayRecover returns "" if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.

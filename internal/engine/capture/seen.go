@@ -2,9 +2,7 @@ package capture
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/jackc/pglogrepl"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/schemas"
 )
 
@@ -47,23 +46,13 @@ func identifyServer(ctx context.Context, conn *pgx.Conn) (server string, end pgl
 }
 
 func readSeen(ctx context.Context, store control.Store) (seen seenCatalog, err error) {
-	text, ok, err := store.Get(ctx, keySeen)
-	if err == nil && ok {
-		err = json.Unmarshal(text, &seen)
-	}
-	if seen.Format > seenFormat {
-		err = fmt.Errorf("format %d, this version reads %d: run the version that wrote it", seen.Format, seenFormat)
-	}
-	return seen, wrapError("read "+keySeen, err)
+	_, err = jsonrecord.Read(ctx, store, keySeen, seenFormat, &seen)
+	return seen, err
 }
 
 func (c seenCatalog) write(ctx context.Context, store control.Store) error {
 	c.Format = seenFormat
-	text, err := json.Marshal(c)
-	if err == nil {
-		err = store.Put(ctx, keySeen, text)
-	}
-	return wrapError("write "+keySeen, err)
+	return jsonrecord.Write(ctx, store, keySeen, c)
 }
 
 // until returns the record without the marks after a position.

@@ -2,7 +2,6 @@ package capture
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
@@ -48,16 +48,9 @@ func adoptPrepared(ctx context.Context, store control.Store, facts *identity.Fac
 	if slot == nil || slot.ConfirmedFlush <= facts.Durable() || !isLastByte(slot.ConfirmedFlush) {
 		return nil
 	}
-	text, ok, err := store.Get(ctx, keyPrepared)
-	if err != nil || !ok {
-		return wrapError("read prepared upgrade", err)
-	}
 	var p preparation
-	if err := json.Unmarshal(text, &p); err != nil {
-		return fmt.Errorf("read prepared upgrade: %w", err)
-	}
-	if p.Format != preparedFormat {
-		return fmt.Errorf("the prepared upgrade has format %d, and this version reads format %d", p.Format, preparedFormat)
+	if found, err := jsonrecord.Read(ctx, store, keyPrepared, preparedFormat, &p); !found {
+		return err
 	}
 	if p.Durable == facts.Durable() {
 		facts.Acknowledged = slot.ConfirmedFlush
@@ -123,11 +116,7 @@ func (s idleSlot) recordPreparation(ctx context.Context, open *stores.Stores) er
 			return err
 		}
 	}
-	text, err := json.Marshal(preparation{Format: preparedFormat, Durable: facts.Durable()})
-	if err == nil {
-		err = open.Control.Put(ctx, keyPrepared, text)
-	}
-	return wrapError("write prepared upgrade", err)
+	return jsonrecord.Write(ctx, open.Control, keyPrepared, preparation{Format: preparedFormat, Durable: facts.Durable()})
 }
 
 func checkUpgradable(facts *identity.Facts, findings identity.Findings) error {

@@ -3,11 +3,11 @@ package follow
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -50,12 +50,8 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 		return Memory{}, err
 	}
 	var deployed []*views.View
-	err = store.List(ctx, shared.KeyAccepted, func(key string, value []byte) error {
-		var a shared.Acceptance
-		if err := json.Unmarshal(value, &a); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		if v := Accepted(a, nil, registry); v != nil {
+	err = jsonrecord.Each(ctx, store, shared.KeyAccepted, jsonrecord.First, func(_ string, a *shared.Acceptance) error {
+		if v := Accepted(*a, nil, registry); v != nil {
 			deployed = append(deployed, v)
 		}
 		return nil

@@ -3,7 +3,6 @@ package kind
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
@@ -76,11 +76,8 @@ const StreamCheckpoints = "streams/checkpoint/"
 
 // PutStreamCheckpoint makes a projector of events that does not run continue after an offset.
 func (h *Host) PutStreamCheckpoint(ctx context.Context, projector string, at event.Offset) error {
-	value, err := json.Marshal(stream.Checkpoint{Offset: at, JournalID: h.Journal.Identity(), Time: time.Now().UTC()})
-	if err != nil {
-		return err
-	}
-	return h.Control.Put(ctx, StreamCheckpoints+projector, value)
+	cp := stream.Checkpoint{Offset: at, JournalID: h.Journal.Identity(), Time: time.Now().UTC()}
+	return jsonrecord.Write(ctx, h.Control, StreamCheckpoints+projector, cp)
 }
 
 // StoredStreams returns the projectors of events with a prefix that have a checkpoint.

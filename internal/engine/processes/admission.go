@@ -2,7 +2,6 @@ package processes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
@@ -117,7 +117,7 @@ func AdmitAtStart(ctx context.Context, cfg *config.Config, store control.Store) 
 	err := store.List(ctx, processRecords, func(key string, value []byte) error {
 		name := strings.TrimPrefix(key, processRecords)
 		var record processRecord
-		readable := json.Unmarshal(value, &record) == nil // otherwise the feed reports it
+		readable := jsonrecord.Decode(value, jsonrecord.First, &record) == nil // otherwise the feed reports it
 		same := func(p *process.Process) bool { return p.Name == name && readable && p.Hash() == record.Definition }
 		deployed.Names, differs = append(deployed.Names, name), differs || !slices.ContainsFunc(declared, same)
 		changed = slices.DeleteFunc(changed, same)

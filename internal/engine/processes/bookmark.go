@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
@@ -48,7 +49,7 @@ func (s *bookmarkStore) read(ctx context.Context) (_ event.Offset, found bool, e
 		return 0, false, s.unlessRefused(err)
 	}
 	var stored bookmark
-	if err := json.Unmarshal(snapshot.State, &stored); err != nil {
+	if err := jsonrecord.Decode(snapshot.State, jsonrecord.First, &stored); err != nil {
 		return 0, false, fmt.Errorf("decode %q in lanternist.snapshots: %w", bookmarkForm, err)
 	}
 	now := s.at(0)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -49,10 +49,7 @@ type earlierStarts struct{ feed *processFeed }
 
 // read returns the stored record, or the zero value if that is missing or outdated.
 func (s earlierStarts) read(ctx context.Context) (r earlierRecord, err error) {
-	text, found, err := s.feed.host.Control.Get(ctx, earlierRecords+s.feed.process.Name)
-	if err == nil && found {
-		err = json.Unmarshal(text, &r)
-	}
+	_, err = jsonrecord.Read(ctx, s.feed.host.Control, earlierRecords+s.feed.process.Name, earlierFormat, &r)
 	isNew := func(o outbox) bool { return !slices.Contains(r.Outboxes, o.Table) }
 	if err != nil || r.Format != earlierFormat || !r.Since.Equal(s.feed.record.Since) || slices.ContainsFunc(outboxesOf(s.feed.host), isNew) {
 		return earlierRecord{}, err
@@ -103,11 +100,7 @@ func (s earlierStarts) store(ctx context.Context) error {
 		record.Digests = nil
 	}
 	slices.Sort(record.Digests)
-	text, err := json.Marshal(record)
-	if err != nil {
-		return err
-	}
-	return h.Control.Put(ctx, earlierRecords+s.feed.process.Name, text)
+	return jsonrecord.Write(ctx, h.Control, earlierRecords+s.feed.process.Name, record)
 }
 
 // add adds the rows of an outbox that have a type. concat gives an ID the text that the stream has.

@@ -2,7 +2,6 @@ package processes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
@@ -41,14 +41,7 @@ type processRecord struct {
 
 // load reads the record of a process, and reports whether the control store has one.
 func (r *processRecord) load(ctx context.Context, store control.Store, name string) (found bool, err error) {
-	value, found, err := store.Get(ctx, processRecords+name)
-	if err == nil && found {
-		err = json.Unmarshal(value, r)
-	}
-	if err != nil {
-		return false, fmt.Errorf("read its record: %w", err)
-	}
-	return found, nil
+	return jsonrecord.Read(ctx, store, processRecords+name, jsonrecord.First, r)
 }
 
 // processFeed hands the events of the journal to the decider of a process.
@@ -131,11 +124,7 @@ func (f *processFeed) position(ctx context.Context, after event.Offset) error {
 }
 
 func (f *processFeed) save(ctx context.Context) error {
-	value, err := json.Marshal(f.record)
-	if err != nil {
-		return err
-	}
-	return f.host.Control.Put(ctx, processRecords+f.process.Name, value)
+	return jsonrecord.Write(ctx, f.host.Control, processRecords+f.process.Name, f.record)
 }
 
 // failoverCheckInterval is how often the timeline of the source is compared.

@@ -6,8 +6,6 @@ package recoverylog
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 
 	"github.com/jackc/pglogrepl"
@@ -15,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 const (
@@ -48,28 +47,12 @@ type storedList struct {
 // Read returns the stored list.
 func Read(ctx context.Context, store control.Store) (List, error) {
 	var stored storedList
-	text, found, err := store.Get(ctx, listKey)
-	if err == nil && found {
-		err = json.Unmarshal(text, &stored)
-	}
-	if stored.Format > listFormat {
-		err = fmt.Errorf("format %d is newer than this program; run the version that wrote it", stored.Format)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read recoveries: %w", err)
-	}
-	return stored.Entries, nil
+	_, err := jsonrecord.Read(ctx, store, listKey, listFormat, &stored)
+	return stored.Entries, err
 }
 
 func (l List) write(ctx context.Context, store control.Store) error {
-	text, err := json.Marshal(storedList{listFormat, l})
-	if err == nil {
-		err = store.Put(ctx, listKey, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write recoveries: %w", err)
-	}
-	return nil
+	return jsonrecord.Write(ctx, store, listKey, storedList{listFormat, l})
 }
 
 // Add numbers a recovery and stores it, unless that was done before a crash. It supersedes an unfinished one.

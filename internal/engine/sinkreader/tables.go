@@ -3,7 +3,6 @@ package sinkreader
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -68,7 +68,7 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, built p
 		return nil, err
 	}
 	var accepted shared.Acceptance
-	if err := json.Unmarshal(text, &accepted); err != nil {
+	if err := jsonrecord.Decode(text, jsonrecord.First, &accepted); err != nil {
 		return nil, fmt.Errorf("%s: %w", shared.KeyAccepted+def.Name, err)
 	}
 	def = def.After(views.Precedent{Names: accepted.Aliases})

@@ -2,7 +2,6 @@ package stores
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -30,27 +30,18 @@ type moveMark struct {
 
 // readMark returns nil if the store has no mark.
 func readMark(ctx context.Context, kv control.Store) (*moveMark, error) {
-	value, found, err := kv.Get(ctx, keyMove)
-	if err != nil || !found {
-		return nil, err
-	}
 	var m moveMark
-	if err := json.Unmarshal(value, &m); err != nil {
-		return nil, fmt.Errorf("read %s: %w", keyMove, err)
-	}
-	if m.Format > moveFormat {
-		return nil, fmt.Errorf("%s has format %d, and was %w", keyMove, m.Format, journal.ErrNewer)
+	if found, err := jsonrecord.Read(ctx, kv, keyMove, moveFormat, &m); errors.Is(err, jsonrecord.ErrNewer) {
+		return nil, fmt.Errorf("%w: %w", journal.ErrNewer, err)
+	} else if !found {
+		return nil, err
 	}
 	return &m, nil
 }
 
 func (m moveMark) write(ctx context.Context, kv control.Store) error {
 	m.Format = moveFormat
-	value, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return kv.Put(ctx, keyMove, value)
+	return jsonrecord.Write(ctx, kv, keyMove, m)
 }
 
 // CheckMove returns an error if a daemon must not start because of a move: the state was moved away, its copy is not
