@@ -3,6 +3,8 @@ package deadletter
 import (
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // ChangeKind is what happened to a letter.
@@ -33,11 +35,11 @@ const (
 type changes struct {
 	mu      sync.Mutex
 	ring    []Change
-	next    uint64        // sequence of the next one
-	changed chan struct{} // closed at the next change
+	next    uint64 // sequence of the next one
+	changed broadcast.Signal
 }
 
-func newChanges() changes { return changes{next: 1, changed: make(chan struct{})} }
+func newChanges() changes { return changes{next: 1} }
 
 func (c *changes) add(kind ChangeKind, l *Letter) {
 	kept := *l
@@ -52,8 +54,7 @@ func (c *changes) add(kind ChangeKind, l *Letter) {
 		c.ring[(c.next-1)%changesKept] = one
 	}
 	c.next++
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.changed.Notify()
 }
 
 // Changes returns the changes after the one with a sequence, as far as they are kept. missed reports whether others
@@ -64,14 +65,14 @@ func (s *Store) Changes(after uint64) (some []Change, last uint64, missed bool, 
 	defer c.mu.Unlock()
 	last = c.next - 1
 	if after >= last {
-		return nil, last, false, c.changed
+		return nil, last, false, c.changed.Next()
 	}
 	first := c.next - uint64(len(c.ring))
 	missed = after+1 < first
 	for n := max(after+1, first); n < c.next; n++ {
 		some = append(some, c.at(n))
 	}
-	return some, last, missed, c.changed
+	return some, last, missed, c.changed.Next()
 }
 
 // strip removes the values of documents from the kept reasons of the chosen letters.

@@ -80,7 +80,7 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 	j.mu.Lock()
 	j.head = batch.header
 	j.recent.push(batch)
-	j.wake(&j.grown)
+	j.grown.Notify()
 	j.reached(false)
 	j.mu.Unlock()
 	if !bounded {

@@ -79,7 +79,7 @@ func (j *Journal) accept(b *Batch, forgets uint64) bool {
 	}
 	j.head = b.header
 	j.recent.push(b)
-	j.wake(&j.grown)
+	j.grown.Notify()
 	j.reached(false)
 	return true
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // Journal is an open journal. One goroutine calls Append; all other methods are safe for concurrent use.
@@ -35,8 +36,8 @@ type Journal struct {
 	links       links                    // to batches read lately
 	skipped     map[uint64][]byte        // entries of Skip that were read ahead, by sequence
 	readers     map[string]event.Offset  // what active readers still need: everything after
-	grown       chan struct{}            // closed when head moves; nil when no one waits
-	freed       chan struct{}            // closed when readers change; nil when no one waits
+	grown       broadcast.Signal         // when head moves
+	freed       broadcast.Signal         // when readers change
 	awaited     []*awaited               // positions that callers of Await wait for
 	blocked     string                   // the reader that Append waits for
 	pressed     map[string]chan struct{} // by reader: closed when Append waits for it
@@ -187,9 +188,9 @@ func (j *Journal) Close() error {
 		return nil
 	}
 	j.closed = true
-	j.wake(&j.grown)
+	j.grown.Notify()
 	j.reached(true)
-	j.wake(&j.freed)
+	j.freed.Notify()
 	j.mu.Unlock()
 	j.appending.Lock() // an append in flight ends first
 	defer j.appending.Unlock()
@@ -199,20 +200,4 @@ func (j *Journal) Close() error {
 		return fmt.Errorf("close journal: %w", err)
 	}
 	return nil
-}
-
-// wake wakes all goroutines that wait on a channel. The caller holds mu.
-func (j *Journal) wake(signal *chan struct{}) {
-	if *signal != nil {
-		close(*signal)
-		*signal = nil
-	}
-}
-
-// wait returns the channel that the next wake closes. The caller holds mu.
-func (j *Journal) wait(signal *chan struct{}) <-chan struct{} {
-	if *signal == nil {
-		*signal = make(chan struct{})
-	}
-	return *signal
 }

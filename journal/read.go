@@ -46,7 +46,7 @@ func (j *Journal) Next(ctx context.Context, after event.Offset) (*Batch, error) 
 		head, closed := j.head.last(), j.closed
 		var grown <-chan struct{}
 		if head <= after && !closed {
-			grown = j.wait(&j.grown)
+			grown = j.grown.Next()
 		}
 		j.mu.Unlock()
 		switch {

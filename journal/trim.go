@@ -15,7 +15,7 @@ func (j *Journal) Retain(name string, from event.Offset) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.readers[name] = from
-	j.wake(&j.freed)
+	j.freed.Notify()
 }
 
 // Release removes a reader, so that nothing is kept for it any more.
@@ -23,7 +23,7 @@ func (j *Journal) Release(name string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	delete(j.readers, name)
-	j.wake(&j.freed)
+	j.freed.Notify()
 }
 
 // Needed returns the lowest offset that an active reader has passed to Retain. It reports false without readers.
@@ -201,7 +201,7 @@ func (j *Journal) makeRoom(ctx context.Context, bytes uint64, patience bool) err
 			close(pressed)
 			delete(j.pressed, name)
 		}
-		freed := j.wait(&j.freed)
+		freed := j.freed.Next()
 		retained := j.head.end() - j.first.position
 		j.mu.Unlock()
 		if !said {

@@ -76,7 +76,7 @@ func (m *Member) takeSource(ctx context.Context) (*Lease, error) {
 	c := campaign{m: m, duty: Source}
 	for {
 		m.mu.Lock()
-		observed := m.observed
+		observed := m.observed.Next()
 		holder := *m.watch.process(m.watch.last.Duty(Source).Instance)
 		running := m.watch.alive(&holder) && holder.beats >= runningBeats && holder.node.Instance != m.self.Instance
 		m.mu.Unlock()

@@ -32,7 +32,7 @@ func (m *Member) Campaign(ctx context.Context, duty string, claim Claim) (*Lease
 	c := campaign{m: m, duty: duty, claim: claim}
 	for {
 		m.mu.Lock()
-		observed := m.observed
+		observed := m.observed.Next()
 		m.mu.Unlock()
 		lease, err := c.try(ctx)
 		if lease != nil {

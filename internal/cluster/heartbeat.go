@@ -152,7 +152,7 @@ func (m *Member) request(ctx context.Context, isBeat bool, send func(context.Con
 	if err != nil {
 		if ctx.Err() == nil {
 			m.failing = true
-			signal(&m.changed)
+			m.changed.Notify()
 		}
 		return err
 	}
@@ -170,9 +170,9 @@ func (m *Member) request(ctx context.Context, isBeat bool, send func(context.Con
 	}
 	if changed {
 		m.roster.Store(&roster)
-		signal(&m.changed)
+		m.changed.Notify()
 	}
-	signal(&m.observed)
+	m.observed.Notify()
 	return nil
 }
 

@@ -94,7 +94,7 @@ func (l *Lease) Confirm(ctx context.Context) error {
 	}
 	for {
 		l.m.mu.Lock()
-		observed := l.m.observed
+		observed := l.m.observed.Next()
 		l.m.mu.Unlock()
 		if ok, err := l.confirmed(); ok || err != nil {
 			return err

@@ -9,6 +9,8 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // Member is one process of a node. It sends heartbeats, watches the other nodes and takes duties. It is safe for
@@ -33,9 +35,9 @@ type Member struct {
 	mu        sync.Mutex
 	self      Node
 	watch     watch
-	failing   bool          // a request has failed since the last acknowledged heartbeat
-	observed  chan struct{} // closed by the next roster
-	changed   chan struct{} // closed by the next roster that differs
+	failing   bool             // a request has failed since the last acknowledged heartbeat
+	observed  broadcast.Signal // at each roster
+	changed   broadcast.Signal // at each roster that differs
 	leases    map[string]*Lease
 	taking    map[string]bool      // duties that a Campaign is swapping
 	evictions map[string]*eviction // by instance
@@ -48,7 +50,7 @@ func newMember(duties Duties, cfg Config, log *slog.Logger) (*Member, error) {
 	}
 	m := &Member{
 		duties: duties, cfg: cfg, times: timing(cfg.Timeout), log: log,
-		turn: make(chan struct{}, 1), observed: make(chan struct{}), changed: make(chan struct{}),
+		turn:   make(chan struct{}, 1),
 		leases: map[string]*Lease{}, taking: map[string]bool{}, evictions: map[string]*eviction{},
 		watch: newWatch(timing(cfg.Timeout)),
 		self: Node{
@@ -90,7 +92,7 @@ func (m *Member) Roster() Roster { return *m.roster.Load() }
 func (m *Member) Changed() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.changed
+	return m.changed.Next()
 }
 
 // Reachable reports whether the backend has acknowledged a recent heartbeat. While it is false, all leases are paused
@@ -149,10 +151,4 @@ func (m *Member) endLocked(cause error) {
 		l.lose(cause)
 	}
 	m.stop(cause)
-}
-
-// signal wakes the goroutines that wait for a channel, and replaces it.
-func signal(c *chan struct{}) {
-	close(*c)
-	*c = make(chan struct{})
 }

@@ -66,10 +66,7 @@ func (s *Subscription) awaitRound(ctx context.Context, since event.Offset) (mirr
 			h.hubs.mu.Unlock()
 			return position, nil
 		}
-		if h.moved == nil {
-			h.moved = make(chan struct{})
-		}
-		moved := h.moved
+		moved := h.moved.Next()
 		h.hubs.mu.Unlock()
 		select {
 		case <-moved:

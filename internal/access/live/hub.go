@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -27,10 +28,10 @@ type hub struct {
 	recent        recent
 	due           []*Subscription // those with unreleased changes, or that wait for their first result
 
-	position mirror.Progress // of the last release
-	previous mirror.Progress // of the release before it
-	moved    chan struct{}   // closed at the next release; nil until someone waits
-	highest  event.Offset    // the highest version of a write; above the position if it is unreleased
+	position mirror.Progress  // of the last release
+	previous mirror.Progress  // of the release before it
+	moved    broadcast.Signal // at each release
+	highest  event.Offset     // the highest version of a write; above the position if it is unreleased
 }
 
 func newHub(hs *Hubs, source Source) *hub {
@@ -145,10 +146,7 @@ func (h *hub) release(watermark mirror.Progress) {
 		s.release()
 	}
 	h.hubs.budget.enforce()
-	if h.moved != nil {
-		close(h.moved)
-		h.moved = nil
-	}
+	h.moved.Notify()
 }
 
 func (h *hub) endAll(reason error) {
