@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/journal"
@@ -149,10 +149,10 @@ func (x *Index) recompose(ctx context.Context, h *hit) ([]byte, error) {
 // expunge makes Elasticsearch rewrite its files without documents that were replaced. It returns how many are left:
 // Elasticsearch keeps the latest ones for replicas that have to catch up.
 func (x *Index) expunge(ctx context.Context) (left int64, err error) {
-	if err := x.Client.Do(ctx, http.MethodPost, "/"+x.pattern()+"/_flush", nil, nil, nil); err != nil {
+	if err := x.Client.Send(ctx, esapi.IndicesFlushRequest{Index: []string{x.pattern()}}, nil); err != nil {
 		return 0, fmt.Errorf("flush %s: %w", x.pattern(), err)
 	}
-	err = x.Client.Do(ctx, http.MethodPost, "/"+x.pattern()+"/_forcemerge", url.Values{"only_expunge_deletes": {"true"}}, nil, nil)
+	err = x.Client.Send(ctx, esapi.IndicesForcemergeRequest{Index: []string{x.pattern()}, OnlyExpungeDeletes: new(true)}, nil)
 	if err != nil && (ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded)) { // the merge continues without this request
 		return 0, fmt.Errorf("merge %s: %w", x.pattern(), err)
 	}
@@ -166,7 +166,7 @@ func (x *Index) replaced(ctx context.Context) (int64, error) {
 			Total struct{ Docs struct{ Deleted int64 } }
 		} `json:"_all"`
 	}
-	if err := x.Client.Do(ctx, http.MethodGet, "/"+x.pattern()+"/_stats/docs", nil, nil, &stats); err != nil {
+	if err := x.Client.Send(ctx, esapi.IndicesStatsRequest{Index: []string{x.pattern()}, Metric: []string{"docs"}}, &stats); err != nil {
 		return 0, fmt.Errorf("count documents of %s: %w", x.pattern(), err)
 	}
 	return stats.All.Total.Docs.Deleted, nil

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"slices"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 const (
@@ -23,14 +24,14 @@ func (x *Index) Expire(ctx context.Context, now time.Time) (deleted []string, er
 		return nil, nil
 	}
 	var indices map[string]any
-	if err := x.Client.Do(ctx, http.MethodGet, "/"+x.pattern()+"/_alias", nil, nil, &indices); err != nil {
+	if err := x.Client.Send(ctx, esapi.IndicesGetAliasRequest{Index: []string{x.pattern()}}, &indices); err != nil {
 		return nil, fmt.Errorf("list %s: %w", x.pattern(), err)
 	}
 	for index := range indices {
 		if !x.expired(index, now) {
 			continue
 		}
-		if err := x.Client.Do(ctx, http.MethodDelete, "/"+index, nil, nil, nil); err != nil {
+		if err := x.Client.Send(ctx, esapi.IndicesDeleteRequest{Index: []string{index}}, nil); err != nil {
 			return deleted, fmt.Errorf("delete %s: %w", index, err)
 		}
 		deleted = append(deleted, index)

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
@@ -133,7 +134,7 @@ func (x *Index) refresh(ctx context.Context) error {
 	var answer struct {
 		Shards struct{ Failed int } `json:"_shards"`
 	}
-	err := x.Client.Ask(ctx, http.MethodPost, "/"+x.pattern()+"/_refresh", nil, nil, &answer)
+	err := x.Client.SendRead(ctx, esapi.IndicesRefreshRequest{Index: []string{x.pattern()}}, &answer)
 	if err == nil && answer.Shards.Failed > 0 {
 		err = errors.New("some shards were not refreshed")
 	}

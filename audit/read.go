@@ -1,13 +1,15 @@
 package audit
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
@@ -137,8 +139,12 @@ func (h *hit) envelope() (event.Envelope, error) {
 // search searches the indices of all periods. An answer without some of them is an error.
 func (x *Index) search(ctx context.Context, body map[string]any) (hits, error) {
 	var answer struct{ Hits hits }
-	query := url.Values{"allow_partial_search_results": {"false"}}
-	if err := x.Client.Ask(ctx, http.MethodPost, "/"+x.pattern()+"/_search", query, body, &answer); err != nil {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return hits{}, fmt.Errorf("encode search: %w", err)
+	}
+	request := esapi.SearchRequest{Index: []string{x.pattern()}, Body: bytes.NewReader(text), AllowPartialSearchResults: new(false)}
+	if err := x.Client.SendRead(ctx, request, &answer); err != nil {
 		return hits{}, fmt.Errorf("search %s: %w", x.pattern(), err)
 	}
 	return answer.Hits, nil

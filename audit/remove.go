@@ -4,8 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/event"
 )
@@ -13,7 +14,7 @@ import (
 // Held returns the indices that exist, ordered by name.
 func (x *Index) Held(ctx context.Context) ([]string, error) {
 	var indices map[string]any
-	if err := x.Client.Do(ctx, http.MethodGet, "/"+x.pattern()+"/_alias", nil, nil, &indices); err != nil {
+	if err := x.Client.Send(ctx, esapi.IndicesGetAliasRequest{Index: []string{x.pattern()}}, &indices); err != nil {
 		return nil, fmt.Errorf("list %s: %w", x.pattern(), err)
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(indices)), func(index string) bool {

@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -56,7 +57,7 @@ func (c *Client) changeAliases(ctx context.Context, calls [][]aliasAction) ([][]
 		Results      []aliasResult `json:"action_results"` // one for each action; absent before Elasticsearch 8.14
 	}
 	actions := slices.Concat(calls...)
-	err := c.do(ctx, call{method: http.MethodPost, path: "/_aliases", body: map[string]any{"actions": actions}}, &answer)
+	err := c.do(ctx, esapi.IndicesUpdateAliasesRequest{Body: jsonBody{object{"actions": actions}}}, &answer)
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func NewClient(cfg Config) (*Client, error) {
 	if cfg.Compress {
 		options = append(options, elastictransport.WithCompression(gzip.BestSpeed))
 	}
-	// The package go-elasticsearch would do the same, but would add hundreds of unused packages to the build.
+	// The root package of go-elasticsearch would do the same, but would add hundreds of unused packages to the build.
 	transport, err := elastictransport.NewClient(options...)
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)

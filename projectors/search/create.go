@@ -5,8 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -86,7 +87,7 @@ func (c *Client) createIndex(ctx context.Context, index string, body any) error 
 	var answer struct {
 		Acknowledged bool `json:"acknowledged"`
 	}
-	err := c.do(ctx, call{method: http.MethodPut, path: "/" + index, body: body}, &answer)
+	err := c.do(ctx, esapi.IndicesCreateRequest{Index: index, Body: jsonBody{body}}, &answer)
 	if err == nil && !answer.Acknowledged {
 		return errNotAcknowledged
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
+
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -221,7 +223,7 @@ func (c *Client) createTermsOnce(ctx context.Context, indices []string) ([]struc
 		"mappings": object{"dynamic": "strict", "properties": properties{}, "_meta": object{"lanternist": object{"format": termsFormat}}},
 	}
 	err := negotiate(body, nil, func(index object) error {
-		return c.do(ctx, call{method: http.MethodPut, path: "/" + indices[0], query: params("wait_for_active_shards", "0"), body: index}, nil)
+		return c.do(ctx, esapi.IndicesCreateRequest{Index: indices[0], WaitForActiveShards: "0", Body: jsonBody{index}}, nil)
 	})
 	if isKind(err, "resource_already_exists_exception") {
 		err = nil
@@ -233,7 +235,7 @@ func (c *Client) createTermsOnce(ctx context.Context, indices []string) ([]struc
 // false if that does not exist.
 func (c *Client) TermsIndex(ctx context.Context) (name string, exists bool, err error) {
 	name = c.cfg.Prefix + termsSuffix
-	err = c.do(ctx, call{method: http.MethodGet, path: "/" + name + "/_mapping"}, nil)
+	err = c.do(ctx, esapi.IndicesGetMappingRequest{Index: []string{name}}, nil)
 	if err != nil && !isAbsent(err) {
 		return name, false, fmt.Errorf("find index %s: %w", name, classify(err))
 	}

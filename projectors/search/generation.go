@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
+
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
@@ -21,7 +23,7 @@ type Generation struct {
 
 // newWrite returns a write of documents to the generation.
 func (g *Generation) newWrite(version event.Offset, docs []views.Document) *write {
-	w := &write{client: g.store.client, path: "/" + g.names.writer + "/_bulk", docs: docs, tail: appendTail(nil, version)}
+	w := &write{client: g.store.client, target: g.names.writer, docs: docs, tail: appendTail(nil, version)}
 	w.storesIDs, w.terms, w.keys = g.store.storesIDs, g.store.terms, g.store.keys
 	w.ranks = g.store.ranksOf(g.names.index)
 	if g.term != 0 {
@@ -96,7 +98,7 @@ func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
 		Docs []stored `json:"docs"`
 	}
 	body := map[string]any{"ids": []string{id}}
-	if err := c.do(ctx, call{method: http.MethodPost, path: "/" + alias + "/_mget", body: body}, &answer); err != nil {
+	if err := c.do(ctx, esapi.MgetRequest{Index: alias, Body: jsonBody{body}}, &answer); err != nil {
 		return stored{}, err
 	}
 	if len(answer.Docs) != 1 {

@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 // getTogether is how many documents one request reads at most.
@@ -53,7 +54,7 @@ func (c *Client) getMany(ctx context.Context, keys []getKey) ([]getResult, error
 	var answer struct {
 		Docs []stored `json:"docs"`
 	}
-	if err := c.do(ctx, call{method: http.MethodPost, path: "/_mget", body: map[string]any{"docs": keys}}, &answer); err != nil {
+	if err := c.do(ctx, esapi.MgetRequest{Body: jsonBody{object{"docs": keys}}}, &answer); err != nil {
 		return nil, err
 	}
 	if len(answer.Docs) != len(keys) {

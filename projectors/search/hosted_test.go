@@ -78,7 +78,7 @@ func build(t *testing.T, c *Client, name string, own object, fields ...views.Fie
 	}
 	var indices map[string]struct{ Settings object }
 	index := s.names.generation(1).index
-	if err := c.Do(t.Context(), http.MethodGet, "/"+index+"/_settings", params("flat_settings", "true"), nil, &indices); err != nil {
+	if err := c.Do(t.Context(), http.MethodGet, "/"+index+"/_settings", map[string][]string{"flat_settings": {"true"}}, nil, &indices); err != nil {
 		t.Fatal(err)
 	}
 	return indices[index].Settings
@@ -216,7 +216,7 @@ func TestSignedRequests(t *testing.T) {
 		if err := c.Ping(t.Context()); err != nil {
 			t.Error(err)
 		}
-		if err := c.Do(t.Context(), http.MethodPost, "/a-g*,b/_mget", params("keep_alive", "1 m"), object{"ids": []string{"é"}}, nil); err != nil {
+		if err := c.Do(t.Context(), http.MethodPost, "/a-g*,b/_mget", map[string][]string{"keep_alive": {"1 m"}}, object{"ids": []string{"é"}}, nil); err != nil {
 			t.Error(err)
 		}
 	}

@@ -4,8 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 const (
@@ -52,10 +53,10 @@ func (g *Generation) visitIDs(ctx context.Context, pit *string, visit func(id st
 				} `json:"hits"`
 			} `json:"hits"`
 		}
-		err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/_search", body: body, query: params(
-			"filter_path", "pit_id,timed_out,_shards,hits.hits._id,hits.hits.sort",
-			"allow_partial_search_results", "false",
-		)}, &page)
+		err := g.store.client.do(ctx, esapi.SearchRequest{
+			Body: jsonBody{body}, AllowPartialSearchResults: new(false),
+			FilterPath: []string{"pit_id", "timed_out", "_shards", "hits.hits._id", "hits.hits.sort"},
+		}, &page)
 		if err == nil {
 			err = page.Shards.complete(page.TimedOut)
 		}

@@ -49,7 +49,7 @@ func TestPausedWriteSendsNothing(t *testing.T) {
 		requests.Add(1)
 		return false
 	})
-	w := &write{client: c, path: "/orders/_bulk", docs: []views.Document{gone("1")}}
+	w := &write{client: c, target: "orders", docs: []views.Document{gone("1")}}
 	w.called.set(time.Now().Add(-sendWithin - time.Second))
 	chunk := c.chunk()
 	w.fill(chunk)

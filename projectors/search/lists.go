@@ -24,7 +24,7 @@ func (s *Store) searchFor(ctx context.Context, p *plan, body object) (*searchAns
 	if p.Query.Restriction != nil {
 		return s.searchRestricted(ctx, body)
 	}
-	return s.search(ctx, "/"+s.names.alias+"/_search", body)
+	return s.search(ctx, body, s.names.alias)
 }
 
 func (s *Store) byScoreAndID() []any {

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"net/http"
 	"strings"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 // product is the server behind the URL. Requests are written for Elasticsearch, and translated for OpenSearch.
@@ -47,11 +49,7 @@ func (c *Client) recognize(ctx context.Context) (*product, error) {
 	if p := c.product.Load(); p != nil {
 		return p, nil
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", nil)
-	if err != nil {
-		return nil, fmt.Errorf("make request: %w", err)
-	}
-	res, err := c.nodes.Perform(req)
+	res, err := esapi.InfoRequest{}.Do(ctx, c.nodes)
 	if err != nil {
 		return nil, err
 	}

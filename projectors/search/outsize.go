@@ -96,7 +96,7 @@ func (w *write) outsize(ctx context.Context, doc, sent int, refused error) error
 	if !w.takesSmall(ctx) {
 		return nil
 	}
-	r := w.client.outsizes.note(w.path+w.docs[doc].ID, bulkAttempts)
+	r := w.client.outsizes.note(w.target+"/"+w.docs[doc].ID, bulkAttempts)
 	if long := r.last.Sub(r.first); long >= w.client.outsizePatience {
 		return projectors.Permanentf("the document has %d bytes, for which Elasticsearch had no room %d times in %s, while it took small requests (%s): %w",
 			size, r.times, long.Round(time.Second), hint, refused)
@@ -110,14 +110,8 @@ func (w *write) takesSmall(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.Timeout)
 	defer cancel()
 	body := fmt.Appendf(nil, "{\"update\":{\"_id\":%q}}\n{\"doc\":{}}\n", rand.Text())
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.path, bytes.NewReader(body))
-	if err != nil {
-		return false
-	}
-	req.URL.RawQuery = "require_alias=true&filter_path=" + bulkFilter
-	req.Header.Set("Content-Type", "application/x-ndjson")
 	var reply bytes.Buffer
-	if err := w.client.exchange(req, &reply); err != nil {
+	if err := w.client.exchange(ctx, w.request(bytes.NewReader(body), true), &reply); err != nil {
 		return false
 	}
 	var answer struct {

@@ -3,7 +3,8 @@ package search
 import (
 	"context"
 	"fmt"
-	"net/http"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -23,7 +24,7 @@ func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]st
 		"sort": []any{object{g.store.idField(): object{"order": "asc"}}}, "search_after": []string{after},
 	}
 	var answer searchAnswer
-	err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/" + g.names.writer + "/_search", body: body}, &answer)
+	err := g.store.client.do(ctx, esapi.SearchRequest{Index: []string{g.names.writer}, Body: jsonBody{body}}, &answer)
 	if err == nil {
 		err = answer.Shards.complete(answer.TimedOut)
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 // openPointInTime opens a point in time of what an alias shows now, and returns its id. It expires if it is not used
@@ -16,13 +18,13 @@ func (c *Client) openPointInTime(ctx context.Context, alias string, keepAlive ti
 		ID  string `json:"id"`
 		PIT string `json:"pit_id"` // of OpenSearch
 	}
-	err := c.do(ctx, call{method: http.MethodPost, path: "/" + alias + "/_pit", query: params("keep_alive", duration(keepAlive))}, &answer)
+	err := c.do(ctx, esapi.OpenPointInTimeRequest{Index: []string{alias}, KeepAlive: duration(keepAlive)}, &answer)
 	return cmp.Or(answer.ID, answer.PIT), err
 }
 
 // closePointInTime closes a point in time. It is no error if that no longer exists.
 func (c *Client) closePointInTime(ctx context.Context, id string) error {
-	err := c.do(ctx, call{method: http.MethodDelete, path: "/_pit", body: map[string]any{"id": id}}, nil)
+	err := c.do(ctx, esapi.ClosePointInTimeRequest{Body: jsonBody{object{"id": id}}}, nil)
 	if err != nil && statusOf(err) != http.StatusNotFound {
 		return fmt.Errorf("close point in time: %w", err)
 	}
@@ -35,7 +37,7 @@ func (s *Store) checkPointInTime(ctx context.Context, id string) error {
 	if s.client.cursors.has(s.names.alias, id) {
 		return nil
 	}
-	answer, err := s.search(ctx, "/_search", object{
+	answer, err := s.search(ctx, object{
 		"size": 0, "track_total_hits": false, "pit": object{"id": id},
 		"aggs": object{"indices": object{"terms": object{"field": "_index", "size": 2}}},
 	})

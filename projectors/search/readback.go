@@ -3,7 +3,6 @@ package search
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
@@ -27,7 +26,7 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 		Docs []stored `json:"docs"`
 	}
 	body := map[string]any{"ids": asked}
-	err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/" + g.names.writer + "/_mget", body: body}, &answer)
+	err := g.store.client.do(ctx, esapi.MgetRequest{Index: g.names.writer, Body: jsonBody{body}}, &answer)
 	if err != nil {
 		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), g.names.index, g.explain(ctx, classify(err)))
 	}

@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"reflect"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -50,7 +51,7 @@ func (s *Store) storeMeta(ctx context.Context, g *Generation, about meta) error 
 		Acknowledged bool `json:"acknowledged"`
 	}
 	body := object{"_meta": object{"lanternist": about}}
-	err := s.client.do(ctx, call{method: http.MethodPut, path: "/" + g.names.writer + "/_mapping", body: body}, &answer)
+	err := s.client.do(ctx, esapi.IndicesPutMappingRequest{Index: []string{g.names.writer}, Body: jsonBody{body}}, &answer)
 	if err == nil && !answer.Acknowledged {
 		err = errNotAcknowledged
 	}

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/elastic/elastic-transport-go/v8/elastictransport"
 	"github.com/elastic/go-elasticsearch/v8/esapi"
@@ -20,7 +22,7 @@ const replyBytesMax = 256 << 20
 
 var errAnswerSize = fmt.Errorf("answer is larger than %d bytes", replyBytesMax)
 
-// call is a request by method and path, for requests with a JSON body and for those of other packages.
+// call is a request by method and path, as Client.Do takes it and product.translate changes it.
 type call struct {
 	method string
 	path   string // begins with /
@@ -32,11 +34,7 @@ type call struct {
 func (r call) Do(ctx context.Context, t esapi.Transport) (*esapi.Response, error) {
 	var body io.Reader
 	if r.body != nil {
-		text, err := json.Marshal(r.body)
-		if err != nil {
-			return nil, fmt.Errorf("encode request: %w", err)
-		}
-		body = bytes.NewReader(text)
+		body = jsonBody{r.body}
 	}
 	req, err := http.NewRequestWithContext(ctx, r.method, r.path, body)
 	if err != nil {
@@ -58,20 +56,8 @@ func (r call) Do(ctx context.Context, t esapi.Transport) (*esapi.Response, error
 func (c *Client) do(ctx context.Context, r esapi.Request, reply any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
-	if own, ok := r.(call); ok {
-		p, err := c.recognize(ctx)
-		if err != nil {
-			return err
-		}
-		r = p.translate(own)
-	}
-	res, err := r.Do(ctx, c.nodes)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
 	var buf bytes.Buffer
-	if err := c.read(ctx, res.StatusCode, res.Header, res.Body, &buf); err != nil {
+	if err := c.exchange(ctx, r, &buf); err != nil {
 		return err
 	}
 	if reply == nil {
@@ -81,6 +67,42 @@ func (c *Client) do(ctx context.Context, r esapi.Request, reply any) error {
 		return fmt.Errorf("decode answer: %w", err)
 	}
 	return nil
+}
+
+// jsonBody carries a value through esapi. Only bodyTransport encodes it, because its text depends on the product.
+type jsonBody struct{ value any }
+
+func (jsonBody) Read([]byte) (int, error) {
+	return 0, errors.New("the body of the request was not encoded")
+}
+func (jsonBody) Close() error { return nil }
+
+// bodyTransport is the esapi.Transport that completes a jsonBody or a bulkBody, and translates requests for OpenSearch.
+type bodyTransport struct{ client *Client }
+
+func (t bodyTransport) Perform(req *http.Request) (*http.Response, error) {
+	if bulk, ok := req.Body.(*bulkBody); ok {
+		req.ContentLength, req.GetBody = int64(len(bulk.whole)), bulk.again
+	}
+	body, isJSON := req.Body.(jsonBody)
+	if !isJSON && !strings.HasSuffix(req.URL.Path, "/_pit") {
+		return t.client.nodes.Perform(req)
+	}
+	p, err := t.client.recognize(req.Context())
+	if err != nil {
+		return nil, err
+	}
+	translated := p.translate(call{method: req.Method, path: req.URL.Path, body: body.value})
+	req.URL.Path = translated.path
+	if isJSON {
+		text, err := json.Marshal(translated.body)
+		if err != nil {
+			return nil, fmt.Errorf("encode request: %w", err)
+		}
+		req.ContentLength, req.Body = int64(len(text)), io.NopCloser(bytes.NewReader(text))
+		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil }
+	}
+	return t.client.nodes.Perform(req)
 }
 
 // nodes are the nodes of the cluster. They implement esapi.Transport.
@@ -99,26 +121,21 @@ func (n *nodes) Perform(req *http.Request) (*http.Response, error) {
 }
 
 // exchange performs a request and reads the body of a 2xx answer into reply. Other answers are a *statusError.
-func (c *Client) exchange(req *http.Request, reply *bytes.Buffer) error {
-	res, err := c.nodes.Perform(req)
+func (c *Client) exchange(ctx context.Context, r esapi.Request, reply *bytes.Buffer) error {
+	res, err := r.Do(ctx, bodyTransport{c})
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
-	return c.read(req.Context(), res.StatusCode, res.Header, res.Body, reply)
-}
-
-// read reads the body of a 2xx answer into reply. Other answers are a *statusError.
-func (c *Client) read(ctx context.Context, status int, header http.Header, body io.Reader, reply *bytes.Buffer) error {
-	n, err := reply.ReadFrom(io.LimitReader(body, replyBytesMax+1))
+	n, err := reply.ReadFrom(io.LimitReader(res.Body, replyBytesMax+1))
 	if err != nil {
 		return projectors.Unanswered(fmt.Errorf("read answer: %w", err))
 	}
 	if n > replyBytesMax {
 		return errAnswerSize
 	}
-	if status/100 != 2 {
-		return explainRefusal(body, newStatusError(status, header, reply.Bytes()))
+	if res.StatusCode/100 != 2 {
+		return explainRefusal(res.Body, newStatusError(res.StatusCode, res.Header, reply.Bytes()))
 	}
-	return c.recordProduct(ctx, header)
+	return c.recordProduct(ctx, res.Header)
 }

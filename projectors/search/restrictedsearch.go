@@ -127,7 +127,7 @@ func (a *searchAnswer) inexactFacet(p *plan) int {
 // searchRestricted is search for a restricted reader. A refusal gets a fixed text, because that of Elasticsearch may
 // quote the conditions and name hidden fields.
 func (s *Store) searchRestricted(ctx context.Context, body object) (*searchAnswer, error) {
-	answer, err := s.send(ctx, "/"+s.names.alias+"/_search", body)
+	answer, err := s.send(ctx, body, s.names.alias)
 	if err == nil {
 		return answer, nil
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
+
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -76,7 +78,7 @@ func (c *Client) checkRights(ctx context.Context, stores []*Store, audit string,
 		Cluster granted            `json:"cluster"`
 		Index   map[string]granted `json:"index"`
 	}
-	err = c.do(ctx, call{method: http.MethodPost, path: "/_security/user/_has_privileges", body: body}, &answer)
+	err = c.do(ctx, esapi.SecurityHasPrivilegesRequest{Body: jsonBody{body}}, &answer)
 	switch statusOf(err) {
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed: // there is no such request without security
 		return true, nil

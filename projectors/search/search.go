@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
+
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
@@ -94,7 +96,7 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 		body["track_total_hits"] = true
 	}
 	if p.Query.SinglePage {
-		answer, err := s.search(ctx, "/"+s.names.alias+"/_search", body)
+		answer, err := s.search(ctx, body, s.names.alias)
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +165,7 @@ func (p *plan) scored() bool {
 func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*Result, error) {
 	c := s.client
 	body["pit"] = object{"id": at.PIT, "keep_alive": duration(c.cfg.CursorTTL)}
-	answer, err := s.search(ctx, "/_search", body)
+	answer, err := s.search(ctx, body)
 	if err != nil {
 		s.client.release(ctx, at.PIT)
 		return nil, err
@@ -209,9 +211,9 @@ func (s *Store) giveUpCursor(ctx context.Context, text string) error {
 	return nil
 }
 
-// search sends a search, and returns an error if the answer is not complete.
-func (s *Store) search(ctx context.Context, path string, body object) (*searchAnswer, error) {
-	answer, err := s.send(ctx, path, body)
+// search sends a search, and returns an error if the answer is not complete. A search of a point in time names no index.
+func (s *Store) search(ctx context.Context, body object, indices ...string) (*searchAnswer, error) {
+	answer, err := s.send(ctx, body, indices...)
 	if err != nil {
 		return nil, fmt.Errorf("search %s: %w", s.view, s.tooManyClauses(err))
 	}
@@ -219,13 +221,13 @@ func (s *Store) search(ctx context.Context, path string, body object) (*searchAn
 }
 
 // send is search with the errors of readError.
-func (s *Store) send(ctx context.Context, path string, body object) (*searchAnswer, error) {
+func (s *Store) send(ctx context.Context, body object, indices ...string) (*searchAnswer, error) {
 	var answer searchAnswer
-	whole := params("allow_partial_search_results", "false")
+	request := esapi.SearchRequest{Index: indices, Body: jsonBody{body}, AllowPartialSearchResults: new(false)}
 	if _, numbered := body["from"]; numbered { // copies of a shard differ in their scores and in their order
-		whole.Set("preference", "pages")
+		request.Preference = "pages"
 	}
-	err := s.client.do(ctx, call{method: http.MethodPost, path: path, body: body, query: whole}, &answer)
+	err := s.client.do(ctx, request, &answer)
 	if err == nil {
 		err = answer.Shards.complete(answer.TimedOut)
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
+	"strings"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 // indexSettings are the settings to set for an index.
@@ -41,7 +43,7 @@ func (c *Client) changeSettings(ctx context.Context, changes []indexSettings) ([
 	}
 	for body, names := range indices {
 		for _, path := range paths(names) {
-			err := c.do(ctx, call{method: http.MethodPut, path: "/" + path + "/_settings", body: json.RawMessage(body)}, nil)
+			err := c.do(ctx, esapi.IndicesPutSettingsRequest{Index: []string{path}, Body: strings.NewReader(body)}, nil)
 			if err != nil {
 				return nil, err
 			}

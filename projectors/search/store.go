@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"net/url"
 	"slices"
 	"sync/atomic"
 
@@ -114,7 +113,7 @@ func (s *Store) Check(ctx context.Context) error {
 			"priority":       math.MaxInt32, // overrides the templates of others
 			"template":       index,
 		}
-		return s.client.do(ctx, call{method: http.MethodPost, path: "/_index_template/_simulate", body: body}, nil)
+		return s.client.do(ctx, esapi.IndicesSimulateTemplateRequest{Body: jsonBody{body}}, nil)
 	})
 	if status, ok := errors.AsType[*statusError](err); ok && status.status == http.StatusBadRequest {
 		return projectors.Fatalf(hintRequest, "search section of view %s: %s", s.view, cmp.Or(status.root, status.reason))
@@ -276,13 +275,4 @@ func (s *Store) deleteIndex(ctx context.Context, index string) (err error) {
 		return nil
 	}
 	return classify(err)
-}
-
-// params returns URL parameters from names and values in turn.
-func params(pairs ...string) url.Values {
-	q := make(url.Values, len(pairs)/2)
-	for i := 0; i < len(pairs); i += 2 {
-		q.Set(pairs[i], pairs[i+1])
-	}
-	return q
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
+
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -20,7 +22,7 @@ func (c *Client) CheckVersion(ctx context.Context, stores []*Store) error {
 		return nil
 	}
 	var about serverInfo
-	switch err := c.do(ctx, call{method: http.MethodGet, path: "/"}, &about); {
+	switch err := c.do(ctx, esapi.InfoRequest{}, &about); {
 	case slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed}, statusOf(err)):
 		return nil
 	case err != nil:

@@ -8,11 +8,11 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/backoff"
@@ -32,7 +32,7 @@ const (
 // write is one Write under way: its documents are cut into chunks, which a few workers send.
 type write struct {
 	client    *Client
-	path      string       // of the bulk request
+	target    string       // an index or alias
 	creates   bool         // whether the request may create the index
 	storesIDs bool         // see idMember
 	terms     *termsWriter // may be nil
@@ -238,7 +238,7 @@ func (w *write) shrink(c *chunk, sent int) {
 // forget removes the refusals of a large document after it was accepted.
 func (w *write) forget(c *chunk, sent int) {
 	if len(c.index) == 1 && sent >= outsizeLeast {
-		w.client.outsizes.forget(w.path + w.docs[c.index[0]].ID)
+		w.client.outsizes.forget(w.target + "/" + w.docs[c.index[0]].ID)
 	}
 }
 
@@ -282,20 +282,9 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.BulkTimeout)
 	defer cancel()
 	body := newBulkBody(c.body, nil)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.path, body)
-	if err != nil {
-		return true, out, fmt.Errorf("make bulk request: %w", err)
-	}
-	req.URL.RawQuery = "require_alias=" + strconv.FormatBool(!w.creates) + "&filter_path=" + bulkFilter
-	req.Header.Set("Content-Type", "application/x-ndjson")
-	req.ContentLength = int64(len(c.body))
-	req.GetBody = func() (io.ReadCloser, error) {
-		body.readers.Add(1)
-		return newBulkBody(c.body, body), nil
-	}
 	began := time.Now()
 	body.readers.Add(1)
-	err = w.client.exchange(req, &c.reply)
+	err = w.client.exchange(ctx, w.request(body, !w.creates), &c.reply)
 	reusable = body.readers.Load() == 0
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
@@ -312,9 +301,18 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	return reusable, out, err
 }
 
+// request returns a bulk request with a body.
+func (w *write) request(body io.Reader, requireAlias bool) esapi.BulkRequest {
+	return esapi.BulkRequest{
+		Index: w.target, Body: body, RequireAlias: &requireAlias, FilterPath: []string{bulkFilter},
+		Header: http.Header{"Content-Type": {"application/x-ndjson"}},
+	}
+}
+
 // bulkBody counts the readers that may still use a chunk's body. An answer can arrive before the whole request was
 // read, and the transport closes the body when it stops reading.
 type bulkBody struct {
+	whole   []byte
 	text    *bytes.Reader
 	last    stopwatch // when the transport read last
 	parent  *bulkBody // nil for the first
@@ -323,9 +321,15 @@ type bulkBody struct {
 }
 
 func newBulkBody(text []byte, parent *bulkBody) *bulkBody {
-	b := &bulkBody{text: bytes.NewReader(text), parent: parent}
+	b := &bulkBody{whole: text, text: bytes.NewReader(text), parent: parent}
 	b.last.set(time.Now())
 	return b
+}
+
+// again returns the body for a repetition of the request.
+func (b *bulkBody) again() (io.ReadCloser, error) {
+	b.readers.Add(1)
+	return newBulkBody(b.whole, b), nil
 }
 
 // Read implements io.Reader. After a pause it fails, and with it the request, so that the rest is not sent.
