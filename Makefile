@@ -83,7 +83,7 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 		$(GO) test $$package -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) $(FUZZFLAGS) </dev/null || exit 1; \
 	done
 
-include faults.mk
+include .ci/faults.mk
 
 engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
 	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
