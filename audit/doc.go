@@ -1,5 +1,5 @@
-// Package audit keeps every event in Elasticsearch, in one index for each day or month, so that what happened can be
-// searched long after the journal has dropped it.
+// Package audit (part of the daemon) keeps every event in Elasticsearch, in one index for each day or month, so that
+// what happened can be searched long after the journal has dropped it.
 //
 // An Index is a stream.Handler. It takes the journal's events in order, translates them into the envelopes that GET
 // /v1/events shows, and writes these in bulk. The time of an event determines the index of its envelopes. The change,

@@ -1,5 +1,5 @@
-// Package backoff spaces repeated attempts. The bound of the wait doubles from Min to Max, and each wait is a random
-// part of it ("full jitter"). So clients that failed together do not retry together.
+// Package backoff (part of the daemon) spaces repeated attempts. The bound of the wait doubles from Min to Max, and
+// each wait is a random part of it ("full jitter"). So clients that failed together do not retry together.
 package backoff
 
 import (

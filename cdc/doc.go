@@ -1,6 +1,6 @@
-// Package cdc reads the transactions that a Postgres database commits. It prepares the database (publication, slot),
-// follows the slot, and hands over the transactions in commit order, in bounded deliveries, each exactly once per
-// process.
+// Package cdc (part of the daemon) reads the transactions that a Postgres database commits. It prepares the database
+// (publication, slot), follows the slot, and hands over the transactions in commit order, in bounded deliveries, each
+// exactly once per process.
 //
 // The parts, in the order in which a daemon uses them: [Preflight] lists every problem of a source with its fix,
 // [Setup] creates what is missing, [LoadCatalog] describes the captured tables, a [Session] copies their existing rows,

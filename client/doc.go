@@ -1,4 +1,5 @@
-// Package client reads documents from a running Lanternist, and waits until they reflect what the program has written.
+// Package client (for applications) reads documents from a running Lanternist, and waits until they reflect what the
+// program has written.
 //
 //	c, err := client.New(client.Config{URL: "http://127.0.0.1:8080"})
 //

@@ -1,5 +1,5 @@
-// Package config reads the YAML file that a user writes. It has the file's structure and defaults, and reports all
-// errors at once.
+// Package config (part of the daemon) reads the YAML file that a user writes. It has the file's structure and defaults,
+// and reports all errors at once.
 //
 // Nothing else reads YAML settings, flags or the environment; every other package is handed its own Config.
 // A value may refer to the environment (${DATABASE_URL}) or to a file (${file:/run/secrets/token}); that is the

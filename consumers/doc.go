@@ -1,5 +1,5 @@
-// Package consumers determines what each consumer of events is given: which types, in which version, and how much of
-// them.
+// Package consumers (part of the daemon) determines what each consumer of events is given: which types, in which
+// version, and how much of them.
 //
 // Producers need not know their consumers. The configuration of a consumer applies to all events in the journal, also
 // to those that were written before it.

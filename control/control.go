@@ -1,6 +1,7 @@
-// Package control keeps Lanternist's small control state: dead letters, schema versions, identities, and checkpoints
-// that are not stored with their data. It is a durable, ordered key-value store. This package has two implementations:
-// Pebble on one machine, and a NATS JetStream bucket. The backends of a cluster have others.
+// Package control (part of the daemon) keeps Lanternist's small control state: dead letters, schema versions,
+// identities, and checkpoints that are not stored with their data. It is a durable, ordered key-value store. This
+// package has two implementations: Pebble on one machine, and a NATS JetStream bucket. The backends of a cluster have
+// others.
 //
 // Invariants: a value is durable when Put returns; keys are listed in byte order. Keys are UTF-8 paths such as
 // "schemas/version/00000012"; values are small (at most MaxValue bytes). What the bytes mean is left to the

@@ -1,5 +1,5 @@
-// Package deadletter keeps what a sink could never accept, with its payload, its reason and its offset, so that a
-// projector can continue without losing it.
+// Package deadletter (part of the daemon) keeps what a sink could never accept, with its payload, its reason and its
+// offset, so that a projector can continue without losing it.
 //
 // A letter belongs to one projector and one document (or, of a stream, one event). Parking is durable before
 // Park returns, so a checkpoint may pass the offset of a parked letter: a checkpoint covers only what was applied

@@ -1,4 +1,5 @@
-// Package erasure makes everything that is stored about a subject unreadable, and reports what it did and what is left.
+// Package erasure (part of the daemon) makes everything that is stored about a subject unreadable, and reports what it
+// did and what is left.
 //
 // The main step is a single write: the subject's key is overwritten. From then on nobody can read what it
 // sealed in journal, archive and mirror checkpoints. For data that is not sealed there is an Eraser for each

@@ -1,4 +1,5 @@
-// Package event defines how Lanternist describes a change: as a typed, versioned event with a place in the journal.
+// Package event (for applications) defines how Lanternist describes a change: as a typed, versioned event with a place
+// in the journal.
 //
 // An Event is derived from one row change (or logical message) of one committed transaction. Inside the process it
 // stays in its compact form: rows in Postgres text form beside the table's schema. The envelope that consumers see

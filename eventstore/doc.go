@@ -1,4 +1,4 @@
-// Package eventstore appends events to streams in the source database, and reads them.
+// Package eventstore (for applications) appends events to streams in the source database, and reads them.
 //
 // Invariants:
 //   - The versions of a stream are 1, 2, 3, … without holes, in the order of commits.

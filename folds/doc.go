@@ -1,5 +1,6 @@
-// Package folds keeps a table in the mirror for each declared fold (domain.Fold). It has a row for each stream of the
-// event store, which is the result of the stream's events. Views use these tables like those of the source.
+// Package folds (part of the daemon) keeps a table in the mirror for each declared fold (domain.Fold). It has a row for
+// each stream of the event store, which is the result of the stream's events. Views use these tables like those of the
+// source.
 //
 // Rows are made in two ways, like those of the source's tables. For a new event, Derive appends the change of its
 // stream's row, in the same batch of the journal. Events from before the fold was declared are folded from a snapshot

@@ -1,5 +1,5 @@
-// Package history returns earlier states of one document: as of a moment, after each of its changes, and the difference
-// between two moments.
+// Package history (part of the daemon) returns earlier states of one document: as of a moment, after each of its
+// changes, and the difference between two moments.
 //
 // It stores nothing. The events in the journal have the rows as they were before each change. So the past of a document
 // is composed from the mirror's present snapshot, in which the newest events are undone in memory. It records which

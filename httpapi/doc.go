@@ -1,5 +1,5 @@
-// Package httpapi is the query API: documents by id, by lookup and by search, events, dead letters, status, health and
-// metrics over HTTP, described by OpenAPI at /openapi.json.
+// Package httpapi (part of the daemon) is the query API: documents by id, by lookup and by search, events, dead
+// letters, status, health and metrics over HTTP, described by OpenAPI at /openapi.json.
 //
 // Invariants:
 //   - An answer to a request with a token (after=) shows everything that committed before the token's position. If the

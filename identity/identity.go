@@ -1,6 +1,6 @@
-// Package identity records what belongs together: the source with its timeline, slot and publication, the journal, the
-// mirror, and the deployment as sinks know it. It reports what has changed. Each case has its own code, the positions
-// that are concerned, and the command to run next.
+// Package identity (part of the daemon) records what belongs together: the source with its timeline, slot and
+// publication, the journal, the mirror, and the deployment as sinks know it. It reports what has changed. Each case has
+// its own code, the positions that are concerned, and the command to run next.
 //
 // Compare does no I/O. Other packages read the current state (cdc.Look, journal, mirror), and the daemon acts on the
 // findings.

@@ -1,5 +1,5 @@
-// Package ingest moves committed transactions from Postgres into the two durable stores, journal and mirror, and loads
-// tables into the mirror for the first time.
+// Package ingest (part of the daemon) moves committed transactions from Postgres into the two durable stores, journal
+// and mirror, and loads tables into the mirror for the first time.
 //
 // A batch is processed in this order:
 //

@@ -1,5 +1,5 @@
-// Package migrations has the SQL for the objects in the source's schema lanternist: functions that write to the log,
-// the outbox table and the event store.
+// Package migrations (for applications) has the SQL for the objects in the source's schema lanternist: functions that
+// write to the log, the outbox table and the event store.
 //
 // Invariants:
 //   - Migrations are applied in the order of their numbers, each in a transaction of its own that also records it.

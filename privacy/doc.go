@@ -1,5 +1,5 @@
-// Package privacy encrypts the personal data in events with a key for each person. Destroying
-// the key makes the data unreadable, wherever it was stored.
+// Package privacy (part of the daemon) encrypts the personal data in events with a key for each person. Destroying the
+// key makes the data unreadable, wherever it was stored.
 //
 // Rules define which columns of which tables are personal, and which column names the subject. A Sealer takes their
 // values out of rows before the journal stores them, and puts them back when it reads. So all readers of the

@@ -1,4 +1,5 @@
-// Package projectors follows the journal and keeps a view's documents in a sink equal to the view's definition.
+// Package projectors (part of the daemon) follows the journal and keeps a view's documents in a sink equal to the
+// view's definition.
 //
 // A Runner belongs to one view in one sink. It works in rounds. A round takes a snapshot of the mirror, at the position
 // M. It finds the documents that the journal's events since the last round, up to M, affect. It composes each of them

@@ -1,5 +1,5 @@
-// Package schemas stores every version of every captured table's definition, and derives event types and JSON Schemas
-// from them.
+// Package schemas (part of the daemon) stores every version of every captured table's definition, and derives event
+// types and JSON Schemas from them.
 //
 // A definition is identical to another when relation, qualified name, columns (name, type, not null, number), key and
 // replica identity are. Each definition gets an ID, unique over all tables, that journal entries and mirror

@@ -1,4 +1,4 @@
-// Package suggest finds the word that a person most likely meant, for error messages that end in
+// Package suggest (part of the daemon) finds the word that a person most likely meant, for error messages that end in
 // "did you mean …?". It is pure: it knows words, not what they name.
 package suggest
 

@@ -1,5 +1,5 @@
-// Package verify compares the documents that sinks hold with what a view's definition yields, and repairs them if
-// asked.
+// Package verify (part of the daemon) compares the documents that sinks hold with what a view's definition yields, and
+// repairs them if asked.
 //
 // What the definition yields is composed at a Point: the mirror as it is (Mirror), or a copy of the view's tables
 // taken from the source under one exported snapshot (Source). Both are points in commit order. A sink is read after its

@@ -1,5 +1,5 @@
-// Package stream hands the journal's events, in their order, to a handler. Relays to brokers, processes and a user's
-// own projectors are built on it.
+// Package stream (for applications) hands the journal's events, in their order, to a handler. Relays to brokers,
+// processes and a user's own projectors are built on it.
 //
 // A Projector continues from its checkpoint, which it keeps in the control store. It hands events on in bounded slices,
 // and saves the checkpoint afterwards. So each event is handed on at least once, and in the order of the journal. A

@@ -1,5 +1,5 @@
-// Package contracts is the registry of declared event types: what producers promise of an event's data, and what
-// consumers may rely on.
+// Package contracts (for applications) is the registry of declared event types: what producers promise of an event's
+// data, and what consumers may rely on.
 //
 // A type is a folder named like it; each of its versions is a JSON Schema (draft 2020-12) of the member "data" of the
 // envelope, in a file of its own, and type.yaml has the settings of the type as a whole:
