@@ -94,7 +94,7 @@ linters:
         - all
         - -ST1003  # names such as XID and OID are Postgres'
         - -QF1001  # De Morgan's form is not always the one that reads better
-    # The order of imports. It is written from ARCHITECTURE.md by: go test ./docs -run TestLinterHasTheLayers -update
+    # The order of imports. It is written from internal/README.md by: go test ./docs -run TestLinterHasTheLayers -update
     depguard:
       rules:
         engine:
@@ -103,105 +103,105 @@ linters:
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         api:
           files:
             - '${config-path}/{httpapi,internal/cluster/front,internal/cluster/feed,internal/console}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         delivery:
           files:
             - '${config-path}/{internal/relay,internal/queue,internal/existing,internal/process,eventstore/decider}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         readers:
           files:
             - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,internal/access/viewclaims,internal/text/searchbox,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         views:
           files:
             - '${config-path}/{projectors,views,internal/access/rules,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
         data:
           files:
             - '${config-path}/{ingest,cdc,journal,mirror,control,internal/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,client,eventstore,migrations}/**'
@@ -211,37 +211,37 @@ linters:
             - '!${config-path}/internal/cluster/feed/**'
             - '!${config-path}/internal/cluster/front/**'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see internal/README.md}
         base:
           files:
             - '${config-path}/{row,event,internal/expr,internal/access,internal/query,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
@@ -252,50 +252,50 @@ linters:
             - '!${config-path}/internal/access/viewclaims/**'
             - '!${config-path}/internal/text/searchbox/**'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cdc, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/client, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/config, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/consumers, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/control, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/deadletter, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/erasure, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/eventstore, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/privacy, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/schemas, desc: data is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
-            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cdc, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/client, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/config, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/consumers, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/control, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/deadletter, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/erasure, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/privacy, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/schemas, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see internal/README.md}

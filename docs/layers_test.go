@@ -18,10 +18,10 @@ const (
 	module     = "github.com/lanternist/lanternist/"
 	linterFile = "../.golangci.yml"
 	// rulesBegin is the line of linterFile after which all text is generated.
-	rulesBegin = "    # The order of imports. It is written from ARCHITECTURE.md by: go test ./docs -run TestLinterHasTheLayers -update\n"
+	rulesBegin = "    # The order of imports. It is written from internal/README.md by: go test ./docs -run TestLinterHasTheLayers -update\n"
 )
 
-// layer is a part of the table of folders in ARCHITECTURE.md.
+// layer is a part of the table of folders in internal/README.md.
 type layer struct {
 	name    string
 	folders []string
@@ -30,9 +30,9 @@ type layer struct {
 // layers returns the layers of the table, the highest first. A row without a layer belongs to that of the row above.
 func layers(t *testing.T) (all []layer) {
 	t.Helper()
-	_, table, found := strings.Cut(read(t, "../ARCHITECTURE.md"), "| Layer | Folder | Has |\n|---|---|---|\n")
+	_, table, found := strings.Cut(read(t, "../internal/README.md"), "| Layer | Folder | Has |\n|---|---|---|\n")
 	if !found {
-		t.Fatal("ARCHITECTURE.md has no table of folders")
+		t.Fatal("internal/README.md has no table of folders")
 	}
 	table, _, _ = strings.Cut(table, "\n\n")
 	quoted := regexp.MustCompile("`([^`]+)`")
@@ -78,7 +78,7 @@ func TestEveryFolderHasOneLayer(t *testing.T) {
 	for _, l := range layers(t) {
 		for _, folder := range l.folders {
 			if _, err := os.Stat("../" + folder); err != nil || slices.Contains(listed, folder) {
-				t.Errorf("ARCHITECTURE.md lists %s twice, or it does not exist", folder)
+				t.Errorf("internal/README.md lists %s twice, or it does not exist", folder)
 			}
 			listed = append(listed, folder)
 		}
@@ -91,7 +91,7 @@ func TestEveryFolderHasOneLayer(t *testing.T) {
 			t.Fatal(err, nestedErr)
 		}
 		if len(sources)+len(nested) > 0 && !slices.Contains(listed, folder) {
-			t.Errorf("%s has no layer; add it to the table of folders in ARCHITECTURE.md", folder)
+			t.Errorf("%s has no layer; add it to the table of folders in internal/README.md", folder)
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestLinterHasTheLayers(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if rules != want {
-		t.Errorf("%s differs from ARCHITECTURE.md; run: go test ./docs -run TestLinterHasTheLayers -update", linterFile)
+		t.Errorf("%s differs from internal/README.md; run: go test ./docs -run TestLinterHasTheLayers -update", linterFile)
 	}
 }
 
@@ -130,7 +130,7 @@ func importRules(all []layer) string {
 			}
 			text.WriteString("          deny:\n")
 			for _, folder := range denied {
-				fmt.Fprintf(&text, "            - {pkg: %s%s, desc: %s is a higher layer; see ARCHITECTURE.md}\n", module, folder, above[folder])
+				fmt.Fprintf(&text, "            - {pkg: %s%s, desc: %s is a higher layer; see internal/README.md}\n", module, folder, above[folder])
 			}
 		}
 		for _, folder := range l.folders {

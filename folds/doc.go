@@ -11,5 +11,5 @@
 // the present declaration of the fold. It is built again when the fold, the contracts that it casts by, or the load of
 // the event store has changed. Put and Remove change the folds while the pump runs, with the same result as a start.
 //
-// It does not read definitions or evaluate them: that is package domain's. See ARCHITECTURE.md.
+// It does not read definitions or evaluate them: that is package domain's.
 package folds
