@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // ErrUnanswered in the chain of an error means that the sink gave no answer: it could not be reached, took too long, or
@@ -94,8 +95,8 @@ type Circuit struct {
 	// failing has the projectors whose last call has failed, by name. The value reports whether another one has
 	// succeeded since.
 	failing map[string]bool
-	readAt  time.Time     // of the last read that was answered
-	changed chan struct{} // closed when a probe has ended, or the circuit has opened or closed
+	readAt  time.Time        // of the last read that was answered
+	changed broadcast.Signal // notified when a probe has ended, or the circuit has opened or closed
 }
 
 // NewCircuit returns a closed circuit.
@@ -103,7 +104,7 @@ func NewCircuit(cfg CircuitConfig) *Circuit {
 	cfg.Failures = cmp.Or(cfg.Failures, 5)
 	cfg.Pauses.Min = cmp.Or(cfg.Pauses.Min, 200*time.Millisecond)
 	return &Circuit{
-		failuresMax: cfg.Failures, changed: make(chan struct{}), failing: map[string]bool{},
+		failuresMax: cfg.Failures, failing: map[string]bool{},
 		writes: breaker{pauses: backoff.New(cfg.Pauses)}, reads: breaker{pauses: backoff.New(cmp.Or(cfg.ReadPauses, cfg.Pauses))},
 	}
 }
@@ -200,7 +201,7 @@ func (c *Circuit) enter(ctx context.Context, projector string, blocked func(erro
 		if c.counts(projector) {
 			admitted, probe = c.writes.admit(now)
 		}
-		wait, reason, changed := c.writes.next.Sub(now), c.writes.reason, c.changed
+		wait, reason, changed := c.writes.next.Sub(now), c.writes.reason, c.changed.Next()
 		probing := c.writes.probing
 		c.mu.Unlock()
 		if admitted {
@@ -258,8 +259,7 @@ func (c *Circuit) leave(projector string, probe bool, err error) {
 		}
 	}
 	if changed {
-		close(c.changed)
-		c.changed = make(chan struct{})
+		c.changed.Notify()
 	}
 }
 
@@ -296,8 +296,7 @@ func (c *Circuit) giveUp(probe bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writes.probing = false
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.changed.Notify()
 }
 
 // holds reports whether the calls of a projector wait for a probe.

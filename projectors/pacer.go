@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // pacer limits how many pieces of a new generation are written at once, so that live generations are not delayed.
@@ -33,8 +35,8 @@ type pacer struct {
 	next     time.Time // of the next call of look
 	notYet   time.Time // earliest time of the next piece
 	told     string
-	wakeups  chan struct{} // closed when a piece has ended
-	pushedAt time.Time     // of the last decrease
+	wakeups  broadcast.Signal // notified when a piece has ended
+	pushedAt time.Time        // of the last decrease
 }
 
 const (
@@ -48,7 +50,7 @@ const (
 // newPacer returns a pacer that allows at most the given pieces at once and documents per second. perSecond may be 0
 // for no limit.
 func newPacer(most, perSecond int, look func() string, held func(string)) *pacer {
-	p := &pacer{most: float64(most), limit: math.Ceil(float64(most) / 2), look: look, held: held, wakeups: make(chan struct{})}
+	p := &pacer{most: float64(most), limit: math.Ceil(float64(most) / 2), look: look, held: held}
 	if perSecond > 0 {
 		p.bucket = rate.NewLimiter(rate.Limit(perSecond), max(1, perSecond/10))
 	}
@@ -64,7 +66,7 @@ func (p *pacer) enter(ctx context.Context, documents int) error {
 		p.mu.Lock()
 		now := time.Now()
 		p.adjust(now)
-		wait, ended := p.notYet.Sub(now), p.wakeups
+		wait, ended := p.notYet.Sub(now), p.wakeups.Next()
 		if wait <= 0 && p.running < int(math.Ceil(p.limit)) {
 			p.running++
 			p.mu.Unlock()
@@ -113,8 +115,7 @@ func (p *pacer) leave(took time.Duration) {
 		pause := time.Duration(float64(took) * (1/p.limit - 1))
 		p.notYet = now.Add(min(pause, pauseMost))
 	}
-	close(p.wakeups)
-	p.wakeups = make(chan struct{})
+	p.wakeups.Notify()
 }
 
 // adjust changes the limit if paceInterval has passed. The caller holds mu.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
@@ -21,8 +22,8 @@ type pauses struct {
 	mu      sync.Mutex
 	reasons []string
 	hint    string
-	since   time.Time     // zero without reasons
-	changed chan struct{} // closed when the reasons change; nil until someone waits
+	since   time.Time        // zero without reasons
+	changed broadcast.Signal // notified when the reasons change
 
 	branches      map[string]string // reasons by tenant; replaced, and never changed
 	branchesSince time.Time         // since when a tenant is paused
@@ -64,7 +65,7 @@ func (r *Runner) PauseBranches(reasons map[string]string) {
 		p.branchesSince = time.Now()
 	}
 	p.branches = maps.Clone(reasons)
-	p.notify()
+	p.changed.Notify()
 	r.watermark.wake()
 }
 
@@ -110,24 +111,14 @@ func (p *pauses) set(log *slog.Logger, reasons []string, hint string) {
 		p.since = time.Time{}
 	}
 	p.reasons = reasons
-	p.notify()
-}
-
-func (p *pauses) notify() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
-	}
+	p.changed.Notify()
 }
 
 // get returns the reasons, and a channel that is closed when they change.
 func (p *pauses) get() ([]string, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.changed == nil {
-		p.changed = make(chan struct{})
-	}
-	return p.reasons, p.changed
+	return p.reasons, p.changed.Next()
 }
 
 // awaitResume waits until the pause ends or another generation is requested.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -15,8 +16,9 @@ import (
 type Watermark struct {
 	mu       sync.Mutex
 	progress mirror.Progress
-	changed  chan struct{} // made when someone waits
-	resting  *rest         // of the live follower; nil unless it rests, and while changed is set
+	changed  broadcast.Signal
+	watched  bool  // Progress was called since the last change
+	resting  *rest // of the live follower; nil unless it rests, and while watched is set
 }
 
 // Progress returns the watermark and a channel that is closed when it moves. The offset is 0 if it is unknown, after a
@@ -30,10 +32,8 @@ func (w *Watermark) Progress() (mirror.Progress, <-chan struct{}) {
 		resting.end()
 		w.mu.Lock()
 	}
-	if w.changed == nil {
-		w.changed = make(chan struct{})
-	}
-	return w.progress, w.changed
+	w.watched = true
+	return w.progress, w.changed.Next()
 }
 
 // current is Progress for a caller that does not wait. A resting follower continues to rest.
@@ -51,17 +51,17 @@ func (w *Watermark) current() mirror.Progress {
 func (w *Watermark) isWatched() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.changed != nil
+	return w.watched
 }
 
 // beginRest records that the live follower rests. It reports false if the watermark is watched.
 func (w *Watermark) beginRest(r *rest) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.changed == nil {
+	if !w.watched {
 		w.resting = r
 	}
-	return w.changed == nil
+	return !w.watched
 }
 
 func (w *Watermark) endRest() {
@@ -73,18 +73,11 @@ func (w *Watermark) endRest() {
 // Wait waits until the watermark has reached lsn and returns it. If the context is done first, Wait returns the
 // watermark at that time, and the context's cause.
 func (w *Watermark) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, error) {
-	for {
-		progress, changed := w.Progress()
-		if progress.LSN >= lsn {
-			return progress, nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			progress, _ = w.Progress()
-			return progress, context.Cause(ctx)
-		}
+	at, err := broadcast.Await(ctx, w.Progress, func(at mirror.Progress) bool { return at.LSN >= lsn })
+	if err != nil {
+		at = w.current()
 	}
+	return at, err
 }
 
 // advance moves the watermark forward. Neither its offset nor its LSN decreases.
@@ -119,8 +112,6 @@ func (w *Watermark) wake() {
 }
 
 func (w *Watermark) notify() {
-	if w.changed != nil {
-		close(w.changed)
-		w.changed = nil
-	}
+	w.watched = false
+	w.changed.Notify()
 }

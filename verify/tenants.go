@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -24,21 +25,19 @@ func awaitTenants(ctx context.Context, p Projector) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, reachWithin, fmt.Errorf("not within %v", reachWithin))
 	defer cancel()
-	for {
-		_, changed := t.Watermark()
-		stale, paused := t.Stale().Branches, t.Stale().Paused
-		if len(stale) == 0 {
-			return nil
-		}
-		for _, name := range stale {
-			if why, ok := paused[name]; ok {
-				return fmt.Errorf("tenant %s of projector %s is paused: %s", name, p.Status().Projector, why)
+	var paused error
+	_, err := broadcast.Await(ctx, t.Watermark, func(mirror.Progress) bool {
+		stale := t.Stale()
+		for _, name := range stale.Branches {
+			if why, ok := stale.Paused[name]; ok {
+				paused = fmt.Errorf("tenant %s of projector %s is paused: %s", name, p.Status().Projector, why)
+				return true
 			}
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return fmt.Errorf("wait until projector %s has compared its changed tables: %w", p.Status().Projector, context.Cause(ctx))
-		}
+		return len(stale.Branches) == 0
+	})
+	if err != nil {
+		return fmt.Errorf("wait until projector %s has compared its changed tables: %w", p.Status().Projector, err)
 	}
+	return paused
 }
