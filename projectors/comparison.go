@@ -1,12 +1,12 @@
 package projectors
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -117,7 +117,7 @@ func (c *comparison) readBack(ctx context.Context, composed []views.Document) er
 	}
 	var different []string
 	for i, id := range ids {
-		if !bytes.Equal(held[i].Body, composed[i].Body) {
+		if sinkdiff.Compare(held[i].Body, composed[i].Body, sinkdiff.AsBytes) != sinkdiff.Equal {
 			different = append(different, id)
 		}
 	}
@@ -130,10 +130,8 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		if c.tenants[c.view.TenantOf(id)] == nil {
 			return nil
 		}
-		if key, err := c.view.Key(id); err == nil {
-			if found, err := c.view.Exists(c.snapshot, key); found || err != nil {
-				return err
-			}
+		if orphan, err := sinkdiff.IsOrphan(c.view, c.snapshot, id); !orphan {
+			return err
 		}
 		return c.add(ctx, id)
 	}

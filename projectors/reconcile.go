@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -91,22 +92,21 @@ func (f *follower) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (in
 	return rows, nil
 }
 
-// removeOrphan deletes a document without a root row. An id that is no key of the view was not written by this view and
-// is deleted, too.
+// removeOrphan deletes a document without a root row, unless its tenant is suspended.
 func (r *round) removeOrphan(id string) error {
 	view := r.f.def.View
-	key, err := view.Key(id)
-	if err != nil {
+	key, own := sinkdiff.Key(view, id)
+	if !own {
 		return r.f.pool.remove(id)
 	}
 	if r.f.skips(key) {
 		return nil
 	}
-	found, err := view.Exists(r.snapshot, key)
+	orphan, err := sinkdiff.IsOrphan(view, r.snapshot, id)
 	if err != nil {
-		return Fatalf("", "look up root row of %s: %w", id, err)
+		return Fatalf("", "%w", err)
 	}
-	if found {
+	if !orphan {
 		return nil
 	}
 	return r.f.pool.add(key) // deleted, because it has no root row

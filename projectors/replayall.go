@@ -1,9 +1,11 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -43,42 +45,25 @@ func (p *replay) scan(ctx context.Context) error {
 // orphans deletes every document whose root row is missing. If another generation has become live meanwhile, there is
 // nothing to delete, because it was filled from the mirror.
 func (p *replay) orphans(ctx context.Context) error {
-	var own error // error that is not from the sink, and must not be repeated
-	err := p.runner.repeat(ctx, "visit document ids", func() error {
+	var unwritten error // is not from the list, so it must not be repeated
+	list := func(ctx context.Context, visit func(string) error) error {
 		var generation Generation
-		if generation, own = p.generation(ctx); own != nil {
+		if generation, unwritten = p.generation(ctx); unwritten != nil {
 			return nil //nolint:nilerr // returned below
 		}
-		err := generation.IDs(ctx, func(id string) error {
-			own = p.orphan(ctx, id)
-			return own
-		})
-		if own != nil {
-			return nil //nolint:nilerr // returned below
-		}
-		return err
-	})
-	if own != nil {
-		return own
+		return generation.IDs(ctx, visit)
 	}
-	return err
-}
-
-func (p *replay) orphan(ctx context.Context, id string) error {
-	view := p.def.View
-	key, err := view.Key(id)
-	if err != nil {
+	err := p.runner.visitIDs(ctx, list, func(id string) error {
+		if orphan, err := sinkdiff.IsOrphan(p.def.View, p.snapshot, id); !orphan {
+			return err
+		}
+		if key, own := sinkdiff.Key(p.def.View, id); own {
+			return p.add(ctx, key)
+		}
 		if p.keys.addForeign(id) {
 			return p.flush(ctx)
 		}
 		return nil
-	}
-	found, err := view.Exists(p.snapshot, key)
-	if err != nil {
-		return fmt.Errorf("look up root row of %s: %w", id, err)
-	}
-	if found {
-		return nil
-	}
-	return p.add(ctx, key) // deleted, because it has no root row
+	})
+	return cmp.Or(unwritten, err)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -209,16 +210,14 @@ func (v *verification) readBack(ctx context.Context, ids []string, want [][]byte
 
 func (v *verification) compareOne(id string, held Held, want []byte) {
 	v.compared++
-	switch {
-	case held.Body == nil && want == nil, held.Body == nil && held.Expired:
-	case held.Body == nil:
-		v.differs("document %s is missing", id)
-	case want == nil:
-		v.differs("document %s should not be there", id)
-	default:
-		if jsondiff.Same(held.Body, want) {
-			return
+	switch sinkdiff.Compare(held.Body, want, sinkdiff.AsJSON) {
+	case sinkdiff.Missing:
+		if !held.Expired {
+			v.differs("document %s is missing", id)
 		}
+	case sinkdiff.Extra:
+		v.differs("document %s should not be there", id)
+	case sinkdiff.Different:
 		first := jsondiff.Fields(held.Body, want)[0]
 		v.differs("document %s has %.100s at %q, it should have %.100s", id, orNothing(first.Got), first.Path, orNothing(first.Want))
 	}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -22,10 +22,7 @@ type task struct {
 
 // task returns the task for a document id.
 func (r *run) task(id string, sink int) task {
-	key, err := r.view.Key(id)
-	if err != nil || r.view.ID(key) != id {
-		key = nil
-	}
+	key, _ := sinkdiff.Key(r.view, id)
 	return task{id: id, key: key, sink: sink}
 }
 
@@ -44,15 +41,10 @@ type observer func(t task, sink int, s *observation) error
 
 // wrong reports whether the sink does not hold the expected document.
 func (s *observation) wrong() bool {
-	switch {
-	case s.uncomposable || s.held.Expired:
+	if s.uncomposable || s.held.Expired {
 		return false
-	case s.held.Foreign != "":
-		return true
-	case s.want == nil || s.held.Body == nil:
-		return (s.want == nil) != (s.held.Body == nil)
 	}
-	return !jsondiff.Same(s.held.Body, s.want)
+	return s.held.Foreign != "" || sinkdiff.Compare(s.held.Body, s.want, sinkdiff.AsJSON) != sinkdiff.Equal
 }
 
 // fingerprint returns what is remembered of the sight.

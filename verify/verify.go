@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -237,14 +238,10 @@ func (r *run) list(ctx context.Context, p *Point, saw observer) error {
 			return r.sinks[i].Documents.IDs(ctx, func(id string) error {
 				visited++
 				r.done(visited)
-				t := r.task(id, i)
-				if t.key != nil {
-					found, err := r.view.Exists(p.Snapshot, t.key)
-					if err != nil || found {
-						return err
-					}
+				if orphan, err := sinkdiff.IsOrphan(r.view, p.Snapshot, id); !orphan {
+					return err
 				}
-				return hand(t)
+				return hand(r.task(id, i))
 			})
 		}
 		if err := r.look(ctx, p, feed, saw); err != nil {
