@@ -43,21 +43,20 @@ func (gs *generationSet) postponeIfBlocked(err error) bool {
 
 // retireLeftovers removes the generations whose removal was blocked, until the context is done. It runs beside the live
 // follower, so a client that keeps an unused generation open delays neither documents nor changes.
-func (r *Runner) retireLeftovers(ctx context.Context) {
-	gs := r.generations
+func (gs *generationSet) retireLeftovers(ctx context.Context) {
 	for {
 		select {
 		case <-gs.leftovers:
 		case <-ctx.Done():
 			return
 		}
-		err := r.whileBlocked(ctx, func() error {
-			r.building.Lock()
-			defer r.building.Unlock()
+		err := gs.whileBlocked(ctx, func() error {
+			gs.building.Lock()
+			defer gs.building.Unlock()
 			return gs.retireOthers(ctx)
 		})
 		if err != nil && ctx.Err() == nil {
-			r.log.Warn("other generations not retired; they will be at the next start or promotion", "error", err)
+			gs.log.Warn("other generations not retired; they will be at the next start or promotion", "error", err)
 		}
 	}
 }

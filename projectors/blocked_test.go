@@ -23,7 +23,7 @@ func block(sink *memory, operation string) {
 func awaitBlocker(t *testing.T, r *Runner) {
 	t.Helper()
 	eventually(t, "the status names the blocker", func() bool { return strings.Contains(r.Status().Error, "process 42") })
-	if s := r.cfg.Circuit.Status(); s.Opened != 0 {
+	if s := r.projector.cfg.Circuit.Status(); s.Opened != 0 {
 		t.Errorf("circuit: %+v", s)
 	}
 }

@@ -15,8 +15,7 @@ import (
 // While an older generation catches up, it counts batches of the journal. It is called by one goroutine.
 type Progress func(done, total int64)
 
-// errAsked ends the wait for tables, or a build of the runner's own, because another definition was requested. That one
-// is built instead.
+// errAsked ends a phase because a caller has requested another generation.
 type errAsked struct{ request switchRequest }
 
 func (errAsked) Error() string { return "another definition was asked for" }
@@ -77,7 +76,7 @@ func (f *follower) checkRows() error {
 }
 
 // build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
-// it is left, as far as the sink allows; the next start removes the rest. The caller holds r.building.
+// it is left, as far as the sink allows; the next start removes the rest. The caller holds gs.building.
 func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*follower, error) {
 	if err := gs.confirm(ctx); err != nil {
 		return nil, err

@@ -28,7 +28,6 @@ type comparison struct {
 	view       *views.View
 	generation Generation
 	tenants    map[string]*staleTenant
-	write      func(context.Context, refreshRequest) error
 	cancel     context.CancelFunc
 
 	snapshot  *mirror.Snapshot
@@ -166,7 +165,7 @@ func (c *comparison) flush(ctx context.Context) error {
 		return nil
 	}
 	slices.Sort(c.ids)
-	q := refreshRequest{ids: slices.Compact(c.ids), done: make(chan error, 1)}
+	q := writeRequest{ids: slices.Compact(c.ids)}
 	c.ids, c.different = nil, c.different+len(q.ids)
-	return c.write(ctx, q)
+	return c.set.mailbox.write(ctx, q).err
 }

@@ -32,24 +32,25 @@ type Composed struct {
 // It fails unless the runner follows the live generation, and can continue to do so. The error wraps views.ErrTooLarge
 // if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if one cannot be composed.
 func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
+	p := r.projector
 	// All four are read before the snapshot and checked after it, so the checks hold for the snapshot.
-	live, def := r.following.Load(), r.generations.served.Load()
-	mark, _ := r.watermark.Progress()
+	live, def := p.mailbox.stage.Load(), r.generations.served.Load()
+	mark, _ := p.watermark.Progress()
 	stale := r.Stale()
-	snapshot, err := r.snapshotNow(ctx)
+	snapshot, err := p.snapshotNow(ctx)
 	if err != nil {
 		return Composed{}, err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
 	if sabotage.Off(sabotage.ReadLive) {
 		def = r.generations.wanted.Load()
-	} else if err := r.checkLive(live, def); err != nil {
+	} else if err := r.generations.checkLive(live, def); err != nil {
 		return Composed{}, err
 	}
-	if len(r.paused()) > 0 && !sabotage.Off(sabotage.ReadUnpaused) {
+	if len(p.paused()) > 0 && !sabotage.Off(sabotage.ReadUnpaused) {
 		return Composed{}, errPaused
 	}
-	if err := r.checkTenants(def.View, ids, &stale, mark, snapshot); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
+	if err := p.checkTenants(def.View, ids, &stale, mark, snapshot); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
 		return Composed{}, err
 	}
 	// After a crash, the sink can have documents from a later state than the mirror's.
@@ -66,20 +67,20 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 }
 
 // snapshotNow takes a snapshot unless the mirror is within a large transaction.
-func (r *Runner) snapshotNow(ctx context.Context) (*mirror.Snapshot, error) {
+func (p *projector) snapshotNow(ctx context.Context) (*mirror.Snapshot, error) {
 	ended, cancel := context.WithCancelCause(ctx)
 	cancel(ErrMirrorNotReady) // Snapshot looks at the context only if it has to wait
-	return r.mirror.Snapshot(ended)
+	return p.mirror.Snapshot(ended)
 }
 
 // checkLive returns an error unless the runner still follows the live generation with this definition. A runner
 // follows a generation only after the sink has confirmed it. During a promotion, readers of the sink may already see
 // another definition.
-func (r *Runner) checkLive(live *liveContext, def *definition) error {
-	if _, step := r.status.change.at(); step == StepPromoting {
+func (gs *generationSet) checkLive(live *stage, def *definition) error {
+	if _, step := gs.status.change.at(); step == StepPromoting {
 		return errors.New("a generation is being promoted")
 	}
-	if live.ctx == nil || live != r.following.Load() || def != r.generations.served.Load() {
+	if live.ctx == nil || live.ctx != gs.mailbox.stage.Load().ctx || def != gs.served.Load() {
 		return ErrNotRunning
 	}
 	return nil
@@ -87,8 +88,8 @@ func (r *Runner) checkLive(live *liveContext, def *definition) error {
 
 // checkTenants returns an error unless the snapshot has the right rows for the tenants of some ids. stale and mark are
 // from before the snapshot.
-func (r *Runner) checkTenants(v *views.View, ids []string, stale *Stale, mark mirror.Progress, s *mirror.Snapshot) error {
-	paused := r.pauses.ofBranches()
+func (p *projector) checkTenants(v *views.View, ids []string, stale *Stale, mark mirror.Progress, s *mirror.Snapshot) error {
+	paused := p.pauses.ofBranches()
 	for i, id := range ids {
 		name := v.TenantOf(id)
 		branch := v.Tenant(name)
@@ -98,10 +99,10 @@ func (r *Runner) checkTenants(v *views.View, ids []string, stale *Stale, mark mi
 		if _, ok := paused[name]; ok || stale.has(name) {
 			return staleError(id)
 		}
-		if err := r.checkLoads(branch, mark); err != nil {
+		if err := p.checkLoads(branch, mark); err != nil {
 			return err
 		}
-		if table := r.doubted(branch, s.Progress().Offset); table != nil {
+		if table := p.doubted(branch, s.Progress().Offset); table != nil {
 			return fmt.Errorf("%w: %s is being compared with the source", ErrMirrorNotReady, table.QualifiedName())
 		}
 	}

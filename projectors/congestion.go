@@ -63,12 +63,12 @@ func (s *fillPressure) look() string {
 	defer c.mu.Unlock()
 	reason, pushbacks := "", uint64(0)
 	for r := range c.members {
-		pushbacks += r.counters.retries.Load()
+		pushbacks += r.projector.counters.retries.Load()
 		if p, ok := r.generations.served.Load().Store.(Pressured); ok {
 			pushbacks += p.Pushbacks()
 		}
 		if reason == "" {
-			reason = r.late()
+			reason = r.projector.late()
 		}
 	}
 	if pushbacks > s.pushbacks {
@@ -126,17 +126,17 @@ func (p *projector) wroteLive(took time.Duration) {
 }
 
 // late returns in what way the live generation is late. It returns "" if it is not late, or if none is followed.
-func (r *Runner) late() string {
-	if live := r.following.Load(); live.ctx == nil {
+func (p *projector) late() string {
+	if p.mailbox.stage.Load().ctx == nil {
 		return ""
 	}
-	if oldest := r.oldest.Load(); oldest != 0 {
-		if lag := time.Since(time.UnixMicro(oldest)); r.delays.lag.late(lag, lagAllowed) {
-			return fmt.Sprintf("%s is %v behind", r.cfg.Name, lag.Round(10*time.Millisecond))
+	if oldest := p.oldest.Load(); oldest != 0 {
+		if lag := time.Since(time.UnixMicro(oldest)); p.delays.lag.late(lag, lagAllowed) {
+			return fmt.Sprintf("%s is %v behind", p.cfg.Name, lag.Round(10*time.Millisecond))
 		}
 	}
-	if took := time.Duration(r.delays.write.now.Load()); r.delays.write.late(took, writeAllowed) {
-		return fmt.Sprintf("writes of %s take %v", r.cfg.Name, took.Round(time.Millisecond))
+	if took := time.Duration(p.delays.write.now.Load()); p.delays.write.late(took, writeAllowed) {
+		return fmt.Sprintf("writes of %s take %v", p.cfg.Name, took.Round(time.Millisecond))
 	}
 	return ""
 }

@@ -77,7 +77,7 @@ func (w *inPlace) start(v *views.View) {
 		}
 	})
 	w.stop = w.run(w.r)
-	eventually(w.t, "following", func() bool { return w.r.following.Load().ctx != nil })
+	eventually(w.t, "following", func() bool { return w.r.projector.mailbox.stage.Load().ctx != nil })
 }
 
 func (w *inPlace) continueWith(v *views.View) error {
@@ -122,7 +122,7 @@ func TestContinueWithOtherTenants(t *testing.T) {
 	w.wantWrites(2)
 
 	w.r.Pause([]string{"replaced"}, "")
-	eventually(t, "paused", func() bool { state, _ := w.r.status.get(); return state == StatePaused })
+	eventually(t, "paused", func() bool { state, _ := w.r.projector.status.get(); return state == StatePaused })
 	check(t, w.continueWith(compileWith(t, tenantView, notesA, notesBAgain, notesC)))
 	w.wantStale("{[t_b] [t_b]}")
 	w.r.Resume()

@@ -21,9 +21,9 @@ const restingNotes = "view: notes\nfrom: t_a.notes\nfields: {text: }\nsearch: {}
 
 // restOf returns the present rest of a runner, or nil. It does not move the follower.
 func restOf(r *Runner) *rest {
-	r.watermark.mu.Lock()
-	defer r.watermark.mu.Unlock()
-	return r.watermark.resting
+	r.projector.watermark.mu.Lock()
+	defer r.projector.watermark.mu.Unlock()
+	return r.projector.watermark.resting
 }
 
 // lull commits to another table until a runner rests.

@@ -35,14 +35,14 @@ func isAnnouncement(ev *event.Event) bool {
 }
 
 // showWaits adds to a status why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
-func (r *Runner) showWaits(s *Status) {
-	v, at := r.Definition().View, r.mirror.Position()
-	s.Warnings = append(slices.Clip(s.Warnings), r.staleWarnings()...)
-	if table := r.doubted(v, at); table != nil {
+func (p *projector) showWaits(s *Status, v *views.View, stale Stale) {
+	at := p.mirror.Position()
+	s.Warnings = append(slices.Clip(s.Warnings), stale.warnings()...)
+	if table := p.doubted(v, at); table != nil {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("reads with a token wait until %s is compared with the source: %s",
-			table.QualifiedName(), r.mirror.Doubt(table.OID).Why))
+			table.QualifiedName(), p.mirror.Doubt(table.OID).Why))
 	}
-	if s.State == StateRunning && r.stale.Load().has("") {
+	if s.State == StateRunning && p.stale.Load().has("") {
 		s.State = StateWaiting
 	}
 }

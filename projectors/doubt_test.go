@@ -114,7 +114,7 @@ func TestDoubtAfterABuild(t *testing.T) {
 			s.commit(insert(notesA, "2", "b", ""))
 			<-writing
 			close(proceed)
-			eventually(t, "the handover", func() bool { _, step := r.status.change.at(); return step == StepHandingOver })
+			eventually(t, "the handover", func() bool { _, step := r.projector.status.change.at(); return step == StepHandingOver })
 		}
 		s.recover(mirror.DoubtNote{Tables: []uint32{notesA.OID}, Open: true, Why: "rewritten"})
 		close(release)

@@ -44,6 +44,6 @@ func (s *source) Claims() (names []string) {
 }
 
 // Following reports whether the runner follows a generation.
-func Following(r *Runner) bool { return r.following.Load().ctx != nil }
+func Following(r *Runner) bool { return r.projector.mailbox.stage.Load().ctx != nil }
 
 var RedefineIfOutdated, RedefineUntilStopped = redefineIfOutdated, redefineUntilStopped

@@ -196,7 +196,7 @@ func TestLagOfPausedRunnerCountsFromTheFirstChange(t *testing.T) {
 	r.Pause([]string{"the key has changed"}, "")
 	eventually(t, "paused", func() bool { return r.Status().State == StatePaused })
 	s.commit(update(orders, "1", "1", "second"))
-	appended := r.journal.Head().Time
+	appended := r.projector.journal.Head().Time
 	s.commit(update(orders, "1", "1", "third"))
 	eventually(t, "the lag of the second change", func() bool {
 		least := time.Since(appended).Seconds()

@@ -47,9 +47,9 @@ type follower struct {
 	events   uint64          // read by this follower
 	busy     bool            // the last round had documents, so the next one probably has some, too
 
-	refreshIDs []string // ids of documents that the round writes even if no event affects them
-	report     func()   // called for each batch that was read; may be nil
-	reading    uint64   // sequence of the batch to read next, also within a round; for report
+	requested writeRequest // documents that the round writes even if no event affects them
+	report    func()       // called for each batch that was read; may be nil
+	reading   uint64       // sequence of the batch to read next, also within a round; for report
 }
 
 // newFollower continues from a checkpoint. The journal keeps everything from there.

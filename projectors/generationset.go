@@ -1,11 +1,15 @@
 package projectors
 
-import "sync/atomic"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // generationSet has the generations of a view in one sink. It creates, fills, opens, promotes and retires them. One
-// goroutine at a time changes it, which holds Runner.building.
+// goroutine at a time changes it, which holds building.
 type generationSet struct {
 	definitions
+	building  sync.Mutex // held while a generation is opened, built or removed
 	inventory inventory
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.

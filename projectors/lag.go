@@ -18,7 +18,7 @@ const stallInterval = time.Second
 
 // watchStalls records each stall until the context ends. Rounds report their own lag, but a runner that is paused or
 // stopped, or builds a lost generation again, runs none.
-func (r *Runner) watchStalls(ctx context.Context) {
+func (p *projector) watchStalls(ctx context.Context) {
 	tick := time.NewTicker(stallInterval)
 	defer tick.Stop()
 	for last := event.Offset(0); ; {
@@ -27,21 +27,21 @@ func (r *Runner) watchStalls(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		head, at := r.journal.Head(), event.Offset(r.status.position.Load())
-		if known := r.status.stall.Load(); at == last && at != 0 && at < head.Offset && (known == nil || known.at != at) {
+		head, at := p.journal.Head(), event.Offset(p.status.position.Load())
+		if known := p.status.stall.Load(); at == last && at != 0 && at < head.Offset && (known == nil || known.at != at) {
 			found := &stall{at: at, since: head.Time} // a lower bound of the lag, if the journal no longer has the batch
-			if batch, err := r.journal.Next(ctx, at); err == nil {
+			if batch, err := p.journal.Next(ctx, at); err == nil {
 				found.since = batch.Time
 			}
-			r.status.stall.Store(found)
+			p.status.stall.Store(found)
 		}
 		last = at
 	}
 }
 
 // lag fills in how far the runner is behind the journal's end.
-func (r *Runner) lag(s *Status) {
-	head, at := r.journal.Head(), event.Offset(r.status.position.Load())
+func (p *projector) lag(s *Status) {
+	head, at := p.journal.Head(), event.Offset(p.status.position.Load())
 	if s.LSN != 0 { // else the view has no position yet
 		s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
 	}
@@ -51,12 +51,12 @@ func (r *Runner) lag(s *Status) {
 	if between := head.Offset.Sequence() - at.Sequence(); between == 0 {
 		s.LagEvents = int64(head.Offset - at)
 	} else {
-		s.LagEvents = int64(head.Offset.Index()) + 1 + int64(between-1)*max(batchPart, r.batchEvents.mean.Load())/batchPart
+		s.LagEvents = int64(head.Offset.Index()) + 1 + int64(between-1)*max(batchPart, p.batchEvents.mean.Load())/batchPart
 	}
 	since := head.Time
-	if oldest := r.oldest.Load(); oldest != 0 {
+	if oldest := p.oldest.Load(); oldest != 0 {
 		since = time.UnixMicro(oldest)
-	} else if known := r.status.stall.Load(); known != nil && known.at == at {
+	} else if known := p.status.stall.Load(); known != nil && known.at == at {
 		since = known.since
 	}
 	s.LagSeconds = max(0, time.Since(since).Seconds())

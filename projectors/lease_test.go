@@ -178,7 +178,7 @@ func TestReplacedHolderEndsQuietly(t *testing.T) {
 			if err := ended(); !errors.Is(err, journal.ErrFenced) {
 				t.Fatalf("Serve: %v", err)
 			}
-			status, circuit := old.Status(), old.cfg.Circuit.Status()
+			status, circuit := old.Status(), old.projector.cfg.Circuit.Status()
 			if status.Parked > 0 || status.LSN >= lsn || circuit.Failures > 0 || logged.Load() > 0 || sink.document("2") != "" {
 				t.Errorf("status %+v, circuit %+v, %d warnings, document %q", status, circuit, logged.Load(), sink.document("2"))
 			}

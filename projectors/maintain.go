@@ -14,17 +14,17 @@ type maintained interface {
 }
 
 // maintain calls the store's Maintain at once and then every watchEvery, in any state of the runner, until ctx ends.
-func (r *Runner) maintain(ctx context.Context) {
+func (gs *generationSet) maintain(ctx context.Context) {
 	ticks := time.NewTicker(watchEvery)
 	defer ticks.Stop()
 	for {
-		store, ok := r.Definition().Store.(maintained)
+		store, ok := gs.served.Load().Store.(maintained)
 		if !ok {
 			return
 		}
 		// The store warns of an error that lasts, and the runner of a sink that is down.
-		if err := store.Maintain(ctx, r.Owned); err != nil && ctx.Err() == nil {
-			r.log.Debug("maintenance failed and will be repeated", "error", err)
+		if err := store.Maintain(ctx, gs.owned); err != nil && ctx.Err() == nil {
+			gs.log.Debug("maintenance failed and will be repeated", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -35,8 +35,8 @@ func (r *Runner) maintain(ctx context.Context) {
 }
 
 // warnings returns Status.Warnings.
-func (r *Runner) warnings() []string {
-	if store, ok := r.Definition().Store.(maintained); ok {
+func (d *definition) warnings() []string {
+	if store, ok := d.Store.(maintained); ok {
 		return store.Warnings()
 	}
 	return nil

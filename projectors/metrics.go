@@ -98,11 +98,11 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 		s := r.Status()
 		s.collect(out, sourceLag)
 		s.collectVectors(out)
-		out <- prometheus.MustNewConstMetric(parkedDesc, prometheus.CounterValue, float64(r.counters.parked.Load()), s.Projector, s.Sink)
+		out <- prometheus.MustNewConstMetric(parkedDesc, prometheus.CounterValue, float64(r.projector.counters.parked.Load()), s.Projector, s.Sink)
 		for _, reason := range s.Paused {
 			out <- prometheus.MustNewConstMetric(pausedDesc, prometheus.GaugeValue, 1, s.Projector, s.Sink, reason)
 		}
-		count, sum, buckets := r.counters.seconds.cumulative()
+		count, sum, buckets := r.projector.counters.seconds.cumulative()
 		out <- prometheus.MustNewConstHistogram(writeDesc, count, sum, buckets, s.Projector, s.Sink)
 	}
 }

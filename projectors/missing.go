@@ -42,7 +42,7 @@ func AllowMissing(ctx context.Context) context.Context {
 // ForgetRefusal clears Status.Refused, unless the runner waits for a rebuild because of it. Call it when the refused
 // change is no longer wanted.
 func (r *Runner) ForgetRefusal() {
-	if state, _ := r.status.get(); state != StatePending {
+	if state, _ := r.projector.status.get(); state != StatePending {
 		r.generations.refused.Store(nil)
 	}
 }

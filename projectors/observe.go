@@ -53,28 +53,29 @@ type Observation struct {
 // The observation ends when another generation is promoted, and when the runner is paused, stops, or opens its sink
 // again. It also ends if the runner gives up a write that the sink may have applied.
 func (r *Runner) Observe(o Observer) (Observation, error) {
-	s := &r.observers
+	p := r.projector
+	s := &p.observers
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.generation == "":
-		return Observation{}, fmt.Errorf("observe %s: %w", r.cfg.Name, ErrNotRunning)
-	case len(r.paused()) > 0:
-		return Observation{}, fmt.Errorf("observe %s: %w", r.cfg.Name, errPaused)
+		return Observation{}, fmt.Errorf("observe %s: %w", p.cfg.Name, ErrNotRunning)
+	case len(p.paused()) > 0:
+		return Observation{}, fmt.Errorf("observe %s: %w", p.cfg.Name, errPaused)
 	}
 	entry := &o
 	s.store(append(slices.Clone(s.load()), entry))
-	watermark, _ := r.watermark.Progress()
+	watermark, _ := p.watermark.Progress()
 	o.Reached(watermark)
-	return Observation{Generation: s.generation + s.losses, Horizon: r.horizon, Stop: func() { s.remove(entry) }}, nil
+	return Observation{Generation: s.generation + s.losses, Horizon: r.generations.horizon, Stop: func() { s.remove(entry) }}, nil
 }
 
 // horizon is Observation.Horizon. After a crash, the sink can have documents from a later state than the mirror's.
-func (r *Runner) horizon() mirror.Progress {
-	progress, _ := r.mirror.Progress()
-	watermark, _ := r.watermark.Progress()
+func (gs *generationSet) horizon() mirror.Progress {
+	progress, _ := gs.mirror.Progress()
+	watermark, _ := gs.watermark.Progress()
 	progress.Offset, progress.LSN = max(progress.Offset, watermark.Offset), max(progress.LSN, watermark.LSN)
-	if head := r.generations.firstHead.Load(); head != nil {
+	if head := gs.firstHead.Load(); head != nil {
 		progress.Offset = max(progress.Offset, *head)
 	}
 	return progress

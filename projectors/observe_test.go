@@ -153,7 +153,7 @@ func TestObserverGetsRounds(t *testing.T) {
 			o.Stop()
 			_, before, _ := o.state()
 			s.reach(s.r, s.commit(remove(orders, "4")))
-			if _, after, _ := o.state(); after != before || s.r.observers.list.Load() != nil {
+			if _, after, _ := o.state(); after != before || s.r.projector.observers.list.Load() != nil {
 				t.Errorf("%d writes after Stop", after-before)
 			}
 		})

@@ -155,25 +155,25 @@ func TestCongestionIsLatenessBeyondTheUsual(t *testing.T) {
 	shared := &Congestion{}
 	a := s.runner(view, newMemory(), func(c *Config) { c.Congestion = shared })
 	shared.join(a)
-	a.following.Store(&liveContext{ctx: t.Context()})
+	a.projector.mailbox.publish(stage{phase: phaseFollowing, ctx: t.Context()})
 	pressure := shared.begin()
 	if why := pressure.look(); why != "" {
 		t.Errorf("congested at once: %s", why)
 	}
-	a.counters.retries.Add(1)
+	a.projector.counters.retries.Add(1)
 	if why := pressure.look(); why != "the sink has no room for more" {
 		t.Errorf("after a push back: %q", why)
 	}
 	if why := pressure.look(); why != "" {
 		t.Errorf("the push back counts twice: %s", why)
 	}
-	a.oldest.Store(time.Now().Add(-2 * time.Second).UnixMicro())
+	a.projector.oldest.Store(time.Now().Add(-2 * time.Second).UnixMicro())
 	if why := pressure.look(); !strings.Contains(why, "order.memory is 2s behind") {
 		t.Errorf("behind: %q", why)
 	}
 	pressure.end()
 	for range 100 {
-		a.reachedAfter(1500 * time.Millisecond) // so this lag is the usual one
+		a.projector.reachedAfter(1500 * time.Millisecond) // so this lag is the usual one
 	}
 	pressure = shared.begin()
 	defer pressure.end()
@@ -181,7 +181,7 @@ func TestCongestionIsLatenessBeyondTheUsual(t *testing.T) {
 		t.Errorf("as late as usual: %s", why)
 	}
 	for range 100 {
-		a.wroteLive(500 * time.Millisecond) // slow now, but not usually, because a fill is running
+		a.projector.wroteLive(500 * time.Millisecond) // slow now, but not usually, because a fill is running
 	}
 	if why := pressure.look(); why != "writes of order.memory take 500ms" {
 		t.Errorf("slow writes: %q", why)

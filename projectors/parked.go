@@ -4,5 +4,5 @@ import "github.com/lanternist/lanternist/deadletter"
 
 // Unwritten returns the documents of the live generation whose newest versions are dead letters. It does no I/O.
 func (r *Runner) Unwritten() (deadletter.Unwritten, error) {
-	return r.letters.Unwritten(r.cfg.Name), nil
+	return r.projector.letters.Unwritten(r.projector.cfg.Name), nil
 }

@@ -36,21 +36,22 @@ type pauses struct {
 // Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint
 // is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
-	r.watermark.current() // a resting follower passes what was committed before the pause
-	r.pauses.set(r.log, slices.Clone(reasons), hint)
+	p := r.projector
+	p.watermark.current() // a resting follower passes what was committed before the pause
+	p.pauses.set(p.log, slices.Clone(reasons), hint)
 	if len(reasons) > 0 {
-		r.observers.end(errPaused)
+		p.observers.end(errPaused)
 	}
 }
 
 // Resume ends a pause. The runner continues where it was.
-func (r *Runner) Resume() { r.pauses.set(r.log, nil, "") }
+func (r *Runner) Resume() { r.projector.pauses.set(r.projector.log, nil, "") }
 
 // PauseBranches is Pause for single tenants, with the reason of each. It replaces those of the last call, and needs
 // Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they have resumed
 // and were compared with the sink. A build leaves them out only if readers have no documents of the view.
 func (r *Runner) PauseBranches(reasons map[string]string) {
-	p := &r.pauses
+	p := &r.projector.pauses
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if maps.Equal(p.branches, reasons) {
@@ -58,7 +59,7 @@ func (r *Runner) PauseBranches(reasons map[string]string) {
 	}
 	for name, why := range reasons {
 		if p.branches[name] != why {
-			r.log.Warn("tenant paused", "tenant", name, "because", why)
+			r.projector.log.Warn("tenant paused", "tenant", name, "because", why)
 		}
 	}
 	if len(p.branches) == 0 {
@@ -66,7 +67,7 @@ func (r *Runner) PauseBranches(reasons map[string]string) {
 	}
 	p.branches = maps.Clone(reasons)
 	p.changed.Notify()
-	r.watermark.wake()
+	r.projector.watermark.wake()
 }
 
 // ofBranches returns the reasons of the paused tenants.
@@ -78,14 +79,14 @@ func (p *pauses) ofBranches() map[string]string {
 
 // Paused returns why the runner is paused; nothing if it is not.
 func (r *Runner) Paused() []string {
-	return r.paused()
+	return r.projector.paused()
 }
 
 // PausedSince returns when the present pause began, or the zero time.
 func (r *Runner) PausedSince() time.Time {
-	r.pauses.mu.Lock()
-	defer r.pauses.mu.Unlock()
-	return r.pauses.since
+	r.projector.pauses.mu.Lock()
+	defer r.projector.pauses.mu.Unlock()
+	return r.projector.pauses.since
 }
 
 func (p *projector) paused() []string {
@@ -119,24 +120,6 @@ func (p *pauses) get() ([]string, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.reasons, p.changed.Next()
-}
-
-// awaitResume waits until the pause ends or another generation is requested.
-func (r *Runner) awaitResume(ctx context.Context) (switchRequest, error) {
-	r.status.enter(StatePaused)
-	for {
-		reasons, changed := r.pauses.get()
-		if len(reasons) == 0 {
-			return switchRequest{}, nil
-		}
-		select {
-		case request := <-r.switches:
-			return request, nil
-		case <-changed:
-		case <-ctx.Done():
-			return switchRequest{}, context.Cause(ctx)
-		}
-	}
 }
 
 // leaveJournal ends the claim of a paused follower on a full journal. The end of a pause can need a load or a

@@ -3,6 +3,7 @@ package projectors
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/event"
@@ -166,4 +167,18 @@ func (p *pool) end() {
 	p.running.Wait()
 	p.landed()
 	p.snapshot = nil
+}
+
+// tally counts what a pool's workers have settled.
+type tally struct{ documents, deletes, parked atomic.Int64 }
+
+type tallied struct{ documents, deletes, parked int64 }
+
+func (t *tally) read() tallied {
+	return tallied{t.documents.Load(), t.deletes.Load(), t.parked.Load()}
+}
+
+func (t *tally) since(before tallied) tallied {
+	now := t.read()
+	return tallied{now.documents - before.documents, now.deletes - before.deletes, now.parked - before.parked}
 }

@@ -19,6 +19,7 @@ type projector struct {
 	letters   *deadletter.Store
 	log       *slog.Logger
 
+	mailbox     *mailbox
 	writerCheck writerCheck
 	pauses      pauses
 	repetitions repetitions
@@ -39,7 +40,7 @@ type projector struct {
 func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) *projector {
 	log = log.With("projector", cfg.Name)
 	return &projector{
-		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log,
+		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log, mailbox: newMailbox(),
 		vectors:     vectorState{marked: make(chan struct{}, 1), failures: map[*vectorPass]error{}},
 		repetitions: repetitions{log: log}, status: state{changed: cfg.Changed, change: changeProgress{projector: cfg.Name}},
 	}

@@ -4,11 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 )
-
-// errHeld ends a run whose live generation is served, but cannot be followed because the view has another definition.
-var errHeld = errors.New("a rebuild is needed")
 
 var errUnknownDefinition = errors.New("it does not hold the text of its definition")
 
@@ -24,9 +20,9 @@ var errUnknownDefinition = errors.New("it does not hold the text of its definiti
 // soon as that has the new definition. The tenants whose documents may differ are Stale until they are compared. A
 // definition that views.View.Renews the live one does not need Config.InPlace.
 func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) error {
-	inPlace := r.cfg.InPlace || d.View.Renews(r.Definition().View)
-	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: inPlace}); err != nil {
-		return fmt.Errorf("redefine %s: %w", r.cfg.Name, err)
+	inPlace := r.projector.cfg.InPlace || d.View.Renews(r.Definition().View)
+	if err := r.change(ctx, switchRequest{def: define(d), caller: ctx, progress: progress, inPlace: inPlace}); err != nil {
+		return fmt.Errorf("redefine %s: %w", r.projector.cfg.Name, err)
 	}
 	return nil
 }
@@ -37,7 +33,7 @@ func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) 
 // always false after a MissingError.
 func (r *Runner) Outdated() bool {
 	gs := r.generations
-	if state, _ := r.status.get(); state != StateRunning && state != StatePaused {
+	if state, _ := r.projector.status.get(); state != StateRunning && state != StatePaused {
 		return state == StatePending && gs.refused.Load() == nil
 	}
 	return gs.served.Load().hash != gs.wanted.Load().hash && gs.failure.Load() == nil && gs.goneBackFrom() == 0
@@ -64,33 +60,6 @@ func (gs *generationSet) adopt(request switchRequest) bool {
 	gs.refused.Store(nil)
 	gs.log.Info("definition is that of the live generation")
 	return true
-}
-
-// awaitRebuild waits until a generation is requested.
-func (r *Runner) awaitRebuild(ctx context.Context) (switchRequest, error) {
-	r.log.Warn("live generation is served and not followed", "pending", r.generations.pending())
-	r.status.enter(StatePending)
-	select {
-	case request := <-r.switches:
-		return request, nil
-	case <-ctx.Done():
-		return switchRequest{}, context.Cause(ctx)
-	}
-}
-
-// awaitDefinition waits for a time after the runner's definition could not read a change. It returns a request for
-// another definition if one arrives. The runner must build that itself, because a build beside the live generation ends
-// each time that its follower fails.
-func (r *Runner) awaitDefinition(ctx context.Context, wait time.Duration) switchRequest {
-	r.setFollowing(liveContext{misfit: true})
-	defer r.setFollowing(liveContext{})
-	select {
-	case request := <-r.interruptions:
-		return request
-	case <-time.After(wait):
-	case <-ctx.Done():
-	}
-	return switchRequest{}
 }
 
 // RolledBack reports whether a Rollback has sent readers away from the configured definition.

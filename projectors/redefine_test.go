@@ -343,8 +343,8 @@ func TestRedefineReplacesADefinitionThatDoesNotFit(t *testing.T) {
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	sink.script(func(operation string) error {
-		if live := r.following.Load(); operation == "create" && live.ctx != nil {
-			<-live.replaced // a real build takes longer than the follower lasts
+		if live, replaced := r.projector.mailbox.watch(); operation == "create" && live.ctx != nil {
+			<-replaced // a real build takes longer than the follower lasts
 		}
 		return nil
 	}, func(d views.Document) error {
@@ -461,9 +461,9 @@ func TestRedefineDuringAReplay(t *testing.T) {
 	first := s.journal.Head().Offset
 	s.reach(r, s.commit(insert(customers, "1", "Ada"), insert(orders, "1", "1", "new")))
 	following(t, r)
-	p := &replay{runner: r, def: r.generations.served.Load(), keys: r.newReplayPiece()}
+	p := &replay{set: r.generations, def: r.generations.served.Load()}
 	key, _ := orders.AppendKey(nil, insert(orders, "1", "1", "new").after)
-	p.keys.addKey(key)
+	check(t, p.add(t.Context(), key))
 	check(t, r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil))
 	if err := p.flush(t.Context()); !errors.Is(err, errReplaced) {
 		t.Errorf("flush: %v", err)

@@ -16,8 +16,8 @@ func (r *Runner) Redrive(ctx context.Context, letters []deadletter.Letter) error
 	seen := map[string]bool{}
 	for i := range letters {
 		l := &letters[i]
-		if l.Projector != r.cfg.Name {
-			return fmt.Errorf("redrive dead letter %s: it is of %s, not of %s", l.ID, l.Projector, r.cfg.Name)
+		if l.Projector != r.projector.cfg.Name {
+			return fmt.Errorf("redrive dead letter %s: it is of %s, not of %s", l.ID, l.Projector, r.projector.cfg.Name)
 		}
 		if l.Class == deadletter.Damaged {
 			continue // its document is no longer known

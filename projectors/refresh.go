@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -20,11 +20,30 @@ type Overwriter interface {
 	Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]Failure, error)
 }
 
-// refreshRequest is a request of Refresh to the live follower.
-type refreshRequest struct {
+// errReplaced ends a replay during which the view's definition changed. The new generation was filled from the mirror,
+// so it has what the replay would have written.
+var errReplaced = errors.New("the view's definition has changed meanwhile, and all its documents were written anew")
+
+// writeRequest asks a follower to write documents from the present rows, although no event affects them. It must not
+// be changed after it was sent, because the follower may read it after the sender has left.
+type writeRequest struct {
 	ids   []string
+	keys  [][]byte               // root keys of more documents
 	fresh map[string]freshVector // from a vectorPass; may be nil
-	done  chan error             // has room for one
+
+	// replay is the context of the Replay that asks, or nil. Its documents are written without reading the journal, so
+	// the result counts no others.
+	replay context.Context
+	def    *definition // that the keys of a replay belong to
+}
+
+func (q writeRequest) size() int { return len(q.ids) + len(q.keys) }
+
+// writeResult is the answer to a writeRequest.
+type writeResult struct {
+	tallied
+	generation Generation // that was written to
+	err        error
 }
 
 // Refresh composes and writes the documents with these ids again, in a round of the live generation, as if an event had
@@ -32,83 +51,116 @@ type refreshRequest struct {
 // when each is applied or parked; after an error some may not be.
 func (r *Runner) Refresh(ctx context.Context, ids []string) error {
 	if err := r.askRefresh(ctx, ids); err != nil {
-		return fmt.Errorf("refresh %d documents of %s: %w", len(ids), r.cfg.Name, err)
+		return fmt.Errorf("refresh %d documents of %s: %w", len(ids), r.projector.cfg.Name, err)
 	}
 	return nil
 }
 
 func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
-	live, err := r.followed(ctx)
+	ctx, cancel, err := r.projector.mailbox.whileFollowed(ctx)
 	if err != nil {
 		return err
 	}
+	defer cancel()
 	stale, view := r.Stale(), r.Definition().View
 	if i := slices.IndexFunc(ids, func(id string) bool { return stale.has(view.TenantOf(id)) }); i >= 0 {
 		return staleError(ids[i])
 	}
-	return r.sendRefreshWhile(ctx, live, refreshRequest{ids: ids, done: make(chan error, 1)})
+	return r.projector.mailbox.write(ctx, writeRequest{ids: ids}).err
 }
 
-// sendRefresh passes a request to the live follower, and returns its answer.
-func (r *Runner) sendRefresh(ctx context.Context, q refreshRequest) error {
-	return r.sendRefreshWhile(ctx, ctx, q)
-}
-
-// sendRefreshWhile is sendRefresh, but gives up if following ends before the follower has taken the request.
-func (r *Runner) sendRefreshWhile(ctx, following context.Context, q refreshRequest) error {
-	select {
-	case r.refreshes <- q:
-	case <-following.Done():
-		return context.Cause(following)
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	select {
-	case err := <-q.done: // the follower always answers
+// write passes a request to the live follower, and returns its answer.
+func (m *mailbox) write(ctx context.Context, q writeRequest) writeResult {
+	done := make(chan writeResult, 1)
+	err := m.post(ctx, func(l *liveLoop) (err error) {
+		result := writeResult{err: errPaused}
+		if !l.paused() {
+			result, err = l.f.write(l.at, q)
+		}
+		done <- result
 		return err
+	})
+	if err != nil {
+		return writeResult{err: err}
+	}
+	select {
+	case result := <-done:
+		return result
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		if len(done) > 0 { // the answer may be the reason why the context is done
+			return <-done
+		}
+		return writeResult{err: context.Cause(ctx)}
 	}
 }
 
-// refresh runs a round that writes the requested documents, and sends the result to Refresh.
-func (f *follower) refresh(ctx context.Context, q refreshRequest) error {
+// write writes the requested documents. It returns an error beside the result only if the follower cannot continue.
+func (f *follower) write(ctx context.Context, q writeRequest) (writeResult, error) {
 	if q.fresh != nil {
 		f.vectors.fresh = q.fresh
 		defer func() { f.vectors.fresh = nil }()
 	}
-	f.refreshIDs = q.ids
-	err := f.runRound(ctx)
-	f.refreshIDs = nil
+	run, before := f.runRound, f.pool.tally.read()
+	if q.replay != nil {
+		run = f.writeReplayed
+	}
+	f.requested = q
+	err := run(ctx)
+	f.requested = writeRequest{}
 	if err != nil {
 		f.endIfUncertain()
 	}
+	result := writeResult{f.pool.tally.since(before), f.generation, err}
 	if errors.Is(err, errStalled) {
-		q.done <- fmt.Errorf("%w for %v", err, f.set.cfg.StallMax)
-	} else {
-		q.done <- err
+		result.err = fmt.Errorf("%w for %v", err, f.set.cfg.StallMax)
 	}
-	return f.handleRoundError(ctx, err)
+	switch {
+	case q.replay == nil:
+		return result, f.handleRoundError(ctx, err)
+	case stops(err), errors.Is(err, errCannotFollow):
+		return result, fmt.Errorf("replay: %w", err)
+	}
+	return result, nil
 }
 
-// refresh hands the requested documents to the pool.
-func (r *round) refresh(ctx context.Context) error {
-	if len(r.f.refreshIDs) == 0 {
+// writeReplayed runs only the requested part of a round. It moves neither the follower's position nor the watermark.
+func (f *follower) writeReplayed(ctx context.Context) error {
+	if !f.requested.def.is(f.def) {
+		return errReplaced
+	}
+	ctx, cancel := bind(ctx, f.requested.replay)
+	defer cancel()
+	r := &round{f: f}
+	defer f.pool.resetRetries() // writes that were given up are not repeated
+	defer r.close()
+	if err := r.addRequested(ctx); err != nil || !r.working() {
+		return err
+	}
+	return f.pool.drain()
+}
+
+// addRequested hands the requested documents to the pool.
+func (r *round) addRequested(ctx context.Context) (err error) {
+	q := &r.f.requested
+	if q.size() == 0 {
 		return nil
 	}
-	if err := r.begin(ctx); err != nil {
+	if err = r.begin(ctx); err == nil && q.replay == nil {
+		err = r.overwrite(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	if err := r.overwrite(ctx); err != nil {
-		return err
+	for _, key := range q.keys {
+		if err := r.f.pool.add(key); err != nil {
+			return err
+		}
 	}
-	view := r.f.def.View
-	for _, id := range r.f.refreshIDs {
-		key, err := view.Key(id)
-		if err != nil || view.ID(key) != id {
-			err = r.f.pool.remove(id)
-		} else {
+	for _, id := range q.ids {
+		if key, own := sinkdiff.Key(r.f.def.View, id); own {
 			err = r.emit(key)
+		} else {
+			err = r.f.pool.remove(id)
 		}
 		if err != nil {
 			return err
@@ -136,37 +188,4 @@ func (r *round) overwrite(ctx context.Context) error {
 		r.f.pool.last = event.NewOffset(end.Sequence(), event.MaxBatchEvents-1)
 	}
 	return nil
-}
-
-// put writes documents to the sink, and passes those of the live generation to its observers.
-func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
-	f := w.follower
-	if err := w.projector.confirmWrite(ctx, f.def.Store); err != nil {
-		return nil, err
-	}
-	replaces, failures, err := w.send(ctx, version, documents)
-	switch {
-	case !f.live:
-	case err == nil:
-		w.projector.observers.wrote(version, replaces, documents, failures)
-	case Class(err) != Permanent:
-		f.uncertain.Store(true)
-	}
-	return failures, err
-}
-
-// send calls the sink, and returns the highest version that the documents replace. If the round requests that, they
-// replace changes by others.
-func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []Failure, error) {
-	f := w.follower
-	if o, ok := f.generation.(Overwriter); ok && f.pool.last > version && !w.withdrawing {
-		failures, err := o.Overwrite(ctx, version, f.pool.last, documents)
-		return f.pool.last, failures, err
-	}
-	if f.live {
-		faultpoint.Hit(w.projector.cfg.Name, "write")
-		defer faultpoint.Hit(w.projector.cfg.Name, "wrote")
-	}
-	failures, err := f.generation.Write(ctx, version, documents)
-	return version, failures, err
 }

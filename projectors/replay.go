@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -72,12 +73,12 @@ type ReplayResult struct {
 // that were not read yet, Replay ends with the same error.
 func (r *Runner) Replay(ctx context.Context, what ReplayRange, progress func(ReplayResult)) (ReplayResult, error) {
 	if !r.replaying.CompareAndSwap(false, true) {
-		return ReplayResult{}, fmt.Errorf("replay %s: %w", r.cfg.Name, ErrReplaying)
+		return ReplayResult{}, fmt.Errorf("replay %s: %w", r.projector.cfg.Name, ErrReplaying)
 	}
 	defer r.replaying.Store(false)
-	p := &replay{runner: r, def: r.generations.served.Load(), dry: what.DryRun, progress: progress, keys: r.newReplayPiece()}
+	p := &replay{set: r.generations, def: r.generations.served.Load(), dry: what.DryRun, progress: progress}
 	if err := p.runWhileFollowing(ctx, what); err != nil {
-		return p.result, fmt.Errorf("replay %s: %w", r.cfg.Name, err)
+		return p.result, fmt.Errorf("replay %s: %w", r.projector.cfg.Name, err)
 	}
 	return p.result, nil
 }
@@ -88,7 +89,7 @@ func (r *Runner) Replay(ctx context.Context, what ReplayRange, progress func(Rep
 // The follower composes the documents from a newer snapshot than the one in which their keys were found. Its rounds
 // process the events between the two snapshots.
 type replay struct {
-	runner   *Runner
+	set      *generationSet
 	def      *definition // of the live generation when it began
 	dry      bool
 	progress func(ReplayResult)
@@ -98,7 +99,7 @@ type replay struct {
 	snapshot *mirror.Snapshot
 	since    int // events since the snapshot was taken
 	seen     keySet
-	keys     *piece
+	request  writeRequest // has the documents that are not written yet
 	lastMark replayMark
 }
 
@@ -116,18 +117,17 @@ func (p *replay) runWhileFollowing(ctx context.Context, what ReplayRange) error 
 	if p.dry {
 		return p.run(ctx)
 	}
-	live, err := p.runner.followed(ctx)
+	ctx, cancel, err := p.set.mailbox.whileFollowed(ctx)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := bind(ctx, live)
 	defer cancel()
 	return p.run(ctx)
 }
 
 // begin checks the range.
 func (p *replay) begin(ctx context.Context, what ReplayRange) error {
-	r := p.runner
+	r := p.set
 	head := r.journal.Head().Offset
 	if what.To == 0 {
 		what.To = head
@@ -152,7 +152,7 @@ func (p *replay) notRetained(ctx context.Context, err error) error {
 	if !errors.Is(err, journal.ErrTrimmed) {
 		return err
 	}
-	oldest, _, finding := p.runner.journal.Oldest(ctx)
+	oldest, _, finding := p.set.journal.Oldest(ctx)
 	if finding != nil {
 		return errors.Join(err, finding)
 	}
@@ -168,14 +168,14 @@ func (p *replay) run(ctx context.Context) error {
 	}
 	p.mark()
 	for {
-		p.seen = newKeySet(p.runner.cfg.RoundKeys, p.runner.cfg.Memory.keys)
+		p.seen = newKeySet(p.set.cfg.RoundKeys, p.set.cfg.Memory.keys)
 		err := p.read(ctx)
 		p.seen.close()
 		if !errors.Is(err, errStalled) {
 			return err
 		}
 		p.release()
-		p.keys.reset()
+		p.request = writeRequest{}
 		p.result, p.next = p.lastMark.result, p.lastMark.next
 	}
 }
@@ -183,7 +183,7 @@ func (p *replay) run(ctx context.Context) error {
 // waitForMirror waits until the mirror has every event of the range. Without them, the affected documents cannot be
 // found.
 func (p *replay) waitForMirror(ctx context.Context) error {
-	return delay.Until(ctx, p.runner.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= p.result.To })
+	return delay.Until(ctx, p.set.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= p.result.To })
 }
 
 // read reads the rest of the range.
@@ -216,8 +216,8 @@ func (p *replay) read(ctx context.Context) error {
 
 // batch reads one batch. It retries if the journal's storage does not answer.
 func (p *replay) batch(ctx context.Context, sequence uint64) (batch *journal.Batch, err error) {
-	err = p.runner.repeat(ctx, "read journal", func() (err error) {
-		batch, err = p.runner.journal.Read(ctx, sequence)
+	err = p.set.repeat(ctx, "read journal", func() (err error) {
+		batch, err = p.set.journal.Read(ctx, sequence)
 		for _, lasting := range []error{journal.ErrTrimmed, journal.ErrCorrupt, journal.ErrNewer, journal.ErrClosed, journal.ErrNotFound} {
 			if errors.Is(err, lasting) {
 				return Permanentf("%w", err)
@@ -277,12 +277,12 @@ func (p *replay) ensureSnapshot(ctx context.Context) error {
 	if p.snapshot != nil {
 		return nil
 	}
-	snapshot, err := p.runner.mirror.Snapshot(ctx)
+	snapshot, err := p.set.mirror.Snapshot(ctx)
 	if err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	p.snapshot, p.since = snapshot, 0
-	return p.runner.stillLoaded(p.def)
+	return p.set.stillLoaded(p.def)
 }
 
 func (p *replay) release() {
@@ -290,7 +290,7 @@ func (p *replay) release() {
 		return
 	}
 	if err := p.snapshot.Close(); err != nil {
-		p.runner.log.Error("snapshot not closed", "error", err)
+		p.set.log.Error("snapshot not closed", "error", err)
 	}
 	p.snapshot = nil
 }
@@ -301,16 +301,43 @@ func (p *replay) add(ctx context.Context, key []byte) error {
 		p.result.Documents++
 		return context.Cause(ctx)
 	}
-	if p.keys.addKey(key) {
-		return p.flush(ctx)
+	p.request.keys = append(p.request.keys, bytes.Clone(key))
+	return p.flushIfFull(ctx)
+}
+
+// flushIfFull flushes when there are as many documents as all workers can take at once.
+func (p *replay) flushIfFull(ctx context.Context) error {
+	if p.request.size() < p.set.cfg.PieceDocuments*p.set.cfg.Workers {
+		return nil
 	}
-	return nil
+	return p.flush(ctx)
+}
+
+// flush waits until the added documents are written.
+func (p *replay) flush(ctx context.Context) error {
+	if p.request.size() == 0 {
+		return context.Cause(ctx)
+	}
+	return p.write(ctx).err
+}
+
+// write hands the added documents to the live follower, even if there are none, and counts them.
+func (p *replay) write(ctx context.Context) writeResult {
+	p.request.replay, p.request.def = ctx, p.def
+	done := p.set.mailbox.write(ctx, p.request)
+	if p.request = (writeRequest{}); done.err == nil {
+		p.result.Documents += done.documents
+		p.result.Deleted += done.deletes
+		p.result.Parked += done.parked
+		p.report()
+	}
+	return done
 }
 
 // pause is called between batches. After every Config.CheckpointEvents events it writes the documents added so far and
 // releases the snapshot.
 func (p *replay) pause(ctx context.Context) error {
-	if p.since < p.runner.cfg.CheckpointEvents {
+	if p.since < p.set.cfg.CheckpointEvents {
 		return context.Cause(ctx)
 	}
 	if err := p.flush(ctx); err != nil {

@@ -45,25 +45,19 @@ func (p *replay) scan(ctx context.Context) error {
 // orphans deletes every document whose root row is missing. If another generation has become live meanwhile, there is
 // nothing to delete, because it was filled from the mirror.
 func (p *replay) orphans(ctx context.Context) error {
-	var unwritten error // is not from the list, so it must not be repeated
+	var live writeResult // its error is not from the list, so it must not be repeated
 	list := func(ctx context.Context, visit func(string) error) error {
-		var generation Generation
-		if generation, unwritten = p.generation(ctx); unwritten != nil {
+		if live = p.write(ctx); live.err != nil {
 			return nil //nolint:nilerr // returned below
 		}
-		return generation.IDs(ctx, visit)
+		return live.generation.IDs(ctx, visit)
 	}
-	err := p.runner.visitIDs(ctx, list, func(id string) error {
+	err := p.set.visitIDs(ctx, list, func(id string) error {
 		if orphan, err := sinkdiff.IsOrphan(p.def.View, p.snapshot, id); !orphan {
 			return err
 		}
-		if key, own := sinkdiff.Key(p.def.View, id); own {
-			return p.add(ctx, key)
-		}
-		if p.keys.addForeign(id) {
-			return p.flush(ctx)
-		}
-		return nil
+		p.request.ids = append(p.request.ids, id)
+		return p.flushIfFull(ctx)
 	})
-	return cmp.Or(unwritten, err)
+	return cmp.Or(live.err, err)
 }

@@ -18,7 +18,7 @@ const (
 
 // resumeReady resumes the suspended tenants whose tables are ready, and compares them in the background. It runs
 // between rounds. The channel fires when it should be called again; it may be nil.
-func (r *Runner) resumeReady(ctx context.Context, f *follower) <-chan time.Time {
+func (f *follower) resumeReady(ctx context.Context) <-chan time.Time {
 	s := &f.stale
 	if s.running != nil && len(s.valid()) == 0 {
 		s.stopComparing()
@@ -26,7 +26,7 @@ func (r *Runner) resumeReady(ctx context.Context, f *follower) <-chan time.Time 
 	if len(s.tenants) == 0 || s.running != nil {
 		return nil
 	}
-	ready, paused, waiting := map[string]*staleTenant{}, r.pauses.ofBranches(), false
+	ready, paused, waiting := map[string]*staleTenant{}, f.set.pauses.ofBranches(), false
 	for name, t := range s.tenants {
 		branch := f.def.View.Tenant(name)
 		if _, ok := paused[name]; ok && branch != nil {
@@ -39,7 +39,7 @@ func (r *Runner) resumeReady(ctx context.Context, f *follower) <-chan time.Time 
 	switch {
 	case len(ready) > 0:
 		f.publishStale()
-		f.startComparing(ctx, ready, r.sendRefresh)
+		f.startComparing(ctx, ready)
 	case waiting:
 		return time.After(readyPoll)
 	}
@@ -59,8 +59,8 @@ func (f *follower) isReady(t *staleTenant, branch *views.View) bool {
 	return f.position >= *t.readyAt && !time.Now().Before(f.stale.retryAt)
 }
 
-func (f *follower) startComparing(ctx context.Context, tenants map[string]*staleTenant, write func(context.Context, refreshRequest) error) {
-	c := &comparison{set: f.set, view: f.def.View, generation: f.generation, tenants: tenants, write: write}
+func (f *follower) startComparing(ctx context.Context, tenants map[string]*staleTenant) {
+	c := &comparison{set: f.set, view: f.def.View, generation: f.generation, tenants: tenants}
 	ctx, c.cancel = context.WithCancel(ctx)
 	result := make(chan error, 1)
 	f.stale.running, f.stale.compared = c, result

@@ -10,7 +10,7 @@ import (
 // live generation is followed or the runner is building one by itself, and ErrRebuilding if another change is running.
 func (r *Runner) Retire(ctx context.Context, progress Progress) error {
 	if err := r.retireAll(ctx, progress); err != nil {
-		return fmt.Errorf("retire generations of %s: %w", r.cfg.Name, err)
+		return fmt.Errorf("retire generations of %s: %w", r.projector.cfg.Name, err)
 	}
 	return nil
 }
@@ -20,22 +20,21 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return ErrRebuilding
 	}
 	defer r.changing.Store(false)
-	live, err := r.followed(ctx)
+	ctx, cancel, err := r.projector.mailbox.whileFollowed(ctx)
 	if err != nil {
 		return err
 	}
-	if !r.building.TryLock() { // held while the runner builds a generation by itself
+	defer cancel()
+	if !r.generations.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}
-	defer r.building.Unlock()
-	ctx, cancel := bind(ctx, live)
-	defer cancel()
+	defer r.generations.building.Unlock()
 	others := r.generations.inventory.others()
 	for i, g := range others {
 		if progress != nil {
 			progress(int64(i), int64(len(others)))
 		}
-		if err := r.whileBlocked(ctx, func() error { return r.generations.retire(ctx, g.info.Number) }); err != nil {
+		if err := r.projector.whileBlocked(ctx, func() error { return r.generations.retire(ctx, g.info.Number) }); err != nil {
 			return err
 		}
 	}

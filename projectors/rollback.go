@@ -23,13 +23,13 @@ var ErrNoRollback = errors.New("there is no generation to go back to")
 // If a fatal error has stopped the runner and Serve waits, the runner starts again with the older generation.
 func (r *Runner) Rollback(ctx context.Context, progress Progress) error {
 	if err := r.change(ctx, switchRequest{back: true, progress: progress}); err != nil {
-		return fmt.Errorf("roll back %s: %w", r.cfg.Name, err)
+		return fmt.Errorf("roll back %s: %w", r.projector.cfg.Name, err)
 	}
 	return nil
 }
 
 // reopen opens the generation for a rollback and lets it catch up. Readers do not see it. After an error, only its
-// position may have changed. The caller holds r.building.
+// position may have changed. The caller holds gs.building.
 func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*follower, error) {
 	var refusals []string
 	for _, g := range gs.inventory.others() {

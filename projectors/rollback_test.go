@@ -268,7 +268,7 @@ func TestRollbackRevivesAStoppedRunner(t *testing.T) {
 func following(t *testing.T, r *Runner) {
 	t.Helper()
 	eventually(t, "running", func() bool {
-		live := r.following.Load()
+		live := r.projector.mailbox.stage.Load()
 		return live.ctx != nil
 	})
 }

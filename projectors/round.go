@@ -100,7 +100,7 @@ func (r *round) close() {
 // run reads the journal from the follower's position to the round's end.
 func (r *round) run(ctx context.Context) error {
 	f := r.f
-	if err := r.refresh(ctx); err != nil {
+	if err := r.addRequested(ctx); err != nil {
 		return err
 	}
 	for r.next <= r.end.Offset.Sequence() && !r.reconciled {

@@ -170,7 +170,7 @@ func TestBacklogOfFanOutsComposesEachKeyOnce(t *testing.T) {
 	if written != many {
 		t.Errorf("%d documents written, want each of %d once", written, many)
 	}
-	if held := r.cfg.Memory.Status().Keys; held != 0 {
+	if held := r.projector.cfg.Memory.Status().Keys; held != 0 {
 		t.Errorf("%d bytes of keys are held after the round", held)
 	}
 }

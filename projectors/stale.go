@@ -35,10 +35,11 @@ func (s *Stale) has(tenant string) bool { return s != nil && slices.Contains(s.B
 // Stale returns the stale tenants of the live generation, with those of PauseBranches. Call it after Watermark, whose
 // channel is also closed when the result changes. It does no I/O.
 func (r *Runner) Stale() Stale {
-	r.pauses.mu.Lock()
-	paused, since := r.pauses.branches, r.pauses.branchesSince
-	r.pauses.mu.Unlock()
-	stale := *cmp.Or(r.stale.Load(), &Stale{})
+	p := r.projector
+	p.pauses.mu.Lock()
+	paused, since := p.pauses.branches, p.pauses.branchesSince
+	p.pauses.mu.Unlock()
+	stale := *cmp.Or(p.stale.Load(), &Stale{})
 	if stale.Paused, stale.pausedSince = paused, since; len(paused) > 0 {
 		stale.Branches = slices.AppendSeq(slices.Clone(stale.Branches), maps.Keys(paused))
 		slices.Sort(stale.Branches)
@@ -181,13 +182,12 @@ func (f *follower) publishStale() {
 	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true)
 }
 
-// staleWarnings returns a sentence for each paused tenant, and one for the other stale ones.
-func (r *Runner) staleWarnings() (warnings []string) {
+// warnings returns a sentence for each paused tenant, and one for the other stale ones.
+func (s Stale) warnings() (warnings []string) {
 	const shown = 5
-	paused := r.pauses.ofBranches()
 	var others []string
-	for _, name := range r.Stale().Branches {
-		if why, ok := paused[name]; ok {
+	for _, name := range s.Branches {
+		if why, ok := s.Paused[name]; ok {
 			warnings = append(warnings, fmt.Sprintf("tenant %s is paused: %s", name, why))
 		} else {
 			others = append(others, name)

@@ -49,7 +49,7 @@ func TestRunnerIsStartedAndStoppedAtRandomMoments(t *testing.T) {
 		if st := r.Status(); st.State != StateStopped {
 			t.Fatalf("stopped, and %s", st.State)
 		}
-		if m := r.cfg.Memory.Status(); m.Documents+m.Batches+m.Waiting != 0 {
+		if m := r.projector.cfg.Memory.Status(); m.Documents+m.Batches+m.Waiting != 0 {
 			t.Fatalf("stopped, and holds %+v", m)
 		}
 	}

@@ -90,30 +90,31 @@ type BuildProgress struct {
 
 // Status returns the runner's state now. It does no I/O.
 func (r *Runner) Status() Status {
-	mark := r.watermark.current()
+	p := r.projector
+	mark, served := p.watermark.current(), r.generations.served.Load()
 	s := Status{
-		Projector: r.cfg.Name, View: r.generations.wanted.Load().View.Name(), Sink: r.cfg.Sink, Generation: int(r.status.live.Load()),
-		Offset: mark.Offset, LSN: mark.LSN, Parked: r.letters.Count(r.cfg.Name), Build: r.status.change.progress(),
+		Projector: p.cfg.Name, View: r.generations.wanted.Load().View.Name(), Sink: p.cfg.Sink, Generation: int(p.status.live.Load()),
+		Offset: mark.Offset, LSN: mark.LSN, Parked: p.letters.Count(p.cfg.Name), Build: p.status.change.progress(),
 		Generations: r.generations.generationStatuses(),
 	}
 	s.Pending, s.Refused = r.generations.pending(), r.generations.refused.Load()
-	s.Warnings, s.Vectors = r.warnings(), r.vectorStatus()
+	s.Warnings, s.Vectors = served.warnings(), p.vectorStatus(served.View)
 	if s.Vectors != nil && s.Vectors.Error != "" {
 		s.Warnings = append(slices.Clip(s.Warnings), "vectors wait: "+s.Vectors.Error)
 	}
-	r.lag(&s)
-	r.counters.fill(&s)
-	state, err := r.status.get()
+	p.lag(&s)
+	p.counters.fill(&s)
+	state, err := p.status.get()
 	s.State = state
-	r.showWaits(&s)
-	if since, reason := r.repetitions.state(); reason != nil && state != StateStopped {
+	p.showWaits(&s, served.View, r.Stale())
+	if since, reason := p.repetitions.state(); reason != nil && state != StateStopped {
 		s.State, s.RetryingSince, err = StateRetrying, since, reason
 	}
 	if err != nil {
 		s.Error, s.Hint = err.Error(), Hint(err)
 	}
 	if s.Paused = r.Paused(); len(s.Paused) > 0 && s.State != StateStopped {
-		s.Error, s.Hint = strings.Join(s.Paused, "; "), r.pauses.advice()
+		s.Error, s.Hint = strings.Join(s.Paused, "; "), p.pauses.advice()
 		if s.State == StateRunning || s.State == StateWaiting {
 			s.State = StatePaused
 		}

@@ -25,7 +25,7 @@ func TestStepsAreTakenInOrder(t *testing.T) {
 		}
 	}
 	check(t, r.Rebuild(context.Background(), watch))
-	if got := r.status.change.taken; !slices.Equal(got, KindRebuild.Steps()) {
+	if got := r.projector.status.change.taken; !slices.Equal(got, KindRebuild.Steps()) {
 		t.Errorf("rebuild took %q", got)
 	}
 	if !slices.Contains(seen, StepFilling) {
@@ -33,7 +33,7 @@ func TestStepsAreTakenInOrder(t *testing.T) {
 	}
 	seen = nil
 	check(t, r.Rollback(context.Background(), watch))
-	if got := r.status.change.taken; !slices.Equal(got, KindRollback.Steps()) {
+	if got := r.projector.status.change.taken; !slices.Equal(got, KindRollback.Steps()) {
 		t.Errorf("rollback took %q", got)
 	}
 	if !slices.Contains(seen, StepCatchingUp) {

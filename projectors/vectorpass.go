@@ -33,25 +33,25 @@ type vectorPass struct {
 	letters letterbox
 	inPlace bool // see follower.inPlace
 	// write runs a round of the follower with the request.
-	write func(context.Context, refreshRequest) error
+	write func(context.Context, writeRequest) writeResult
 	// wait blocks before a failed step is repeated.
 	wait func(context.Context, time.Duration) error
 	done int64 // documents
 }
 
-func (f *follower) newPass(write func(context.Context, refreshRequest) error) *vectorPass {
+func (f *follower) newPass(write func(context.Context, writeRequest) writeResult) *vectorPass {
 	return &vectorPass{followerVectors: f.vectors, set: f.set, def: f.def, letters: f.letters, inPlace: f.inPlace(), write: write, wait: delay.For}
 }
 
 // startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
-func (r *Runner) startPasses(ctx context.Context, f *follower) {
+func (f *follower) startPasses(ctx context.Context) {
 	v := f.vectors
 	if v == nil || v.stop != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	pass := f.newPass(r.sendRefresh)
+	pass := f.newPass(f.set.mailbox.write)
 	running.Go(func() { pass.follow(ctx) })
 	v.stop = func() {
 		cancel()
@@ -115,12 +115,13 @@ func (f *follower) embedBeforePromotion(ctx context.Context) error {
 	defer f.stopSaving()
 	defer fail(nil)
 	pass := f.newPass(nil)
-	pass.write = func(ctx context.Context, q refreshRequest) error {
-		if err := f.refresh(ctx, q); err != nil {
+	pass.write = func(ctx context.Context, q writeRequest) writeResult {
+		result, err := f.write(ctx, q)
+		if err != nil {
 			fail(err)
 		}
 		gs.status.change.count(pass.done, max(pass.done, total))
-		return <-q.done
+		return result
 	}
 	pass.wait = func(ctx context.Context, d time.Duration) error {
 		if err := f.catchUp(ctx); err != nil { // so the journal need not keep what comes during an outage
@@ -235,7 +236,7 @@ func (p *vectorPass) page(ctx context.Context, pending []string) error {
 	}
 	faultpoint.Hit(p.set.cfg.Name, "vectors", "embedded")
 	p.done += int64(len(ids))
-	if err := p.write(ctx, refreshRequest{ids: ids, fresh: fresh, done: make(chan error, 1)}); err != nil {
+	if err := p.write(ctx, writeRequest{ids: ids, fresh: fresh}).err; err != nil {
 		return fmt.Errorf("write %d documents with their vectors: %w", len(ids), err)
 	}
 	faultpoint.Hit(p.set.cfg.Name, "vectors", "written")

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
 )
 
 // VectorStatus describes the vectors of the live generation.
@@ -68,19 +69,19 @@ func (s *vectorState) setFailure(p *vectorPass, err error) {
 // dead letter. Searches see these vectors. The channel is closed when it moves. It goes back to 0 when another
 // generation is promoted, or the runner stops. If the live generation has no embedding section, it is Watermark.
 func (r *Runner) VectorWatermark() (mirror.Progress, <-chan struct{}) {
-	if r.cfg.Vectors == nil || r.Definition().View.Embedding() == nil {
+	if r.projector.cfg.Vectors == nil || r.Definition().View.Embedding() == nil {
 		return r.Watermark()
 	}
-	return r.vectors.watermark.Progress()
+	return r.projector.vectors.watermark.Progress()
 }
 
 // vectorStatus returns Status.Vectors.
-func (r *Runner) vectorStatus() *VectorStatus {
-	settings := r.Definition().View.Embedding()
-	if settings == nil || r.cfg.Vectors == nil {
+func (p *projector) vectorStatus(live *views.View) *VectorStatus {
+	settings := live.Embedding()
+	if settings == nil || p.cfg.Vectors == nil {
 		return nil
 	}
-	state := &r.vectors
+	state := &p.vectors
 	mark, _ := state.watermark.Progress()
 	s := &VectorStatus{Embedder: settings.Embedder, Model: settings.Model, LSN: mark.LSN.String(), Embedded: state.embedded.Load()}
 	state.mu.Lock()

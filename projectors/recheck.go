@@ -1,0 +1,77 @@
+package projectors
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// Recheck makes the runner ask its sink whether it still has what was written. It does not wait for the answer. Call it
+// when a reader finds that the live generation is missing.
+func (r *Runner) Recheck() {
+	select {
+	case r.projector.mailbox.recheck <- struct{}{}:
+	default:
+	}
+}
+
+// watchSink makes the live follower check its sink after each Recheck, and every watchEvery unless it is paused. It
+// returns when ctx ends.
+func (p *projector) watchSink(ctx context.Context) {
+	ticker := time.NewTicker(watchEvery)
+	defer ticker.Stop()
+	for {
+		ticks := ticker.C
+		now, changed := p.mailbox.watch()
+		if now.phase == phasePaused {
+			ticks = nil
+		}
+		check := (*liveLoop).recheck
+		select {
+		case <-p.mailbox.recheck:
+		case <-ticks:
+			check = (*liveLoop).stillLive
+		case <-changed:
+			continue
+		case <-ctx.Done():
+			return
+		}
+		if p.mailbox.post(ctx, check) != nil {
+			return
+		}
+	}
+}
+
+func (l *liveLoop) recheck() error {
+	if err := l.f.recheck(l.at); err != nil || !l.f.set.cfg.Repair {
+		return err
+	}
+	return l.stillLive() // the sink may have lost only the promotion
+}
+
+func (l *liveLoop) stillLive() error {
+	if l.paused() {
+		return nil
+	}
+	return l.f.stillLive(l.at)
+}
+
+// recheck returns ErrLost if the sink's checkpoint is missing, or older than the one that was saved last.
+func (f *follower) recheck(ctx context.Context) error {
+	held := f.saver.held()
+	var cp Checkpoint
+	var found bool
+	err := f.set.ask(ctx, "read checkpoint", func() (err error) {
+		cp, found, err = f.generation.Checkpoint(ctx)
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case !found:
+		return fmt.Errorf("generation %d has no checkpoint: %w", f.info.Number, ErrLost)
+	case cp.Offset < held:
+		return fmt.Errorf("generation %d has checkpoint %s, not %s: %w", f.info.Number, cp.Offset, held, ErrLost)
+	}
+	return nil
+}

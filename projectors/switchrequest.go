@@ -1,0 +1,137 @@
+package projectors
+
+import (
+	"context"
+	"errors"
+
+	"github.com/lanternist/lanternist/views"
+)
+
+// switchRequest is a request for another generation than the live one. If a fatal error has stopped the runner, the
+// request starts it again with that generation. The zero value means that no caller has made a request.
+type switchRequest struct {
+	back     bool            // an older generation is requested, not a new one
+	def      *definition     // of the new one; nil is the wanted one
+	caller   context.Context // of Redefine; else nil
+	progress Progress
+	done     chan error // has room for one; nil if there is no request
+
+	allowMissing bool // see AllowMissing
+	beside       bool // the live generation is followed meanwhile
+	inPlace      bool // the live generation gets def, if it can
+}
+
+func (v switchRequest) why() string {
+	switch {
+	case v.back:
+		return "a rollback was asked for"
+	case v.def != nil:
+		return "another definition was asked for"
+	}
+	return "a rebuild was asked for"
+}
+
+func (v switchRequest) input() input {
+	if v.def != nil {
+		return inRedefine
+	}
+	return inRebuild
+}
+
+func (v switchRequest) kind() Kind {
+	if v.back {
+		return KindRollback
+	}
+	return KindRebuild
+}
+
+func (v switchRequest) doing() string {
+	if v.back {
+		return "going back to an older generation"
+	}
+	return "building a generation"
+}
+
+// make builds or opens the requested generation and lets it catch up. Readers do not see it.
+func (v switchRequest) make(ctx context.Context, gs *generationSet) (*follower, error) {
+	if err := gs.fence(ctx); err != nil { // open leaves out a view that another deployment has
+		return nil, err
+	}
+	gs.status.change.begin(v.kind())
+	gs.refused.Store(nil)
+	var f *follower
+	var err error
+	if v.back {
+		f, err = gs.reopen(ctx, v.progress)
+	} else {
+		f, err = gs.build(ctx, v.definition(gs), v.progress)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err = gs.checkComplete(ctx, f, v); err == nil && v.beside && !v.back {
+		if err = f.embedBeforePromotion(ctx); err == nil && f.vectors != nil {
+			err = gs.checkComplete(ctx, f, v) // more documents may have been parked
+		}
+	}
+	if err == nil {
+		err = gs.prepare(ctx, f)
+	}
+	if err != nil {
+		v.giveUp(ctx, gs, f)
+		return nil, err
+	}
+	return f, nil
+}
+
+// definition returns the definition of the new generation.
+func (v switchRequest) definition(gs *generationSet) *definition {
+	if v.def != nil {
+		return v.def
+	}
+	return gs.wanted.Load()
+}
+
+// replaces reports whether the requested definition needs another generation than one of the served definition.
+func (v switchRequest) replaces(served *definition) bool {
+	return !v.def.is(served) && (!v.inPlace || !v.def.continues(served))
+}
+
+// asked reports whether there is a request.
+func (v switchRequest) asked() bool { return v.done != nil }
+
+// giveUp removes, or puts back, what make has returned.
+func (v switchRequest) giveUp(ctx context.Context, gs *generationSet, f *follower) {
+	if v.back {
+		gs.putBack(ctx, f)
+		return
+	}
+	gs.abandon(ctx, f)
+}
+
+// answer returns the result to the caller that made the request. Only the first answer counts.
+func (v switchRequest) answer(err error) {
+	if v.done == nil {
+		return
+	}
+	select {
+	case v.done <- err:
+	default:
+	}
+}
+
+// endsWith reports whether the runner gives up a request after an error that it would otherwise retry. It does so if
+// the caller's context has ended, or if the definition no longer fits its tables.
+func (v switchRequest) endsWith(err error) bool {
+	return v.asked() && err != nil && (v.caller != nil && v.caller.Err() != nil || errors.Is(err, views.ErrMisfit))
+}
+
+// await returns the answer to a request that the runner has taken.
+func (v switchRequest) await(ctx context.Context) error {
+	select {
+	case err := <-v.done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
