@@ -42,7 +42,7 @@ func (gs *generationSet) postponeIfBlocked(err error) bool {
 }
 
 // retireLeftovers removes the generations whose removal was blocked, until the context is done. It runs beside the live
-// follower, so a client that keeps an unused generation open delays neither documents nor changes.
+// updater, so a client that keeps an unused generation open delays neither documents nor changes.
 func (gs *generationSet) retireLeftovers(ctx context.Context) {
 	for {
 		select {

@@ -187,14 +187,14 @@ func TestBatchesDoNotWaitForDocuments(t *testing.T) {
 	defer batches.release()
 	generation, err := sink.Create(t.Context(), Info{Number: 1})
 	check(t, err)
-	f := r.generations.newFollower(r.generations.wanted.Load(), generation, Info{Number: 1}, Checkpoint{})
-	f.pool.beginRows(t.Context())
-	defer f.pool.end()
-	if held, err := f.roomForBatch(ended(t), 1); err == nil {
+	u := r.generations.newUpdater(r.generations.wanted.Load(), generation, Info{Number: 1}, Checkpoint{})
+	u.pool.beginRows(t.Context())
+	defer u.pool.end()
+	if held, err := u.roomForBatch(ended(t), 1); err == nil {
 		t.Errorf("%d bytes, although all are taken", held.bytes)
 	}
-	check(t, f.pool.put(row.KeyOf("1"), orders, textRow("1", "1", "new"), 1))
-	if _, err := f.roomForBatch(ended(t), 1); err != nil {
+	check(t, u.pool.put(row.KeyOf("1"), orders, textRow("1", "1", "new"), 1))
+	if _, err := u.roomForBatch(ended(t), 1); err != nil {
 		t.Errorf("waited for a batch's memory: %v", err)
 	}
 }

@@ -66,9 +66,9 @@ func (p *projector) stillLoaded(def *definition) error {
 }
 
 // checkRows is projector.stillLoaded without the tenants that the build leaves out.
-func (f *follower) checkRows() error {
-	for _, oid := range f.neededTables() {
-		if !f.set.mirror.Loaded(oid) {
+func (u *updater) checkRows() error {
+	for _, oid := range u.neededTables() {
+		if !u.set.mirror.Loaded(oid) {
 			return errLoading
 		}
 	}
@@ -77,38 +77,38 @@ func (f *follower) checkRows() error {
 
 // build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
 // it is left, as far as the sink allows; the next start removes the rest. The caller holds gs.building.
-func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*follower, error) {
+func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*updater, error) {
 	if err := gs.confirm(ctx); err != nil {
 		return nil, err
 	}
-	f, err := gs.create(ctx, def)
+	u, err := gs.create(ctx, def)
 	if err != nil {
 		return nil, err
 	}
-	f.omit(gs.omittable(def.View))
-	if err := f.fill(ctx, progress); err != nil {
-		gs.abandon(ctx, f)
-		return nil, fmt.Errorf("build generation %d: %w", f.info.Number, err)
+	u.omit(gs.omittable(def.View))
+	if err := u.fill(ctx, progress); err != nil {
+		gs.abandon(ctx, u)
+		return nil, fmt.Errorf("build generation %d: %w", u.info.Number, err)
 	}
 	gs.status.change.enter(StepCatchingUp)
-	at := f.start(ctx)
-	if err := f.catchUp(at); err != nil {
-		gs.abandon(ctx, f)
-		return nil, fmt.Errorf("build generation %d: catch up: %w", f.info.Number, err)
+	at := u.start(ctx)
+	if err := u.catchUp(at); err != nil {
+		gs.abandon(ctx, u)
+		return nil, fmt.Errorf("build generation %d: catch up: %w", u.info.Number, err)
 	}
 	gs.status.change.stepDone()
 	gs.status.change.enter(StepVerifying)
-	if err := f.verify(at); err != nil {
-		gs.abandon(ctx, f)
-		return nil, fmt.Errorf("verify generation %d: %w", f.info.Number, err)
+	if err := u.verify(at); err != nil {
+		gs.abandon(ctx, u)
+		return nil, fmt.Errorf("verify generation %d: %w", u.info.Number, err)
 	}
 	gs.status.change.stepDone()
-	f.stopSaving()
-	return f, nil
+	u.stopSaving()
+	return u, nil
 }
 
 // create creates the generation with the next number.
-func (gs *generationSet) create(ctx context.Context, def *definition) (*follower, error) {
+func (gs *generationSet) create(ctx context.Context, def *definition) (*updater, error) {
 	infos, err := gs.infos(ctx)
 	if err != nil {
 		return nil, err
@@ -137,14 +137,14 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*follower
 	gs.log.Info("generation created", "generation", info.Number)
 	// The journal keeps everything from a position at or before the snapshot, which fill takes later.
 	from, _ := gs.mirror.Progress()
-	return gs.newFollower(def, generation, info, Checkpoint{Offset: from.Offset, JournalID: gs.journalID}), nil
+	return gs.newUpdater(def, generation, info, Checkpoint{Offset: from.Offset, JournalID: gs.journalID}), nil
 }
 
 // fill writes the documents of all root rows from one snapshot, and saves the checkpoint of that snapshot.
-func (f *follower) fill(ctx context.Context, progress Progress) error {
-	r := f.set
+func (u *updater) fill(ctx context.Context, progress Progress) error {
+	r := u.set
 	r.status.change.enter(StepFilling)
-	loaded, err := f.loadedAt() // before the snapshot, so that later loads count as newer than the snapshot
+	loaded, err := u.loadedAt() // before the snapshot, so that later loads count as newer than the snapshot
 	if err != nil {
 		return err
 	}
@@ -157,10 +157,10 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 			r.log.Error("snapshot not closed", "error", err)
 		}
 	}()
-	if err := f.checkRows(); err != nil {
+	if err := u.checkRows(); err != nil {
 		return err
 	}
-	total, err := f.def.View.Estimate(snapshot)
+	total, err := u.def.View.Estimate(snapshot)
 	if err != nil {
 		return err
 	}
@@ -175,32 +175,32 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 	pressure := r.cfg.Congestion.begin()
 	defer pressure.end()
 	defer r.status.change.setHeldBack("")
-	f.pool.begin(ctx, snapshot)
-	f.pool.pace = newPacer(r.cfg.Workers, r.cfg.RebuildRate, pressure.look, r.status.change.setHeldBack)
-	defer func() { f.pool.pace = nil }()
-	defer f.pool.end()
-	rows, err := f.scan(snapshot, report)
+	u.pool.begin(ctx, snapshot)
+	u.pool.pace = newPacer(r.cfg.Workers, r.cfg.RebuildRate, pressure.look, r.status.change.setHeldBack)
+	defer func() { u.pool.pace = nil }()
+	defer u.pool.end()
+	rows, err := u.scan(snapshot, report)
 	if err != nil {
 		return err
 	}
-	if err := f.pool.drain(); err != nil {
+	if err := u.pool.drain(); err != nil {
 		return err
 	}
 	r.status.change.count(rows, max(rows, total))
-	if settled := f.pool.tally.read(); progress != nil {
+	if settled := u.pool.tally.read(); progress != nil {
 		composed := settled.documents + settled.parked
 		progress(composed, composed)
 	}
 	r.status.change.stepDone()
 	at := snapshot.Progress()
 	at.LSN = max(at.LSN, loaded)
-	f.position, f.round, f.next = at.Offset, at.Offset, max(at.Offset.Sequence(), r.journal.First())
-	f.mark = at
-	r.log.Info("generation filled", "generation", f.info.Number, "offset", at.Offset, "rows", rows, "took", time.Since(began).Round(time.Millisecond))
+	u.position, u.round, u.next = at.Offset, at.Offset, max(at.Offset.Sequence(), r.journal.First())
+	u.mark = at
+	r.log.Info("generation filled", "generation", u.info.Number, "offset", at.Offset, "rows", rows, "took", time.Since(began).Round(time.Millisecond))
 	// If the process dies after the promotion, a generation without a checkpoint could not be continued.
 	r.status.change.enter(StepSaving)
-	f.saver.offer(f.checkpoint(at.LSN), f.events, true)
-	if err := f.saver.save(ctx); err != nil {
+	u.saver.offer(u.checkpoint(at.LSN), u.events, true)
+	if err := u.saver.save(ctx); err != nil {
 		return err
 	}
 	r.status.change.stepDone()
@@ -208,36 +208,36 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 }
 
 // abandon removes a generation that was not promoted.
-func (gs *generationSet) abandon(ctx context.Context, f *follower) {
-	f.stop(ctx, false)
+func (gs *generationSet) abandon(ctx context.Context, u *updater) {
+	u.stop(ctx, false)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), gs.cfg.StopTimeout)
 	defer cancel()
-	err := f.letters.discard(ctx)
+	err := u.letters.discard(ctx)
 	if err == nil {
 		err = gs.confirm(ctx) // the process that has replaced this one may use the number
 	}
 	if err == nil {
-		err = f.def.Store.Retire(ctx, f.info.Number)
+		err = u.def.Store.Retire(ctx, u.info.Number)
 	}
 	if gs.postponeIfBlocked(err) || gs.isFenced(err) { // the next holder removes it
 		return
 	}
 	if err != nil {
-		gs.log.Warn("abandoned generation not retired; it will be at the next start", "generation", f.info.Number, "error", err)
+		gs.log.Warn("abandoned generation not retired; it will be at the next start", "generation", u.info.Number, "error", err)
 		return
 	}
-	gs.inventory.remove(f.info.Number)
-	gs.log.Info("generation abandoned", "generation", f.info.Number)
+	gs.inventory.remove(u.info.Number)
+	gs.log.Info("generation abandoned", "generation", u.info.Number)
 }
 
 // promote sends readers to the new generation. After an error it is unknown whether they see it, because the sink's
 // answer may have been lost. Only ErrBlocked means that nothing has changed.
-func (gs *generationSet) promote(ctx context.Context, f *follower, request switchRequest) error {
-	number := f.info.Number
+func (gs *generationSet) promote(ctx context.Context, u *updater, request switchRequest) error {
+	number := u.info.Number
 	gs.unsettled = request
 	gs.status.change.enter(StepPromoting)
-	undo := gs.addReachable(f.def)
-	if err := gs.switchReaders(ctx, f); err != nil {
+	undo := gs.addReachable(u.def)
+	if err := gs.switchReaders(ctx, u); err != nil {
 		if errors.Is(err, ErrBlocked) {
 			gs.unsettled = switchRequest{}
 			undo()
@@ -245,43 +245,43 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 		return err
 	}
 	gs.interrupted = nil
-	gs.setReachable(f.info, f.def, true)
-	gs.stale.Store(f.stale.saved)
+	gs.setReachable(u.info, u.def, true)
+	gs.stale.Store(u.stale.saved)
 	gs.watermark.wake()
-	gs.observers.open(f)
-	shown := f.generation
+	gs.observers.open(u)
+	shown := u.generation
 	gs.shown.Store(&shown)
 	gs.refused.Store(nil)
 	gs.status.change.stepDone()
-	gs.settle(f.def)
-	f.live, f.served, f.info.Live, f.letters = true, true, true, gs.letterbox(number, false)
-	f.withdrawn.Store(false) // the projector's name may have more letters of this generation
+	gs.settle(u.def)
+	u.live, u.served, u.info.Live, u.letters = true, true, true, gs.letterbox(number, false)
+	u.withdrawn.Store(false) // the projector's name may have more letters of this generation
 	gs.status.live.Store(int64(number))
 	gs.inventory.promoted(number)
-	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true) // says that readers have seen it
-	gs.log.Info("generation promoted", "generation", number, "offset", f.position)
+	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true) // says that readers have seen it
+	gs.log.Info("generation promoted", "generation", number, "offset", u.position)
 	gs.status.change.enter(StepAdoptingLetters)
 	// From here on the generation is live, whatever fails. The next start adopts the letters, and the next promotion
 	// removes old generations.
-	if err := f.letters.adopt(ctx); err != nil {
+	if err := u.letters.adopt(ctx); err != nil {
 		gs.log.Warn("letters not adopted; they will be at the next start", "generation", number, "error", err)
 	}
 	gs.status.change.stepDone()
-	gs.watermark.advance(f.mark)
+	gs.watermark.advance(u.mark)
 	gs.observers.reached(&gs.watermark)
 	return nil
 }
 
 // switchReaders asks the sink to promote a generation. It returns ErrBlocked only if the generation is not live.
-func (gs *generationSet) switchReaders(ctx context.Context, f *follower) error {
-	number, repeated := f.info.Number, false
+func (gs *generationSet) switchReaders(ctx context.Context, u *updater) error {
+	number, repeated := u.info.Number, false
 	return gs.askUnlessBlocked(ctx, fmt.Sprintf("promote generation %d", number), func() error {
 		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
-		err := f.def.Store.Promote(ctx, number)
+		err := u.def.Store.Promote(ctx, number)
 		if repeated && errors.Is(err, ErrBlocked) { // an earlier attempt may have succeeded without an answer
-			infos, listErr := f.def.Store.Generations(ctx)
+			infos, listErr := u.def.Store.Generations(ctx)
 			if listErr != nil || liveOf(infos).Number == number {
 				return listErr
 			}
@@ -303,10 +303,10 @@ func (gs *generationSet) retireAfter(ctx context.Context) {
 
 // prepare does work in advance that makes the promotion shorter, because nothing follows the journal during a
 // promotion.
-func (gs *generationSet) prepare(ctx context.Context, f *follower) error {
+func (gs *generationSet) prepare(ctx context.Context, u *updater) error {
 	gs.status.change.enter(StepPreparing)
-	if store, ok := f.def.Store.(Preparer); ok {
-		number := f.info.Number
+	if store, ok := u.def.Store.(Preparer); ok {
+		number := u.info.Number
 		err := gs.ask(ctx, fmt.Sprintf("prepare promotion of generation %d", number), func() error { return store.Prepare(ctx, number) })
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ type PrefixLister interface {
 }
 
 // comparison finds the documents of some tenants that differ between one snapshot and the sink. It runs beside the
-// follower, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
+// updater, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
 // as for any change.
 type comparison struct {
 	set        *generationSet

@@ -109,7 +109,7 @@ func (p *projector) checkTenants(v *views.View, ids []string, stale *Stale, mark
 	return nil
 }
 
-// checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The follower notices that
+// checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The updater notices that
 // only between rounds. No offset counts what a load changes, so one version would stand for two documents.
 func (p *projector) checkLoads(v *views.View, mark mirror.Progress) error {
 	if !p.hasRows(v) {

@@ -112,7 +112,7 @@ func TestComposeRefusesAPausedView(t *testing.T) {
 
 func TestComposeRefusesATableThatIsLoadedAgain(t *testing.T) {
 	s, sink, r := followingOrders(t)
-	blockWrites(t, s, sink) // so the follower does not notice
+	blockWrites(t, s, sink) // so the updater does not notice
 	check(t, s.mirror.DropTable(customers.OID))
 	wantNotComposed(t, r, errReloaded)
 	s.lsn.Add(16)

@@ -23,35 +23,35 @@ func (d *definition) continues(earlier *definition) bool {
 
 // continueWith gives the live generation the requested definition, between two rounds. The checkpoint names the changed
 // tenants first. So after a crash they are compared by whichever definition the generation has.
-func (f *follower) continueWith(ctx context.Context, request switchRequest) (err error) {
+func (u *updater) continueWith(ctx context.Context, request switchRequest) (err error) {
 	defer func() { request.answer(err) }()
-	gs, was, def := f.set, f.def, request.def
+	gs, was, def := u.set, u.def, request.def
 	if !def.continues(was) {
 		request.answer(errNotFollowing) // another generation has become live since the request
 		return nil
 	}
 	changed, _ := def.View.Continuation(was.View)
 	for _, name := range changed {
-		f.stale.redefine(name, was.View.Tenant(name), def.View.Tenant(name))
+		u.stale.redefine(name, was.View.Tenant(name), def.View.Tenant(name))
 	}
-	f.publishStale()
-	if err := f.saver.save(ctx); err != nil {
+	u.publishStale()
+	if err := u.saver.save(ctx); err != nil {
 		return err
 	}
-	info := f.info
+	info := u.info
 	info.Hash, info.Binding, info.Definition = def.hash, def.binding, def.View.Stored()
 	gs.unsettled = request
 	if err := gs.relabel(ctx, was, def, info); err != nil {
 		return err
 	}
-	f.stopPasses()
-	f.def, f.info = def, info
-	f.publishStale()
+	u.stopPasses()
+	u.def, u.info = def, info
+	u.publishStale()
 	gs.inventory.relabel(info)
 	gs.setReachable(info, def, true)
 	gs.refused.Store(nil)
 	gs.observers.close(errRelabeled)
-	gs.observers.open(f)
+	gs.observers.open(u)
 	gs.settle(def)
 	gs.compiled.keepOnly(gs.inventory.list())
 	gs.log.Info("generation continued with another definition", "generation", info.Number, "changed", len(changed))

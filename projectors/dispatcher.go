@@ -9,19 +9,19 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// The dispatcher advances all resting followers within settleInterval of a change of the mirror, and after settleEvents
+// The dispatcher advances all resting updaters within settleInterval of a change of the mirror, and after settleEvents
 // events. So their checkpoints advance even if no caller reads their watermarks.
 const (
 	settleInterval = 250 * time.Millisecond
 	settleEvents   = 4096
 )
 
-// Dispatcher reads the journal for the live followers that have nothing to do, so that a change costs nothing for the
+// Dispatcher reads the journal for the live updaters that have nothing to do, so that a change costs nothing for the
 // views that do not use its table. Its runners must have the same mirror and journal. It is safe for concurrent use; the
 // zero value is ready.
 //
-// Such a follower rests: its goroutine does not wait for the mirror. The dispatcher wakes it for an event of one of its
-// tables. Its position is moved past the other events when it is read, so a reader never finds it behind. A follower
+// Such an updater rests: its goroutine does not wait for the mirror. The dispatcher wakes it for an event of one of its
+// tables. Its position is moved past the other events when it is read, so a reader never finds it behind. An updater
 // does not rest while a caller may wait for its watermark.
 type Dispatcher struct {
 	mu      sync.Mutex
@@ -32,45 +32,45 @@ type Dispatcher struct {
 	settled scanned // at, when all rests were last settled
 }
 
-// scanned is a position up to which no event concerns a resting follower.
+// scanned is a position up to which no event concerns a resting updater.
 type scanned struct {
 	mirror.Progress
 	next   uint64 // sequence of the batch to read next
 	events uint64 // counted from an arbitrary beginning
 }
 
-// rest is the time in which a follower belongs to a Dispatcher. Its goroutine must not use it until end has returned.
+// rest is the time in which an updater belongs to a Dispatcher. Its goroutine must not use it until end has returned.
 type rest struct {
 	dispatcher *Dispatcher
-	follower   *follower
-	at         scanned       // how far the follower was moved
-	over       chan struct{} // closed when the follower belongs to its goroutine again
+	updater    *updater
+	at         scanned       // how far the updater was moved
+	over       chan struct{} // closed when the updater belongs to its goroutine again
 }
 
-// admit lets a live follower rest that has reached a progress of the mirror. It returns nil if the follower must wait for
+// admit lets a live updater rest that has reached a progress of the mirror. It returns nil if the updater must wait for
 // the mirror itself.
-func (d *Dispatcher) admit(f *follower, progress mirror.Progress) *rest {
-	if f.busy || f.position != progress.Offset || f.round > f.position || len(f.stale.tenants) > 0 || f.set.watermark.isWatched() {
+func (d *Dispatcher) admit(u *updater, progress mirror.Progress) *rest {
+	if u.busy || u.position != progress.Offset || u.round > u.position || len(u.stale.tenants) > 0 || u.set.watermark.isWatched() {
 		return nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.scan()
 	if len(d.rests) == 0 {
-		d.at = scanned{Progress: progress, next: f.next}
+		d.at = scanned{Progress: progress, next: u.next}
 		d.settled = d.at
 	}
-	r := &rest{dispatcher: d, follower: f, at: d.at, over: make(chan struct{})}
+	r := &rest{dispatcher: d, updater: u, at: d.at, over: make(chan struct{})}
 	r.at.Progress = progress
-	if d.at.Offset != progress.Offset || len(f.set.observers.load()) > 0 || !f.set.watermark.beginRest(r) {
+	if d.at.Offset != progress.Offset || len(u.set.observers.load()) > 0 || !u.set.watermark.beginRest(r) {
 		return nil
 	}
 	if len(d.rests) == 0 {
 		d.rests, d.byTable, d.stop = map[*rest]bool{}, map[uint32]map[*rest]bool{}, make(chan struct{})
-		go d.run(f.set.mirror, d.stop)
+		go d.run(u.set.mirror, d.stop)
 	}
 	d.rests[r] = true
-	for oid := range f.def.tables {
+	for oid := range u.def.tables {
 		if d.byTable[oid] == nil {
 			d.byTable[oid] = map[*rest]bool{}
 		}
@@ -114,12 +114,12 @@ func (d *Dispatcher) dispatch(due bool) bool {
 	return d.at != d.settled
 }
 
-// scan moves at to the mirror's progress, and wakes the followers that an event on the way concerns. It does no I/O: if
-// a batch is not in memory, all followers read it themselves. The caller holds mu.
+// scan moves at to the mirror's progress, and wakes the updaters that an event on the way concerns. It does no I/O: if
+// a batch is not in memory, all updaters read it themselves. The caller holds mu.
 func (d *Dispatcher) scan() {
 	var of *projector
 	for r := range d.rests {
-		of = r.follower.set.projector
+		of = r.updater.set.projector
 		break
 	}
 	if of == nil {
@@ -142,7 +142,7 @@ func (d *Dispatcher) scan() {
 	d.at = to
 }
 
-// scanBatch wakes the followers that the events of a batch concern, from after at up to end. It returns the number of
+// scanBatch wakes the updaters that the events of a batch concern, from after at up to end. It returns the number of
 // these events.
 func (d *Dispatcher) scanBatch(batch *journal.Batch, end event.Offset) (events uint64) {
 	var last uint32 // OID of the previous event's table
@@ -172,34 +172,34 @@ func wake(rests map[*rest]bool) {
 	}
 }
 
-// settle does what a round to the scanned position would do. It reports false if the follower has work that only its
+// settle does what a round to the scanned position would do. It reports false if the updater has work that only its
 // goroutine can do. The caller holds the dispatcher's mu.
 func (r *rest) settle() bool {
-	f, to := r.follower, r.dispatcher.at
+	u, to := r.updater, r.dispatcher.at
 	if to.Progress == r.at.Progress {
 		return true
 	}
-	if f.stillLoaded() != nil || f.mustWithdraw() { // the goroutine meets the error again
+	if u.stillLoaded() != nil || u.mustWithdraw() { // the goroutine meets the error again
 		return false
 	}
-	moved := to.Offset > f.position
-	f.position, f.round, f.next, f.events = to.Offset, to.Offset, max(f.next, to.next), f.events+to.events-r.at.events
+	moved := to.Offset > u.position
+	u.position, u.round, u.next, u.events = to.Offset, to.Offset, max(u.next, to.next), u.events+to.events-r.at.events
 	r.at = to
-	f.moveWatermark(to.Progress) // the goroutine tells observers, because the first of them ends the rest
+	u.moveWatermark(to.Progress) // the goroutine tells observers, because the first of them ends the rest
 	if moved {
-		f.saver.offer(f.checkpoint(f.mark.LSN), f.events, false)
-		f.set.counters.rounds.Add(1)
+		u.saver.offer(u.checkpoint(u.mark.LSN), u.events, false)
+		u.set.counters.rounds.Add(1)
 	} else {
-		f.saver.follow(f.checkpoint(f.mark.LSN))
+		u.saver.follow(u.checkpoint(u.mark.LSN))
 	}
-	return len(f.stale.tenants) == 0
+	return len(u.stale.tenants) == 0
 }
 
-// release returns the follower to its goroutine. The caller holds the dispatcher's mu.
+// release returns the updater to its goroutine. The caller holds the dispatcher's mu.
 func (r *rest) release() {
 	d := r.dispatcher
 	delete(d.rests, r)
-	for oid := range r.follower.def.tables {
+	for oid := range r.updater.def.tables {
 		if delete(d.byTable[oid], r); len(d.byTable[oid]) == 0 {
 			delete(d.byTable, oid)
 		}
@@ -207,11 +207,11 @@ func (r *rest) release() {
 	if len(d.rests) == 0 {
 		close(d.stop)
 	}
-	r.follower.set.watermark.endRest()
+	r.updater.set.watermark.endRest()
 	close(r.over)
 }
 
-// update moves the follower as far as it can go without its goroutine. With end, it also ends the rest. r may be nil, or
+// update moves the updater as far as it can go without its goroutine. With end, it also ends the rest. r may be nil, or
 // over.
 func (r *rest) update(end bool) {
 	if r == nil {

@@ -19,7 +19,7 @@ import (
 
 const restingNotes = "view: notes\nfrom: t_a.notes\nfields: {text: }\nsearch: {}"
 
-// restOf returns the present rest of a runner, or nil. It does not move the follower.
+// restOf returns the present rest of a runner, or nil. It does not move the updater.
 func restOf(r *Runner) *rest {
 	r.projector.watermark.mu.Lock()
 	defer r.projector.watermark.mu.Unlock()
@@ -29,7 +29,7 @@ func restOf(r *Runner) *rest {
 // lull commits to another table until a runner rests.
 func (s *source) lull(r *Runner) (resting *rest) {
 	s.t.Helper()
-	eventually(s.t, "the follower rests", func() bool {
+	eventually(s.t, "the updater rests", func() bool {
 		if resting = restOf(r); resting == nil {
 			s.commitUnrelated()
 		}
@@ -56,7 +56,7 @@ func restingOrders(t *testing.T, adjust ...func(*Config)) (*source, *memory, *Ru
 	return s, sink, r, stop
 }
 
-func TestOnlyTheFollowerOfAChangedTableIsWoken(t *testing.T) {
+func TestOnlyTheUpdaterOfAChangedTableIsWoken(t *testing.T) {
 	shared := &Dispatcher{}
 	share := func(c *Config) { c.Dispatcher = shared }
 	s, sink, r, _ := restingOrders(t, share)
@@ -73,11 +73,11 @@ func TestOnlyTheFollowerOfAChangedTableIsWoken(t *testing.T) {
 		t.Errorf("status of the resting runner: %+v, want it at %v", got, want)
 	}
 	if restOf(other) != resting {
-		t.Error("the other follower was woken")
+		t.Error("the other updater was woken")
 	}
 }
 
-func TestWatermarkOfARestingFollowerIsCurrentAndWakesItsWaiter(t *testing.T) {
+func TestWatermarkOfARestingUpdaterIsCurrentAndWakesItsWaiter(t *testing.T) {
 	s, _, r, _ := restingOrders(t)
 	want := s.commitUnrelated()
 	got, changed := r.Watermark()
@@ -85,18 +85,18 @@ func TestWatermarkOfARestingFollowerIsCurrentAndWakesItsWaiter(t *testing.T) {
 		t.Errorf("watermark %v, want %v", got, want)
 	}
 	if restOf(r) != nil {
-		t.Error("the follower rests although its watermark is watched")
+		t.Error("the updater rests although its watermark is watched")
 	}
 	s.commitUnrelated()
 	<-changed
 }
 
-func TestRestingFollowerSavesCheckpoints(t *testing.T) {
+func TestRestingUpdaterSavesCheckpoints(t *testing.T) {
 	s, sink, r, _ := restingOrders(t, func(c *Config) { c.CheckpointEvents = 1 })
 	resting, want := restOf(r), s.commitUnrelated()
 	eventually(t, "the checkpoint is saved", func() bool { live, _ := sink.held(); return checkpointOf(sink, live) == want.Offset })
 	if restOf(r) != resting {
-		t.Error("the follower was woken")
+		t.Error("the updater was woken")
 	}
 }
 
@@ -127,7 +127,7 @@ func TestViewMakesRoomInAFullJournal(t *testing.T) {
 	}
 }
 
-func TestRestingFollowerStopsAtTheMirror(t *testing.T) {
+func TestRestingUpdaterStopsAtTheMirror(t *testing.T) {
 	s, sink, _, stop := restingOrders(t)
 	want := s.commitUnrelated()
 	_ = stop()
@@ -136,7 +136,7 @@ func TestRestingFollowerStopsAtTheMirror(t *testing.T) {
 	}
 }
 
-func TestRestingFollowerPassesNothingThatARoundWouldNot(t *testing.T) {
+func TestRestingUpdaterPassesNothingThatARoundWouldNot(t *testing.T) {
 	for name, hold := range map[string]func(*source, *Runner){
 		"pause": func(_ *source, r *Runner) { r.Pause([]string{"test"}, "") },
 		"load":  func(s *source, _ *Runner) { check(s.t, s.mirror.StartLoad(customers, []mirror.LoadRange{{}})) },
@@ -156,7 +156,7 @@ func TestRestingFollowerPassesNothingThatARoundWouldNot(t *testing.T) {
 	}
 }
 
-func TestRestingFollowerPassesWhatPrecedesAPause(t *testing.T) {
+func TestRestingUpdaterPassesWhatPrecedesAPause(t *testing.T) {
 	s, _, r, _ := restingOrders(t)
 	want := s.commitUnrelated()
 	r.Pause([]string{"test"}, "")
@@ -165,7 +165,7 @@ func TestRestingFollowerPassesWhatPrecedesAPause(t *testing.T) {
 	}
 }
 
-func TestGapWakesARestingFollower(t *testing.T) {
+func TestGapWakesARestingUpdater(t *testing.T) {
 	s, _, r, _ := restingOrders(t)
 	gap, err := event.NewGap(event.GapInfo{})
 	check(t, err)
@@ -179,7 +179,7 @@ func TestGapWakesARestingFollower(t *testing.T) {
 	eventually(t, "another generation is live", func() bool { return r.Status().Generation == 2 })
 }
 
-func TestRestingFollowerWithdrawsBeforeItsWatermarkMoves(t *testing.T) {
+func TestRestingUpdaterWithdrawsBeforeItsWatermarkMoves(t *testing.T) {
 	s := newRestrictedSource(t, orderView, false)
 	s.set(3, "poison")
 	s.lull(s.r)
@@ -188,7 +188,7 @@ func TestRestingFollowerWithdrawsBeforeItsWatermarkMoves(t *testing.T) {
 	s.want(t, 7, 3)
 }
 
-func TestObserverOfARestingFollowerGetsItsWatermark(t *testing.T) {
+func TestObserverOfARestingUpdaterGetsItsWatermark(t *testing.T) {
 	s, sink, r, _ := restingOrders(t)
 	o := observe(t, r, sink)
 	for range 3 {
@@ -201,7 +201,7 @@ func TestObserverOfARestingFollowerGetsItsWatermark(t *testing.T) {
 	}
 }
 
-func TestTokensAreExactWhileFollowersRest(t *testing.T) {
+func TestTokensAreExactWhileUpdatersRest(t *testing.T) {
 	for name, cfg := range map[string]journal.Config{"batches in memory": {}, "only the last batch in memory": {CacheBytes: 1}} {
 		t.Run(name, func(t *testing.T) { checkRestingTokens(t, cfg) })
 	}

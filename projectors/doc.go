@@ -18,7 +18,7 @@
 //   - A document has the vector of its present text, or none. No write waits for an embedder (Vectors).
 //   - An Observer gets every write of the live generation, or its observation ends.
 //
-// A follower without work rests, and a Dispatcher wakes it for the next event of its tables.
+// An updater without work rests, and a Dispatcher wakes it for the next event of its tables.
 //
 // The documents belong to a generation. A runner builds one by itself only if no generation is live, or if the live one
 // cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the runner still

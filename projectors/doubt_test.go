@@ -101,7 +101,7 @@ func TestDoubtAfterABuild(t *testing.T) {
 		go func() { result <- r.Rebuild(ctx, nil) }()
 		<-built
 		release := proceed
-		if inHandover { // a write keeps the live follower from taking the generation
+		if inHandover { // a write keeps the live updater from taking the generation
 			writing := make(chan struct{})
 			release = make(chan struct{})
 			block := sync.OnceFunc(func() { close(writing); <-release })

@@ -57,12 +57,12 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 		return filled, err
 	}
 	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
-	f := &follower{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
+	u := &updater{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
 	err = gs.ask(ctx, "create generation", func() (err error) {
 		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
-		f.generation, err = def.Store.Create(ctx, info)
+		u.generation, err = def.Store.Create(ctx, info)
 		return err
 	})
 	if err != nil {
@@ -71,15 +71,15 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	faultpoint.Hit(gs.cfg.Name, "fill", "created")
 	workers := make([]*worker, gs.cfg.Workers)
 	for i := range workers {
-		workers[i] = f.newWorker()
+		workers[i] = u.newWorker()
 	}
-	f.pool = newPool(workers)
-	if filled, err = f.writeAll(ctx, snapshot, progress); err != nil {
+	u.pool = newPool(workers)
+	if filled, err = u.writeAll(ctx, snapshot, progress); err != nil {
 		return filled, err
 	}
 	cp.Offset = snapshot.Progress().Offset
 	cp.Round, cp.Served, cp.Time = cp.Offset, true, time.Now().UTC()
-	if err := gs.ask(ctx, "save checkpoint", func() error { return f.generation.SaveCheckpoint(ctx, cp) }); err != nil {
+	if err := gs.ask(ctx, "save checkpoint", func() error { return u.generation.SaveCheckpoint(ctx, cp) }); err != nil {
 		return filled, err
 	}
 	faultpoint.Hit(gs.cfg.Name, "fill", "saved")
@@ -92,8 +92,8 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 }
 
 // writeAll writes the documents of all root rows.
-func (f *follower) writeAll(ctx context.Context, snapshot *mirror.Snapshot, progress Progress) (filled Filled, err error) {
-	total, err := f.def.View.Estimate(snapshot)
+func (u *updater) writeAll(ctx context.Context, snapshot *mirror.Snapshot, progress Progress) (filled Filled, err error) {
+	total, err := u.def.View.Estimate(snapshot)
 	if err != nil {
 		return filled, err
 	}
@@ -103,19 +103,19 @@ func (f *follower) writeAll(ctx context.Context, snapshot *mirror.Snapshot, prog
 		}
 	}
 	report(0)
-	pressure := f.set.cfg.Congestion.begin()
+	pressure := u.set.cfg.Congestion.begin()
 	defer pressure.end()
-	f.pool.begin(ctx, snapshot)
-	f.pool.pace = newPacer(f.set.cfg.Workers, f.set.cfg.RebuildRate, pressure.look, func(string) {})
-	defer f.pool.end()
-	if filled.Rows, err = f.scan(snapshot, report); err != nil {
+	u.pool.begin(ctx, snapshot)
+	u.pool.pace = newPacer(u.set.cfg.Workers, u.set.cfg.RebuildRate, pressure.look, func(string) {})
+	defer u.pool.end()
+	if filled.Rows, err = u.scan(snapshot, report); err != nil {
 		return filled, err
 	}
-	if err := f.pool.drain(); err != nil {
+	if err := u.pool.drain(); err != nil {
 		return filled, err
 	}
 	report(filled.Rows)
-	filled.Documents, filled.Parked = f.pool.tally.documents.Load(), f.pool.tally.parked.Load()
+	filled.Documents, filled.Parked = u.pool.tally.documents.Load(), u.pool.tally.parked.Load()
 	return filled, nil
 }
 

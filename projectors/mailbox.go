@@ -22,7 +22,7 @@ type task func(*liveLoop) error
 // stage is what callers see of a phase. It is immutable.
 type stage struct {
 	phase    phase
-	ctx      context.Context // of the live follower; nil if no generation is followed
+	ctx      context.Context // of the live updater; nil if no generation is followed
 	building *definition     // in phaseBuilding and phaseBlocked
 	// requests belongs to this stage alone, so a request never reaches another phase than the one that accepts it.
 	requests chan switchRequest
@@ -34,7 +34,7 @@ func (s *stage) accepts(request switchRequest, served *definition) bool {
 	switch {
 	case ok && s.phase.builds():
 		return !s.building.is(request.def)
-	case ok && s.phase == phaseMisfit: // a build beside the live generation would end each time that its follower fails
+	case ok && s.phase == phaseMisfit: // a build beside the live generation would end each time that its updater fails
 		return request.replaces(served)
 	}
 	return ok
@@ -60,7 +60,7 @@ func (m *mailbox) watch() (*stage, <-chan struct{}) {
 	return m.stage.Load(), changed
 }
 
-// whileFollowed returns a context that also ends with the live follower, or ErrNotRunning. It waits for a generation
+// whileFollowed returns a context that also ends with the live updater, or ErrNotRunning. It waits for a generation
 // that is being promoted, because the caller may already have read from it.
 func (m *mailbox) whileFollowed(ctx context.Context) (context.Context, func(), error) {
 	now, err := broadcast.Await(ctx, m.watch, func(s *stage) bool { return s.phase != phasePromoting })

@@ -51,11 +51,11 @@ func (r *Runner) ForgetRefusal() {
 const reasonMax = 1000
 
 // checkComplete returns a MissingError if readers would lose documents by the promotion of a generation.
-func (gs *generationSet) checkComplete(ctx context.Context, f *follower, request switchRequest) error {
-	if f.letters.empty() || request.allowMissing || gs.cfg.AllowMissing != nil && gs.cfg.AllowMissing() {
+func (gs *generationSet) checkComplete(ctx context.Context, u *updater, request switchRequest) error {
+	if u.letters.empty() || request.allowMissing || gs.cfg.AllowMissing != nil && gs.cfg.AllowMissing() {
 		return nil
 	}
-	c := missingCount{next: f, shown: []*generationSet{gs}}
+	c := missingCount{next: u, shown: []*generationSet{gs}}
 	if gs.status.live.Load() == 0 && gs.cfg.Replaces != nil {
 		c.shown = nil
 		for _, r := range gs.cfg.Replaces() {
@@ -63,7 +63,7 @@ func (gs *generationSet) checkComplete(ctx context.Context, f *follower, request
 		}
 	}
 	if err := c.run(ctx); err != nil {
-		return fmt.Errorf("compare generation %d with the live one: %w", f.info.Number, err)
+		return fmt.Errorf("compare generation %d with the live one: %w", u.info.Number, err)
 	}
 	if c.missing == 0 {
 		return nil
@@ -73,11 +73,11 @@ func (gs *generationSet) checkComplete(ctx context.Context, f *follower, request
 		reason = strings.ToValidUTF8(reason[:reasonMax], "") + "…"
 	}
 	refusal := &MissingError{
-		Projector: gs.cfg.Name, Generation: f.info.Number, Missing: c.missing, Document: c.first.DocumentID, Reason: reason,
+		Projector: gs.cfg.Name, Generation: u.info.Number, Missing: c.missing, Document: c.first.DocumentID, Reason: reason,
 		Hint: "correct the view, the rows or the sink and try again, or continue without these documents: " + gs.allowingCommand(request),
 	}
 	gs.refused.Store(refusal)
-	gs.log.Error("generation not promoted", "generation", f.info.Number, "missing", c.missing, "document", refusal.Document, "reason", reason)
+	gs.log.Error("generation not promoted", "generation", u.info.Number, "missing", c.missing, "document", refusal.Document, "reason", reason)
 	return Fatalf(refusal.Hint, "%w", refusal)
 }
 
@@ -95,7 +95,7 @@ func (gs *generationSet) allowingCommand(request switchRequest) string {
 
 // missingCount counts the dead letters of a generation whose documents it lacks, and readers see.
 type missingCount struct {
-	next  *follower
+	next  *updater
 	shown []*generationSet // whose live generations readers see
 
 	missing int64

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Reasons why an observation ends, besides the errors that end a follower.
+// Reasons why an observation ends, besides the errors that end an updater.
 var (
 	errPromoted  = errors.New("another generation was promoted")
 	errRelabeled = errors.New("the generation continues with another definition")
@@ -111,9 +111,9 @@ func (s *observers) remove(entry *Observer) {
 	s.store(slices.DeleteFunc(slices.Clone(s.load()), func(other *Observer) bool { return other == entry }))
 }
 
-// open accepts observers of a follower's generation. It ends those of another generation.
-func (s *observers) open(f *follower) {
-	generation := fmt.Sprintf("%s %s %s %d", f.set.journalID, f.set.generationName(f.info.Number), f.info.Hash, f.info.Created.Unix())
+// open accepts observers of an updater's generation. It ends those of another generation.
+func (s *observers) open(u *updater) {
+	generation := fmt.Sprintf("%s %s %s %d", u.set.journalID, u.set.generationName(u.info.Number), u.info.Hash, u.info.Created.Unix())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if generation != s.generation {
@@ -176,8 +176,8 @@ func (s *observers) wrote(version, replaces event.Offset, documents []views.Docu
 }
 
 // endIfUncertain ends the observations if a failed write may have been applied, and the caller will not repeat it.
-func (f *follower) endIfUncertain() {
-	if f.uncertain.Load() {
-		f.set.observers.end(errUncertain)
+func (u *updater) endIfUncertain() {
+	if u.uncertain.Load() {
+		u.set.observers.end(errUncertain)
 	}
 }

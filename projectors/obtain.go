@@ -22,17 +22,17 @@ func (s *supervisor) open(ctx context.Context) error {
 	s.publish(stage{})
 	// The journal keeps everything until the position from which to continue is known.
 	gs.journal.Retain(gs.cfg.Name, 0)
-	f, err := gs.open(ctx)
+	u, err := gs.open(ctx)
 	gs.journal.Release(gs.cfg.Name)
 	_, redefined := errors.AsType[errRedefined](err)
 	build, unusable := errors.AsType[errBuild](err)
 	switch {
 	case err == nil && continues:
-		gs.log.Info("generation opened", "generation", f.info.Number, "offset", f.position)
-		s.follower = f
+		gs.log.Info("generation opened", "generation", u.info.Number, "offset", u.position)
+		s.updater = u
 		return nil
 	case err == nil:
-		f.stop(ctx, false)
+		u.stop(ctx, false)
 	case redefined && continues:
 		return errOutdated
 	case unusable && continues:
@@ -71,15 +71,15 @@ func (s *supervisor) load(ctx context.Context) error {
 func (s *supervisor) build(ctx context.Context) error {
 	making, cancel := bind(ctx, s.request.caller)
 	defer cancel()
-	var f *follower
+	var u *updater
 	err := s.interruptibly(making, func(making context.Context) (err error) {
-		f, err = s.request.make(making, s.set)
+		u, err = s.request.make(making, s.set)
 		return cmp.Or(s.checkPause(), err)
 	})
 	if err == nil {
-		s.follower = f
-	} else if f != nil {
-		s.request.giveUp(ctx, s.set, f)
+		s.updater = u
+	} else if u != nil {
+		s.request.giveUp(ctx, s.set, u)
 	}
 	return err
 }
@@ -87,10 +87,10 @@ func (s *supervisor) build(ctx context.Context) error {
 // promote sends readers to the generation that was built. An attempt that has begun ends only with ctx. The wait for a
 // client that blocks it also ends when the request's caller leaves.
 func (s *supervisor) promote(ctx context.Context) error {
-	gs, f := s.set, s.follower
+	gs, u := s.set, s.updater
 	making, cancel := bind(ctx, s.request.caller)
 	defer cancel()
-	keepReady := func(making context.Context) error { return gs.keepReady(making, f, s.request) }
+	keepReady := func(making context.Context) error { return gs.keepReady(making, u, s.request) }
 	err := gs.whileBlocked(making, func() error {
 		if s.phase == phaseBlocked {
 			if err := s.interruptibly(making, keepReady); err != nil {
@@ -101,7 +101,7 @@ func (s *supervisor) promote(ctx context.Context) error {
 			}
 		}
 		s.publish(stage{})
-		err := gs.promote(ctx, f, s.request)
+		err := gs.promote(ctx, u, s.request)
 		if errors.Is(err, ErrBlocked) {
 			err = cmp.Or(s.apply(inBlocked, err), err)
 			s.publish(stage{building: s.request.definition(gs)})
@@ -109,8 +109,8 @@ func (s *supervisor) promote(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		s.follower = nil
-		s.request.giveUp(ctx, gs, f)
+		s.updater = nil
+		s.request.giveUp(ctx, gs, u)
 		return err
 	}
 	gs.retireAfter(ctx)

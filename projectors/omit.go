@@ -25,21 +25,21 @@ func (gs *generationSet) omittable(v *views.View) (tenants []string) {
 }
 
 // omit suspends tenants of a generation before it is filled. They are stale when it becomes live.
-func (f *follower) omit(tenants []string) {
+func (u *updater) omit(tenants []string) {
 	for _, name := range tenants {
-		f.stale.suspend(name)
+		u.stale.suspend(name)
 	}
 	if len(tenants) > 0 {
-		f.publishStale()
+		u.publishStale()
 	}
 }
 
 // neededTables returns the OIDs of the tables of all tenants that are not stale.
-func (f *follower) neededTables() (oids []uint32) {
-	if len(f.stale.tenants) == 0 {
-		return f.def.View.Tables()
+func (u *updater) neededTables() (oids []uint32) {
+	if len(u.stale.tenants) == 0 {
+		return u.def.View.Tables()
 	}
-	for _, branch := range branchesWithout(f.def.View, slices.Collect(maps.Keys(f.stale.tenants))) {
+	for _, branch := range branchesWithout(u.def.View, slices.Collect(maps.Keys(u.stale.tenants))) {
 		oids = append(oids, branch.Tables()...)
 	}
 	return oids

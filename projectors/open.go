@@ -24,7 +24,7 @@ func (e errRedefined) Unwrap() error { return e.errBuild }
 
 // open continues the live generation from its checkpoint. It returns an errBuild if a generation must be built instead.
 // Readers then still see the old one, if there is one, with the watermark that it had.
-func (gs *generationSet) open(ctx context.Context) (*follower, error) {
+func (gs *generationSet) open(ctx context.Context) (*updater, error) {
 	gs.fenced.Store(sabotage.Off(sabotage.FenceFirst))
 	infos, err := gs.fencedInfos(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 }
 
 // openLive is the part of open that follows once the live generation is known.
-func (gs *generationSet) openLive(ctx context.Context, live Info) (*follower, error) {
+func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, error) {
 	def, changed := gs.unsettled.def, error(nil)
 	if def == nil || !def.built(live) {
 		def, changed = gs.definitionOf(ctx, live)
@@ -123,7 +123,7 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*follower, er
 	if err := gs.retireOthers(ctx); err != nil && !gs.postponeIfBlocked(err) { // a crash may have come before that
 		gs.log.Warn("other generations not retired", "generation", live.Number, "error", err)
 	}
-	return gs.newFollower(def, generation, live, cp), nil
+	return gs.newUpdater(def, generation, live, cp), nil
 }
 
 // inherited returns the watermark of a checkpoint. It promises nothing if that is of another journal or history.

@@ -153,8 +153,8 @@ var errNotLive = errors.New("generation is not the live one any more")
 
 // stillLive asks the sink whether the followed generation is still live and has what was saved. If the sink does not
 // answer, nothing follows from that; the next write will show it.
-func (f *follower) stillLive(ctx context.Context) error {
-	infos, err := f.set.wanted.Load().Store.Generations(ctx)
+func (u *updater) stillLive(ctx context.Context) error {
+	infos, err := u.set.wanted.Load().Store.Generations(ctx)
 	if err != nil {
 		if Class(err) == Fatal {
 			return err
@@ -162,11 +162,11 @@ func (f *follower) stillLive(ctx context.Context) error {
 		return nil
 	}
 	live := liveOf(infos)
-	if err := f.set.owned(live); err != nil {
+	if err := u.set.owned(live); err != nil {
 		return err
 	}
-	if live.Number != f.info.Number || !live.Created.Equal(f.info.Created) {
-		return fmt.Errorf("generation %d: %w (live is %d)", f.info.Number, errNotLive, live.Number)
+	if live.Number != u.info.Number || !live.Created.Equal(u.info.Created) {
+		return fmt.Errorf("generation %d: %w (live is %d)", u.info.Number, errNotLive, live.Number)
 	}
-	return f.recheck(ctx)
+	return u.recheck(ctx)
 }

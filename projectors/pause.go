@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
-// errPaused ends a round of a live follower that must not continue.
+// errPaused ends a round of a live updater that must not continue.
 var errPaused = errors.New("projector is paused")
 
 // pauses has the reasons why a runner is paused.
@@ -37,7 +37,7 @@ type pauses struct {
 // is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
 	p := r.projector
-	p.watermark.current() // a resting follower passes what was committed before the pause
+	p.watermark.current() // a resting updater passes what was committed before the pause
 	p.pauses.set(p.log, slices.Clone(reasons), hint)
 	if len(reasons) > 0 {
 		p.observers.end(errPaused)
@@ -122,12 +122,12 @@ func (p *pauses) get() ([]string, <-chan struct{}) {
 	return p.reasons, p.changed.Next()
 }
 
-// leaveJournal ends the claim of a paused follower on a full journal. The end of a pause can need a load or a
+// leaveJournal ends the claim of a paused updater on a full journal. The end of a pause can need a load or a
 // comparison, and these need room in the journal. The next round then fails with errCannotFollow.
-func (f *follower) leaveJournal(ctx context.Context) error {
-	f.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
-	f.set.journal.Release(f.set.generationName(f.info.Number))
-	return delay.For(ctx, time.Second) // the journal names the follower until it has trimmed
+func (u *updater) leaveJournal(ctx context.Context) error {
+	u.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
+	u.set.journal.Release(u.set.generationName(u.info.Number))
+	return delay.For(ctx, time.Second) // the journal names the updater until it has trimmed
 }
 
 // advice returns the hint that came with the reasons.

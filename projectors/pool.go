@@ -105,7 +105,7 @@ func (p *pool) added(full bool) error {
 func (p *pool) work(w *worker) {
 	if err := p.process(w); err != nil {
 		p.cancel(err)
-	} else if !w.follower.live {
+	} else if !w.updater.live {
 		w.projector.status.change.partDone()
 	}
 	w.releasePiece()

@@ -33,7 +33,7 @@ type projector struct {
 	oldest      atomic.Int64 // append time of the batch being processed, in microseconds since 1970; 0 when nothing is behind
 
 	documentSizes, batchSizes sizes // of documents, and of batches read from disk
-	batchEvents               sizes // events per batch that the live follower reads, times batchPart
+	batchEvents               sizes // events per batch that the live updater reads, times batchPart
 }
 
 // newProjector returns a projector that does nothing yet. The configuration is valid. m may be nil for Fill.

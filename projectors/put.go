@@ -10,17 +10,17 @@ import (
 
 // put writes documents to the sink, and passes those of the live generation to its observers.
 func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
-	f := w.follower
-	if err := w.projector.confirmWrite(ctx, f.def.Store); err != nil {
+	u := w.updater
+	if err := w.projector.confirmWrite(ctx, u.def.Store); err != nil {
 		return nil, err
 	}
 	replaces, failures, err := w.send(ctx, version, documents)
 	switch {
-	case !f.live:
+	case !u.live:
 	case err == nil:
 		w.projector.observers.wrote(version, replaces, documents, failures)
 	case Class(err) != Permanent:
-		f.uncertain.Store(true)
+		u.uncertain.Store(true)
 	}
 	return failures, err
 }
@@ -28,15 +28,15 @@ func (w *worker) put(ctx context.Context, version event.Offset, documents []view
 // send calls the sink, and returns the highest version that the documents replace. If the round requests that, they
 // replace changes by others.
 func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []Failure, error) {
-	f := w.follower
-	if o, ok := f.generation.(Overwriter); ok && f.pool.last > version && !w.withdrawing {
-		failures, err := o.Overwrite(ctx, version, f.pool.last, documents)
-		return f.pool.last, failures, err
+	u := w.updater
+	if o, ok := u.generation.(Overwriter); ok && u.pool.last > version && !w.withdrawing {
+		failures, err := o.Overwrite(ctx, version, u.pool.last, documents)
+		return u.pool.last, failures, err
 	}
-	if f.live {
+	if u.live {
 		faultpoint.Hit(w.projector.cfg.Name, "write")
 		defer faultpoint.Hit(w.projector.cfg.Name, "wrote")
 	}
-	failures, err := f.generation.Write(ctx, version, documents)
+	failures, err := u.generation.Write(ctx, version, documents)
 	return version, failures, err
 }

@@ -21,7 +21,7 @@ var (
 
 // handover is a finished generation that Run continues with.
 type handover struct {
-	next    *follower
+	next    *updater
 	sender  context.Context // ends the catching up, but no promotion
 	request switchRequest
 	done    chan error // has room for one
@@ -99,7 +99,7 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 			return ErrNotRunning
 		}
 		select {
-		case tasks <- func(l *liveLoop) error { return l.f.continueWith(l.at, sent) }:
+		case tasks <- func(l *liveLoop) error { return l.u.continueWith(l.at, sent) }:
 			return <-sent.done // once begun, it is finished, like a promotion
 		case requests <- sent:
 			return sent.await(ctx)
@@ -153,21 +153,21 @@ func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 }
 
 // keepReady lets a generation whose promotion has to wait catch up, and checks its documents again.
-func (gs *generationSet) keepReady(ctx context.Context, f *follower, request switchRequest) error {
-	at := f.start(ctx)
-	defer f.stopSaving()
-	if err := f.catchUp(at); err != nil {
-		return fmt.Errorf("generation %d: catch up: %w", f.info.Number, err)
+func (gs *generationSet) keepReady(ctx context.Context, u *updater, request switchRequest) error {
+	at := u.start(ctx)
+	defer u.stopSaving()
+	if err := u.catchUp(at); err != nil {
+		return fmt.Errorf("generation %d: catch up: %w", u.info.Number, err)
 	}
-	return gs.checkComplete(at, f, request)
+	return gs.checkComplete(at, u, request)
 }
 
-// takeOver replaces the live follower by the one that is handed over. The watermark does not move meanwhile, and the
+// takeOver replaces the live updater by the one that is handed over. The watermark does not move meanwhile, and the
 // new generation shows at least everything before the watermark. If the new one cannot catch up, the live one stays. It
 // also stays if the promotion is blocked, and the sender may then hand the same generation over again. If the promotion
 // fails otherwise, takeOver returns errUnsettled, and the sink must be asked which one readers see.
 func (h handover) takeOver(l *liveLoop) error {
-	ctx, gs, live, next := l.ctx, l.f.set, l.f, h.next
+	ctx, gs, live, next := l.ctx, l.u.set, l.u, h.next
 	nextAt := next.start(ctx)
 	catching, cancel := bind(nextAt, h.sender) // the doubt about a table never ends if the table is dropped
 	defer cancel()
@@ -202,6 +202,6 @@ func (h handover) takeOver(l *liveLoop) error {
 	live.stop(ctx, true)
 	gs.status.change.stepDone()
 	h.done <- nil
-	l.f, l.at = next, nextAt
+	l.u, l.at = next, nextAt
 	return nil
 }

@@ -15,7 +15,7 @@ func (r *Runner) Recheck() {
 	}
 }
 
-// watchSink makes the live follower check its sink after each Recheck, and every watchEvery unless it is paused. It
+// watchSink makes the live updater check its sink after each Recheck, and every watchEvery unless it is paused. It
 // returns when ctx ends.
 func (p *projector) watchSink(ctx context.Context) {
 	ticker := time.NewTicker(watchEvery)
@@ -43,7 +43,7 @@ func (p *projector) watchSink(ctx context.Context) {
 }
 
 func (l *liveLoop) recheck() error {
-	if err := l.f.recheck(l.at); err != nil || !l.f.set.cfg.Repair {
+	if err := l.u.recheck(l.at); err != nil || !l.u.set.cfg.Repair {
 		return err
 	}
 	return l.stillLive() // the sink may have lost only the promotion
@@ -53,25 +53,25 @@ func (l *liveLoop) stillLive() error {
 	if l.paused() {
 		return nil
 	}
-	return l.f.stillLive(l.at)
+	return l.u.stillLive(l.at)
 }
 
 // recheck returns ErrLost if the sink's checkpoint is missing, or older than the one that was saved last.
-func (f *follower) recheck(ctx context.Context) error {
-	held := f.saver.held()
+func (u *updater) recheck(ctx context.Context) error {
+	held := u.saver.held()
 	var cp Checkpoint
 	var found bool
-	err := f.set.ask(ctx, "read checkpoint", func() (err error) {
-		cp, found, err = f.generation.Checkpoint(ctx)
+	err := u.set.ask(ctx, "read checkpoint", func() (err error) {
+		cp, found, err = u.generation.Checkpoint(ctx)
 		return err
 	})
 	switch {
 	case err != nil:
 		return err
 	case !found:
-		return fmt.Errorf("generation %d has no checkpoint: %w", f.info.Number, ErrLost)
+		return fmt.Errorf("generation %d has no checkpoint: %w", u.info.Number, ErrLost)
 	case cp.Offset < held:
-		return fmt.Errorf("generation %d has checkpoint %s, not %s: %w", f.info.Number, cp.Offset, held, ErrLost)
+		return fmt.Errorf("generation %d has checkpoint %s, not %s: %w", u.info.Number, cp.Offset, held, ErrLost)
 	}
 	return nil
 }

@@ -300,9 +300,9 @@ func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
 	}
 }
 
-// A runner without a follower builds for Redefine in its own goroutine. It gives the build up when the caller leaves or
+// A runner without an updater builds for Redefine in its own goroutine. It gives the build up when the caller leaves or
 // the definition no longer fits, and then takes the next request.
-func TestRedefineWithoutAFollowerEnds(t *testing.T) {
+func TestRedefineWithoutAnUpdaterEnds(t *testing.T) {
 	for _, want := range []error{context.Canceled, views.ErrMisfit} {
 		old, changed := compile(t, orderView), compile(t, changedOrderView)
 		s, sink := newSource(t, old, changed), newMemory()
@@ -335,7 +335,7 @@ func TestRedefineWithoutAFollowerEnds(t *testing.T) {
 	}
 }
 
-// A follower that cannot read the next change ends at once, and each build beside it ends with it.
+// An updater that cannot read the next change ends at once, and each build beside it ends with it.
 func TestRedefineReplacesADefinitionThatDoesNotFit(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
 	s, sink := newSource(t, old, changed), newMemory()
@@ -344,7 +344,7 @@ func TestRedefineReplacesADefinitionThatDoesNotFit(t *testing.T) {
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	sink.script(func(operation string) error {
 		if live, replaced := r.projector.mailbox.watch(); operation == "create" && live.ctx != nil {
-			<-replaced // a real build takes longer than the follower lasts
+			<-replaced // a real build takes longer than the updater lasts
 		}
 		return nil
 	}, func(d views.Document) error {

@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 )
 
-// Redrive tries to write the documents of this projector's dead letters again. The follower of the live generation
+// Redrive tries to write the documents of this projector's dead letters again. The updater of the live generation
 // composes them from the present rows, as if an event had affected them. The letters of documents that the sink accepts
 // are removed. Documents that it refuses are parked again, with all attempts counted. After an error some may not have
 // been tried; nothing is lost.

@@ -24,8 +24,8 @@ type Overwriter interface {
 // so it has what the replay would have written.
 var errReplaced = errors.New("the view's definition has changed meanwhile, and all its documents were written anew")
 
-// writeRequest asks a follower to write documents from the present rows, although no event affects them. It must not
-// be changed after it was sent, because the follower may read it after the sender has left.
+// writeRequest asks an updater to write documents from the present rows, although no event affects them. It must not
+// be changed after it was sent, because the updater may read it after the sender has left.
 type writeRequest struct {
 	ids   []string
 	keys  [][]byte               // root keys of more documents
@@ -69,13 +69,13 @@ func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
 	return r.projector.mailbox.write(ctx, writeRequest{ids: ids}).err
 }
 
-// write passes a request to the live follower, and returns its answer.
+// write passes a request to the live updater, and returns its answer.
 func (m *mailbox) write(ctx context.Context, q writeRequest) writeResult {
 	done := make(chan writeResult, 1)
 	err := m.post(ctx, func(l *liveLoop) (err error) {
 		result := writeResult{err: errPaused}
 		if !l.paused() {
-			result, err = l.f.write(l.at, q)
+			result, err = l.u.write(l.at, q)
 		}
 		done <- result
 		return err
@@ -94,54 +94,54 @@ func (m *mailbox) write(ctx context.Context, q writeRequest) writeResult {
 	}
 }
 
-// write writes the requested documents. It returns an error beside the result only if the follower cannot continue.
-func (f *follower) write(ctx context.Context, q writeRequest) (writeResult, error) {
+// write writes the requested documents. It returns an error beside the result only if the updater cannot continue.
+func (u *updater) write(ctx context.Context, q writeRequest) (writeResult, error) {
 	if q.fresh != nil {
-		f.vectors.fresh = q.fresh
-		defer func() { f.vectors.fresh = nil }()
+		u.vectors.fresh = q.fresh
+		defer func() { u.vectors.fresh = nil }()
 	}
-	run, before := f.runRound, f.pool.tally.read()
+	run, before := u.runRound, u.pool.tally.read()
 	if q.replay != nil {
-		run = f.writeReplayed
+		run = u.writeReplayed
 	}
-	f.requested = q
+	u.requested = q
 	err := run(ctx)
-	f.requested = writeRequest{}
+	u.requested = writeRequest{}
 	if err != nil {
-		f.endIfUncertain()
+		u.endIfUncertain()
 	}
-	result := writeResult{f.pool.tally.since(before), f.generation, err}
+	result := writeResult{u.pool.tally.since(before), u.generation, err}
 	if errors.Is(err, errStalled) {
-		result.err = fmt.Errorf("%w for %v", err, f.set.cfg.StallMax)
+		result.err = fmt.Errorf("%w for %v", err, u.set.cfg.StallMax)
 	}
 	switch {
 	case q.replay == nil:
-		return result, f.handleRoundError(ctx, err)
+		return result, u.handleRoundError(ctx, err)
 	case stops(err), errors.Is(err, errCannotFollow):
 		return result, fmt.Errorf("replay: %w", err)
 	}
 	return result, nil
 }
 
-// writeReplayed runs only the requested part of a round. It moves neither the follower's position nor the watermark.
-func (f *follower) writeReplayed(ctx context.Context) error {
-	if !f.requested.def.is(f.def) {
+// writeReplayed runs only the requested part of a round. It moves neither the updater's position nor the watermark.
+func (u *updater) writeReplayed(ctx context.Context) error {
+	if !u.requested.def.is(u.def) {
 		return errReplaced
 	}
-	ctx, cancel := bind(ctx, f.requested.replay)
+	ctx, cancel := bind(ctx, u.requested.replay)
 	defer cancel()
-	r := &round{f: f}
-	defer f.pool.resetRetries() // writes that were given up are not repeated
+	r := &round{u: u}
+	defer u.pool.resetRetries() // writes that were given up are not repeated
 	defer r.close()
 	if err := r.addRequested(ctx); err != nil || !r.working() {
 		return err
 	}
-	return f.pool.drain()
+	return u.pool.drain()
 }
 
 // addRequested hands the requested documents to the pool.
 func (r *round) addRequested(ctx context.Context) (err error) {
-	q := &r.f.requested
+	q := &r.u.requested
 	if q.size() == 0 {
 		return nil
 	}
@@ -152,15 +152,15 @@ func (r *round) addRequested(ctx context.Context) (err error) {
 		return err
 	}
 	for _, key := range q.keys {
-		if err := r.f.pool.add(key); err != nil {
+		if err := r.u.pool.add(key); err != nil {
 			return err
 		}
 	}
 	for _, id := range q.ids {
-		if key, own := sinkdiff.Key(r.f.def.View, id); own {
+		if key, own := sinkdiff.Key(r.u.def.View, id); own {
 			err = r.emit(key)
 		} else {
-			err = r.f.pool.remove(id)
+			err = r.u.pool.remove(id)
 		}
 		if err != nil {
 			return err
@@ -173,19 +173,19 @@ func (r *round) addRequested(ctx context.Context) (err error) {
 // versions up to the last one that belongs to the batch at which the round ends. Every later event has a higher
 // version.
 func (r *round) overwrite(ctx context.Context) error {
-	if _, ok := r.f.generation.(Overwriter); !ok {
+	if _, ok := r.u.generation.(Overwriter); !ok {
 		return nil
 	}
-	end, last := r.end.Offset, r.f.set.journal.Head().Offset
+	end, last := r.end.Offset, r.u.set.journal.Head().Offset
 	if last != end {
-		batch, err := r.f.read(ctx, end.Sequence())
+		batch, err := r.u.read(ctx, end.Sequence())
 		if err != nil {
 			return err
 		}
 		last = batch.Last()
 	}
 	if last == end { // otherwise later events of this batch have these versions
-		r.f.pool.last = event.NewOffset(end.Sequence(), event.MaxBatchEvents-1)
+		r.u.pool.last = event.NewOffset(end.Sequence(), event.MaxBatchEvents-1)
 	}
 	return nil
 }

@@ -16,29 +16,29 @@ var errReloaded = fmt.Errorf("%w", errCannotFollow)
 var errLoading = fmt.Errorf("a table is being loaded again: %w", errReloaded)
 
 // stillLoaded returns an error if a table of the generation is being loaded again, or was loaded again after the
-// follower's last whole round. No event says what a load changed, and a load can be over before it is noticed. For a
+// updater's last whole round. No event says what a load changed, and a load can be over before it is noticed. For a
 // live generation, it also returns errPaused during a pause. With Config.InPlace, a load suspends tenants instead.
 //
 // Call it after reading the mirror's progress and before moving the watermark there. Then no checkpoint claims changes
 // that only the load brought.
-func (f *follower) stillLoaded() error {
-	if f.live && len(f.set.paused()) > 0 {
+func (u *updater) stillLoaded() error {
+	if u.live && len(u.set.paused()) > 0 {
 		return errPaused
 	}
-	if f.inPlace() {
-		f.suspendUnready()
+	if u.inPlace() {
+		u.suspendUnready()
 		return nil
 	}
-	if err := f.checkRows(); err != nil {
+	if err := u.checkRows(); err != nil {
 		return err
 	}
-	for _, oid := range f.neededTables() {
-		state, _, err := f.set.mirror.LoadState(oid)
+	for _, oid := range u.neededTables() {
+		state, _, err := u.set.mirror.LoadState(oid)
 		if err != nil {
 			return err
 		}
-		if state.LoadedAt > f.mark.LSN {
-			return fmt.Errorf("a table was loaded again, as of %s, after %s: %w", state.LoadedAt, f.mark.LSN, errReloaded)
+		if state.LoadedAt > u.mark.LSN {
+			return fmt.Errorf("a table was loaded again, as of %s, after %s: %w", state.LoadedAt, u.mark.LSN, errReloaded)
 		}
 	}
 	return nil
@@ -47,9 +47,9 @@ func (f *follower) stillLoaded() error {
 // loadedAt returns the lowest LSN that a snapshot taken after the call can have. A table is complete only when the
 // stream has reached the snapshot that it was loaded from. After a start, the mirror's progress may be behind that
 // until a new event arrives.
-func (f *follower) loadedAt() (lsn pglogrepl.LSN, err error) {
-	for _, oid := range f.neededTables() {
-		state, _, err := f.set.mirror.LoadState(oid)
+func (u *updater) loadedAt() (lsn pglogrepl.LSN, err error) {
+	for _, oid := range u.neededTables() {
+		state, _, err := u.set.mirror.LoadState(oid)
 		if err != nil {
 			return 0, err
 		}

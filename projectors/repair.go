@@ -52,7 +52,7 @@ func (gs *generationSet) discontinuity(ctx context.Context, live Info, cp Checkp
 }
 
 // repair moves the checkpoint of the live generation across a discontinuity, and marks all tenants as stale. The
-// follower then compares their documents.
+// updater then compares their documents.
 type repair struct {
 	set        *generationSet
 	def        *definition

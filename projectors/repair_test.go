@@ -18,7 +18,7 @@ func (w *inPlace) startRepairing(v *views.View, epoch string, gap event.Offset) 
 
 func TestRepairAfterAGap(t *testing.T) {
 	for _, text := range []string{tenantView, notesView} {
-		for _, known := range []bool{true, false} { // a follower may find the gap only in the journal
+		for _, known := range []bool{true, false} { // an updater may find the gap only in the journal
 			view := compileWith(t, text, notesA, notesB)
 			w := newInPlace(t, view)
 			_ = w.stop()

@@ -65,7 +65,7 @@ type ReplayResult struct {
 // rows, and writes it to the live generation with the present version. This repairs documents that were damaged in the
 // sink. Replay returns when all documents are written or parked. progress may be nil; it is called by one goroutine.
 //
-// The live follower keeps following the journal meanwhile. It writes the documents in pieces, between its rounds. A
+// The live updater keeps following the journal meanwhile. It writes the documents in pieces, between its rounds. A
 // replay does not change the watermark or the checkpoint. One that ends early has done a part of the work and no harm.
 //
 // If the journal no longer has the whole range, Replay does nothing and returns a NotRetainedError. It does not make
@@ -84,9 +84,9 @@ func (r *Runner) Replay(ctx context.Context, what ReplayRange, progress func(Rep
 }
 
 // replay is one call of Replay. In the caller's goroutine it finds the documents that the range affects, in snapshots
-// of its own. The live follower writes them.
+// of its own. The live updater writes them.
 //
-// The follower composes the documents from a newer snapshot than the one in which their keys were found. Its rounds
+// The updater composes the documents from a newer snapshot than the one in which their keys were found. Its rounds
 // process the events between the two snapshots.
 type replay struct {
 	set      *generationSet
@@ -199,7 +199,7 @@ func (p *replay) read(ctx context.Context) error {
 			return err
 		}
 		if whole {
-			return p.reconcile(ctx)
+			return p.composeAll(ctx)
 		}
 		p.next++
 		p.result.Batches++
@@ -321,7 +321,7 @@ func (p *replay) flush(ctx context.Context) error {
 	return p.write(ctx).err
 }
 
-// write hands the added documents to the live follower, even if there are none, and counts them.
+// write hands the added documents to the live updater, even if there are none, and counts them.
 func (p *replay) write(ctx context.Context) writeResult {
 	p.request.replay, p.request.def = ctx, p.def
 	done := p.set.mailbox.write(ctx, p.request)

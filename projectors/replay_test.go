@@ -434,7 +434,7 @@ func TestReplayParksAndResolves(t *testing.T) {
 	}
 }
 
-// A fatal error of the sink during a replay also stops the projector, because the follower could not write either.
+// A fatal error of the sink during a replay also stops the projector, because the updater could not write either.
 func TestReplayMeetsAFatalError(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()

@@ -9,9 +9,9 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// reconcile composes every document: those of all root rows, and those whose root row is missing. The rest of the range
+// composeAll writes every document: those of all root rows, and those whose root row is missing. The rest of the range
 // can then be skipped.
-func (p *replay) reconcile(ctx context.Context) error {
+func (p *replay) composeAll(ctx context.Context) error {
 	if err := p.scan(ctx); err != nil {
 		return err
 	}

@@ -18,28 +18,28 @@ const (
 
 // resumeReady resumes the suspended tenants whose tables are ready, and compares them in the background. It runs
 // between rounds. The channel fires when it should be called again; it may be nil.
-func (f *follower) resumeReady(ctx context.Context) <-chan time.Time {
-	s := &f.stale
+func (u *updater) resumeReady(ctx context.Context) <-chan time.Time {
+	s := &u.stale
 	if s.running != nil && len(s.valid()) == 0 {
 		s.stopComparing()
 	}
 	if len(s.tenants) == 0 || s.running != nil {
 		return nil
 	}
-	ready, paused, waiting := map[string]*staleTenant{}, f.set.pauses.ofBranches(), false
+	ready, paused, waiting := map[string]*staleTenant{}, u.set.pauses.ofBranches(), false
 	for name, t := range s.tenants {
-		branch := f.def.View.Tenant(name)
+		branch := u.def.View.Tenant(name)
 		if _, ok := paused[name]; ok && branch != nil {
 			continue
 		}
-		if waiting = true; f.isReady(t, branch) {
+		if waiting = true; u.isReady(t, branch) {
 			t.resumed, ready[name] = true, t
 		}
 	}
 	switch {
 	case len(ready) > 0:
-		f.publishStale()
-		f.startComparing(ctx, ready)
+		u.publishStale()
+		u.startComparing(ctx, ready)
 	case waiting:
 		return time.After(readyPoll)
 	}
@@ -48,22 +48,22 @@ func (f *follower) resumeReady(ctx context.Context) <-chan time.Time {
 
 // isReady reports whether a stale tenant can be compared. branch is nil if it was removed. Events from before its
 // tables were ready may not fit the branch. After a crash, the sink may also have later versions than the mirror.
-func (f *follower) isReady(t *staleTenant, branch *views.View) bool {
-	if branch != nil && (!f.set.hasRows(branch) || f.set.doubted(branch, f.position) != nil) {
+func (u *updater) isReady(t *staleTenant, branch *views.View) bool {
+	if branch != nil && (!u.set.hasRows(branch) || u.set.doubted(branch, u.position) != nil) {
 		t.readyAt = nil
 		return false
 	}
 	if t.readyAt == nil {
-		t.readyAt = new(max(f.set.mirror.Position(), *f.set.firstHead.Load()))
+		t.readyAt = new(max(u.set.mirror.Position(), *u.set.firstHead.Load()))
 	}
-	return f.position >= *t.readyAt && !time.Now().Before(f.stale.retryAt)
+	return u.position >= *t.readyAt && !time.Now().Before(u.stale.retryAt)
 }
 
-func (f *follower) startComparing(ctx context.Context, tenants map[string]*staleTenant) {
-	c := &comparison{set: f.set, view: f.def.View, generation: f.generation, tenants: tenants}
+func (u *updater) startComparing(ctx context.Context, tenants map[string]*staleTenant) {
+	c := &comparison{set: u.set, view: u.def.View, generation: u.generation, tenants: tenants}
 	ctx, c.cancel = context.WithCancel(ctx)
 	result := make(chan error, 1)
-	f.stale.running, f.stale.compared = c, result
+	u.stale.running, u.stale.compared = c, result
 	go func() {
 		defer c.cancel()
 		result <- c.run(ctx)
@@ -89,10 +89,10 @@ func (s *staleTenants) stopComparing() {
 	}
 }
 
-// finishComparing takes the result of the comparison. It returns an error if the follower cannot continue.
-func (f *follower) finishComparing(err error) error {
-	f.suspendUnready() // a load may have begun before the comparison's snapshot
-	s := &f.stale
+// finishComparing takes the result of the comparison. It returns an error if the updater cannot continue.
+func (u *updater) finishComparing(err error) error {
+	u.suspendUnready() // a load may have begun before the comparison's snapshot
+	s := &u.stale
 	c, valid := s.running, s.valid()
 	s.running, s.compared = nil, nil
 	switch {
@@ -100,20 +100,20 @@ func (f *follower) finishComparing(err error) error {
 		for _, name := range valid {
 			delete(s.tenants, name)
 		}
-		if f.vectors != nil { // passes have left out these tenants
-			defer f.set.vectors.fallBehind()
-			defer f.vectors.marked.Store(true)
+		if u.vectors != nil { // passes have left out these tenants
+			defer u.set.vectors.fallBehind()
+			defer u.vectors.marked.Store(true)
 		}
-		f.set.log.Info("documents compared", "generation", f.info.Number, "tenants", len(valid), "different", c.different)
+		u.set.log.Info("documents compared", "generation", u.info.Number, "tenants", len(valid), "different", c.different)
 	case len(valid) < len(c.tenants), errors.Is(err, errPaused), errors.Is(err, errStalled), errors.Is(err, views.ErrMisfit):
 		for _, name := range valid {
 			s.suspend(name)
 		}
 		s.retryAt = time.Now().Add(comparePause)
-		f.set.log.Warn("comparison interrupted, retrying", "generation", f.info.Number, "reason", err)
+		u.set.log.Warn("comparison interrupted, retrying", "generation", u.info.Number, "reason", err)
 	default:
 		return fmt.Errorf("compare documents: %w", err)
 	}
-	f.publishStale()
+	u.publishStale()
 	return nil
 }

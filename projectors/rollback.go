@@ -30,12 +30,12 @@ func (r *Runner) Rollback(ctx context.Context, progress Progress) error {
 
 // reopen opens the generation for a rollback and lets it catch up. Readers do not see it. After an error, only its
 // position may have changed. The caller holds gs.building.
-func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*follower, error) {
+func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*updater, error) {
 	var refusals []string
 	for _, g := range gs.inventory.others() {
 		info := g.info
 		gs.status.change.enter(StepOpening)
-		f, err := gs.reopenOne(ctx, info)
+		u, err := gs.reopenOne(ctx, info)
 		if refused, ok := errors.AsType[errBuild](err); ok {
 			refusals = append(refusals, fmt.Sprintf("generation %d %s", info.Number, refused.reason))
 			continue
@@ -44,12 +44,12 @@ func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*follow
 			return nil, err
 		}
 		gs.status.change.stepDone()
-		gs.log.Info("going back", "generation", info.Number, "offset", f.position)
-		if err := f.catchUpReporting(ctx, progress); err != nil {
-			gs.putBack(ctx, f)
+		gs.log.Info("going back", "generation", info.Number, "offset", u.position)
+		if err := u.catchUpReporting(ctx, progress); err != nil {
+			gs.putBack(ctx, u)
 			return nil, fmt.Errorf("generation %d: catch up: %w", info.Number, err)
 		}
-		return f, nil
+		return u, nil
 	}
 	if len(refusals) == 0 {
 		refusals = append(refusals, "only the live one is held; projectors.keep_generations says how many older ones stay after a promotion")
@@ -58,7 +58,7 @@ func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*follow
 }
 
 // reopenOne opens a generation and continues from its checkpoint. It returns an errBuild if that is impossible.
-func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*follower, error) {
+func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, error) {
 	def, err := gs.definitionOf(ctx, info)
 	if err != nil {
 		return nil, errBuild{refusedDefinition(err.Error())}
@@ -84,15 +84,15 @@ func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*follower, e
 		gs.journal.Release(name)
 		return nil, errBuild{err.Error()}
 	}
-	return gs.newFollower(def, generation, info, cp), nil
+	return gs.newUpdater(def, generation, info, cp), nil
 }
 
 // catchUpReporting catches up with the mirror and reports the progress in batches of the journal. If it returns no
-// error, the follower has stopped saving checkpoints.
-func (f *follower) catchUpReporting(ctx context.Context, progress Progress) error {
-	r, from := f.set, f.next
-	f.report = func() {
-		done := int64(f.reading - from)
+// error, the updater has stopped saving checkpoints.
+func (u *updater) catchUpReporting(ctx context.Context, progress Progress) error {
+	r, from := u.set, u.next
+	u.report = func() {
+		done := int64(u.reading - from)
 		total := max(done, int64(r.mirror.Position().Sequence())+1-int64(from))
 		r.status.change.count(done, total)
 		if progress != nil {
@@ -100,21 +100,21 @@ func (f *follower) catchUpReporting(ctx context.Context, progress Progress) erro
 		}
 	}
 	r.status.change.enter(StepCatchingUp)
-	f.reading = from
-	f.report()
-	if err := f.catchUp(f.start(ctx)); err != nil {
+	u.reading = from
+	u.report()
+	if err := u.catchUp(u.start(ctx)); err != nil {
 		return err
 	}
-	f.reading = max(f.reading, f.position.Sequence()+1)
-	f.report()
-	f.report = nil
-	f.stopSaving()
+	u.reading = max(u.reading, u.position.Sequence()+1)
+	u.report()
+	u.report = nil
+	u.stopSaving()
 	r.status.change.stepDone()
 	return nil
 }
 
-// putBack stops the follower of a generation that was opened for a rollback. The generation is kept for another one.
-func (gs *generationSet) putBack(ctx context.Context, f *follower) {
-	f.stop(ctx, true)
-	gs.log.Info("generation put back", "generation", f.info.Number, "offset", f.position)
+// putBack stops the updater of a generation that was opened for a rollback. The generation is kept for another one.
+func (gs *generationSet) putBack(ctx context.Context, u *updater) {
+	u.stop(ctx, true)
+	gs.log.Info("generation put back", "generation", u.info.Number, "offset", u.position)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// round processes the events between the follower's position and an end. The end is the mirror's progress when the
+// round processes the events between the updater's position and an end. The end is the mirror's progress when the
 // round began. If the round takes a snapshot, the end is that of the snapshot.
 //
 // The documents that an event affects are looked up in the snapshot, not in the state at the event. So the round may
@@ -23,9 +23,9 @@ import (
 //
 // If each document is made of one row, the events have these rows, and the round needs no snapshot: see rows.go.
 type round struct {
-	f              *follower
+	u              *updater
 	end            mirror.Progress
-	next           uint64           // sequence of the batch to read next; copied to the follower when all before it is written
+	next           uint64           // sequence of the batch to read next; copied to the updater when all before it is written
 	snapshot       *mirror.Snapshot // nil until an event needs it
 	rows           rowRound         // for events that need no snapshot
 	callerSnapshot *mirror.Snapshot // from the caller, which closes it; nil if the round takes its own
@@ -34,45 +34,45 @@ type round struct {
 	composed       bool             // the documents of all root rows were handed to the pool
 	composedUsing  map[uint32]bool  // by table: those of the branches of a union that use it were
 	listed         bool             // the documents without a root row were handed to the pool
-	reconciled     bool             // all documents were reconciled with the snapshot; the remaining events are skipped
+	complete       bool             // composed and listed; the remaining events are skipped
 	since          int              // events since the last checkpoint within the round
 	oldest         time.Time        // append time of the first batch that is not applied; zero if the generation is not live
 	trace          *roundTrace      // nil if nothing is traced
 }
 
 // runRound processes every event up to the mirror's progress, and then moves the watermark there.
-func (f *follower) runRound(ctx context.Context) error {
-	end, _ := f.set.mirror.Progress()
-	if err := f.stillLoaded(); err != nil {
+func (u *updater) runRound(ctx context.Context) error {
+	end, _ := u.set.mirror.Progress()
+	if err := u.stillLoaded(); err != nil {
 		return err
 	}
-	return f.runRoundTo(ctx, end, nil)
+	return u.runRoundTo(ctx, end, nil)
 }
 
 // runRoundTo is runRound with a given end: the mirror's progress, or that of a given snapshot, which stays open.
-func (f *follower) runRoundTo(ctx context.Context, end mirror.Progress, given *mirror.Snapshot) error {
-	r := &round{f: f, end: end, next: f.next, callerSnapshot: given}
+func (u *updater) runRoundTo(ctx context.Context, end mirror.Progress, given *mirror.Snapshot) error {
+	r := &round{u: u, end: end, next: u.next, callerSnapshot: given}
 	r.trace = newRoundTrace(r)
 	defer r.close()
 	if err := r.run(ctx); err != nil {
 		return err
 	}
 	r.trace.report(ctx)
-	f.position, f.next = r.end.Offset, r.next
-	f.round = max(f.round, f.position)
-	f.busy = r.working()
-	wrote := r.working() && f.pool.written
-	if f.round > f.position {
+	u.position, u.next = r.end.Offset, r.next
+	u.round = max(u.round, u.position)
+	u.busy = r.working()
+	wrote := r.working() && u.pool.written
+	if u.round > u.position {
 		// A crash interrupted an earlier round, and the mirror has not reached its end yet. Until then the watermark
 		// stays.
-		f.saver.offer(f.checkpoint(f.mark.LSN), f.events, wrote)
+		u.saver.offer(u.checkpoint(u.mark.LSN), u.events, wrote)
 		return nil
 	}
-	f.advanceWatermark(r.end)
-	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, wrote)
-	f.set.counters.rounds.Add(1)
+	u.advanceWatermark(r.end)
+	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, wrote)
+	u.set.counters.rounds.Add(1)
 	if !r.oldest.IsZero() {
-		f.set.reachedAfter(time.Since(r.oldest))
+		u.set.reachedAfter(time.Since(r.oldest))
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func (r *round) working() bool { return r.snapshot != nil || r.rows.begun }
 
 func (r *round) close() {
 	if r.working() {
-		r.f.pool.end()
+		r.u.pool.end()
 	}
 	if r.snapshot == nil {
 		return
@@ -93,17 +93,17 @@ func (r *round) close() {
 		return
 	}
 	if err := r.snapshot.Close(); err != nil {
-		r.f.set.log.Error("snapshot not closed", "error", err)
+		r.u.set.log.Error("snapshot not closed", "error", err)
 	}
 }
 
-// run reads the journal from the follower's position to the round's end.
+// run reads the journal from the updater's position to the round's end.
 func (r *round) run(ctx context.Context) error {
-	f := r.f
+	u := r.u
 	if err := r.addRequested(ctx); err != nil {
 		return err
 	}
-	for r.next <= r.end.Offset.Sequence() && !r.reconciled {
+	for r.next <= r.end.Offset.Sequence() && !r.complete {
 		more, err := r.processBatch(ctx)
 		if err != nil {
 			return err
@@ -115,11 +115,11 @@ func (r *round) run(ctx context.Context) error {
 	if !r.working() {
 		return nil
 	}
-	if err := f.pool.drain(); err != nil {
+	if err := u.pool.drain(); err != nil {
 		return err
 	}
-	faultpoint.Hit(f.set.cfg.Name, "round", "written")
-	if r.reconciled {
+	faultpoint.Hit(u.set.cfg.Name, "round", "written")
+	if r.complete {
 		r.next = r.end.Offset.Sequence()
 	}
 	return nil
@@ -128,8 +128,8 @@ func (r *round) run(ctx context.Context) error {
 // processBatch reads a batch and hands the documents that it affects to the pool. It reports whether the next batch may belong
 // to the round, too.
 func (r *round) processBatch(ctx context.Context) (more bool, err error) {
-	f := r.f
-	batch, held, err := f.fetch(ctx, r.next)
+	u := r.u
+	batch, held, err := u.fetch(ctx, r.next)
 	if err != nil {
 		return false, err
 	}
@@ -145,16 +145,16 @@ func (r *round) processBatch(ctx context.Context) (more bool, err error) {
 
 // fetch returns one batch. If the batch is not among the recent ones that all readers share, it takes memory of the
 // sink until the reservation is released.
-func (f *follower) fetch(ctx context.Context, sequence uint64) (*journal.Batch, reservation, error) {
-	if batch, ok := f.set.journal.Recent(sequence); ok {
+func (u *updater) fetch(ctx context.Context, sequence uint64) (*journal.Batch, reservation, error) {
+	if batch, ok := u.set.journal.Recent(sequence); ok {
 		return batch, reservation{}, nil
 	}
-	known := &f.set.batchSizes
-	held, err := f.roomForBatch(ctx, max(batchLeast, known.expect(1)))
+	known := &u.set.batchSizes
+	held, err := u.roomForBatch(ctx, max(batchLeast, known.expect(1)))
 	if err != nil {
 		return nil, reservation{}, err
 	}
-	batch, err := f.read(ctx, sequence)
+	batch, err := u.read(ctx, sequence)
 	if err != nil {
 		held.release()
 		return nil, reservation{}, err
@@ -164,11 +164,11 @@ func (f *follower) fetch(ctx context.Context, sequence uint64) (*journal.Batch, 
 	return batch, held, nil
 }
 
-// roomForBatch waits until there is memory for a batch. It does not wait if the follower already has memory for an
-// unfinished piece. Otherwise two followers could wait for each other's memory. The batch may then exceed the limit.
-func (f *follower) roomForBatch(ctx context.Context, bytes int64) (held reservation, err error) {
-	batches := f.set.cfg.Memory.batches
-	if w := f.pool.filling; w == nil || w.memory.bytes == 0 {
+// roomForBatch waits until there is memory for a batch. It does not wait if the updater already has memory for an
+// unfinished piece. Otherwise two updaters could wait for each other's memory. The batch may then exceed the limit.
+func (u *updater) roomForBatch(ctx context.Context, bytes int64) (held reservation, err error) {
+	batches := u.set.cfg.Memory.batches
+	if w := u.pool.filling; w == nil || w.memory.bytes == 0 {
 		return batches.reserve(ctx, bytes)
 	}
 	if held = (reservation{account: batches}); !held.more(min(bytes, batches.size)) {
@@ -185,10 +185,10 @@ const batchLeast = 256 << 10
 
 // read reads one batch. It returns an error if the journal no longer has the batch, or cannot read it. It retries if
 // the journal's storage does not answer.
-func (f *follower) read(ctx context.Context, sequence uint64) (*journal.Batch, error) {
+func (u *updater) read(ctx context.Context, sequence uint64) (*journal.Batch, error) {
 	var batch *journal.Batch
-	err := f.set.repeat(ctx, "read journal", func() (err error) {
-		batch, err = f.set.journal.Read(ctx, sequence)
+	err := u.set.repeat(ctx, "read journal", func() (err error) {
+		batch, err = u.set.journal.Read(ctx, sequence)
 		switch {
 		case errors.Is(err, journal.ErrTrimmed), errors.Is(err, journal.ErrCorrupt):
 			return Permanentf("%w: %w", errCannotFollow, err)
@@ -204,14 +204,14 @@ func (f *follower) read(ctx context.Context, sequence uint64) (*journal.Batch, e
 
 // batch works out which documents the batch's events affect.
 func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
-	if r.f.live {
+	if r.u.live {
 		r.began(batch)
 	}
 	for i := range batch.Parts {
 		events := batch.Parts[i].Events
 		for k := range events {
 			ev := &events[k]
-			if ev.Offset <= r.f.position {
+			if ev.Offset <= r.u.position {
 				continue
 			}
 			if ev.Offset > r.end.Offset {
@@ -223,12 +223,12 @@ func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
 			if ev.Op == event.Gap {
 				return fmt.Errorf("there is a gap in the journal at %s: %w", ev.Offset, errCannotFollow)
 			}
-			if r.reconciled {
+			if r.complete {
 				return nil
 			}
-			r.f.events++
+			r.u.events++
 			r.since++
-			if ev.Schema == nil || !r.f.def.tables[ev.Schema.OID] {
+			if ev.Schema == nil || !r.u.def.tables[ev.Schema.OID] {
 				continue
 			}
 			if err := r.event(ctx, ev); err != nil {
@@ -239,7 +239,7 @@ func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
 			}
 		}
 		if batch.Parts[i].Complete && r.rows.begun {
-			if err := r.f.pool.settle(); err != nil {
+			if err := r.u.pool.settle(); err != nil {
 				return err
 			}
 		}
@@ -251,17 +251,17 @@ func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
 func (r *round) began(batch *journal.Batch) {
 	if r.oldest.IsZero() {
 		r.oldest = batch.Time
-		r.f.set.oldest.Store(batch.Time.UnixMicro())
+		r.u.set.oldest.Store(batch.Time.UnixMicro())
 	}
 }
 
 // event hands the documents that one event affects to the pool.
 func (r *round) event(ctx context.Context, ev *event.Event) error {
-	root := r.f.def.View.IsRoot(ev.Schema.OID)
+	root := r.u.def.View.IsRoot(ev.Schema.OID)
 	if r.composed && !root {
 		return nil
 	}
-	if r.f.view.ByRow() && r.snapshot == nil {
+	if r.u.view.ByRow() && r.snapshot == nil {
 		if told, err := r.row(ctx, ev); told || err != nil {
 			return err
 		}
@@ -269,18 +269,18 @@ func (r *round) event(ctx context.Context, ev *event.Event) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	all, err := r.f.view.Affected(r.snapshot, ev, r.joins.add, r.emit)
+	all, err := r.u.view.Affected(r.snapshot, ev, r.joins.add, r.emit)
 	if err != nil || !all {
 		return err
 	}
-	if !r.f.view.UsedByAll(ev.Schema.OID) {
-		return r.reconcileBranches(ctx, ev.Schema)
+	if !r.u.view.UsedByAll(ev.Schema.OID) {
+		return r.composeBranches(ctx, ev.Schema)
 	}
 	// Only a change of the root table leaves documents without a root row. Listing a sink's ids to find them is slow.
 	if err := r.composeAll(); err != nil || !root {
 		return err
 	}
-	r.reconciled = true
+	r.complete = true
 	return r.removeOrphans(ctx)
 }
 
@@ -289,7 +289,7 @@ func (r *round) emit(key []byte) error {
 	if !r.seen.add(key) {
 		return nil
 	}
-	return r.f.pool.addUnordered(key)
+	return r.u.pool.addUnordered(key)
 }
 
 // begin takes a snapshot, if the round has none. The round then ends at the snapshot's progress.
@@ -300,35 +300,35 @@ func (r *round) begin(ctx context.Context) error {
 	snapshot := r.callerSnapshot
 	if snapshot == nil {
 		var err error
-		if snapshot, err = r.f.set.mirror.Snapshot(ctx); err != nil {
+		if snapshot, err = r.u.set.mirror.Snapshot(ctx); err != nil {
 			return fmt.Errorf("take a snapshot: %w", err)
 		}
 	}
 	r.snapshot, r.end = snapshot, snapshot.Progress()
-	r.f.suspendUnready() // before a worker reads the snapshot
-	r.seen = newKeySet(r.f.set.cfg.RoundKeys, r.f.set.cfg.Memory.keys)
-	r.joins = newKeySet(r.f.set.cfg.RoundKeys, r.f.set.cfg.Memory.keys)
+	r.u.suspendUnready() // before a worker reads the snapshot
+	r.seen = newKeySet(r.u.set.cfg.RoundKeys, r.u.set.cfg.Memory.keys)
+	r.joins = newKeySet(r.u.set.cfg.RoundKeys, r.u.set.cfg.Memory.keys)
 	if err := r.saveCheckpointEarly(ctx); err != nil {
 		return err
 	}
 	if r.rows.begun {
-		if err := r.f.pool.switchToSnapshot(snapshot); err != nil {
+		if err := r.u.pool.switchToSnapshot(snapshot); err != nil {
 			return err
 		}
 	} else {
-		r.f.pool.begin(ctx, snapshot)
+		r.u.pool.begin(ctx, snapshot)
 	}
-	return r.f.stillLoaded()
+	return r.u.stillLoaded()
 }
 
 // saveCheckpointEarly saves the checkpoint before anything is written, if a test has switched off the safeguard
 // sabotage.WriteFirst.
 func (r *round) saveCheckpointEarly(ctx context.Context) error {
-	if !sabotage.Off(sabotage.WriteFirst) || !r.f.live {
+	if !sabotage.Off(sabotage.WriteFirst) || !r.u.live {
 		return nil
 	}
-	end := Checkpoint{Offset: r.end.Offset, Round: r.end.Offset, LSN: r.end.LSN, JournalID: r.f.set.journalID, Served: r.f.served}
-	return r.f.generation.SaveCheckpoint(ctx, end)
+	end := Checkpoint{Offset: r.end.Offset, Round: r.end.Offset, LSN: r.end.LSN, JournalID: r.u.set.journalID, Served: r.u.served}
+	return r.u.generation.SaveCheckpoint(ctx, end)
 }
 
 // endsWithinTransaction reports whether a batch ends within a transaction that must not be written before its end.
@@ -340,27 +340,27 @@ func (r *round) endsWithinTransaction(batch *journal.Batch) bool {
 // everything so far is written, and offers a checkpoint. A restart or the next round can continue from there. The
 // watermark stays.
 func (r *round) finishBatch(ctx context.Context, batch *journal.Batch) error {
-	f := r.f
+	u := r.u
 	r.next++
-	if f.report != nil {
-		f.reading = r.next
-		f.report()
+	if u.report != nil {
+		u.reading = r.next
+		u.report()
 	}
-	if f.live {
-		f.set.batchEvents.note(batch.Len() * batchPart)
+	if u.live {
+		u.set.batchEvents.note(batch.Len() * batchPart)
 	}
-	if r.reconciled || r.since < f.set.cfg.CheckpointEvents || batch.Last() >= r.end.Offset || r.endsWithinTransaction(batch) {
+	if r.complete || r.since < u.set.cfg.CheckpointEvents || batch.Last() >= r.end.Offset || r.endsWithinTransaction(batch) {
 		return nil
 	}
 	r.since, r.oldest = 0, time.Time{}
 	if r.working() {
-		if err := f.pool.drain(); err != nil {
+		if err := u.pool.drain(); err != nil {
 			return err
 		}
 	}
 	r.trace.report(ctx)
-	f.position, f.round, f.next = batch.Last(), r.end.Offset, r.next
-	f.reached()
-	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, r.working())
+	u.position, u.round, u.next = batch.Last(), r.end.Offset, r.next
+	u.reached()
+	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, r.working())
 	return nil
 }

@@ -27,14 +27,14 @@ func (r *round) row(ctx context.Context, ev *event.Event) (told bool, err error)
 		if err := r.saveCheckpointEarly(ctx); err != nil {
 			return false, err
 		}
-		r.f.pool.beginRows(ctx)
+		r.u.pool.beginRows(ctx)
 		r.rows.begun, r.rows.put = true, r.put
-		if err := r.f.stillLoaded(); err != nil { // the round's end was read before this check
+		if err := r.u.stillLoaded(); err != nil { // the round's end was read before this check
 			return false, err
 		}
 	}
 	r.rows.of = ev
-	told, err = r.f.def.View.Rows(ev, r.rows.put)
+	told, err = r.u.def.View.Rows(ev, r.rows.put)
 	if errors.Is(err, errNoRoom) {
 		return false, nil
 	}
@@ -47,5 +47,5 @@ func (r *round) put(key []byte, after row.Row) error {
 	if after == nil {
 		schema = nil
 	}
-	return r.f.pool.put(key, schema, after, r.rows.of.Offset)
+	return r.u.pool.put(key, schema, after, r.rows.of.Offset)
 }

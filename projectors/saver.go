@@ -43,7 +43,7 @@ func (s *saver) held() event.Offset {
 	return s.kept
 }
 
-// offer sets the checkpoint to save next. events counts all events that the follower has read; wrote reports whether
+// offer sets the checkpoint to save next. events counts all events that the updater has read; wrote reports whether
 // documents were written for the checkpoint.
 func (s *saver) offer(cp Checkpoint, events uint64, wrote bool) {
 	s.mu.Lock()

@@ -64,7 +64,7 @@ func staleError(id string) error {
 }
 
 // staleTenant is the state of one stale tenant. It is first suspended: rounds skip its documents. When its tables are
-// ready and the follower has passed all earlier events, rounds write them again, and a comparison finds the others.
+// ready and the updater has passed all earlier events, rounds write them again, and a comparison finds the others.
 type staleTenant struct {
 	readyAt *event.Offset // the mirror's position since which its tables are ready; nil while they are not
 	since   time.Time     // see Stale.Since
@@ -73,7 +73,7 @@ type staleTenant struct {
 	empty   bool // it is new, so the sink has none of its documents
 }
 
-// staleTenants is the part of a follower that Config.InPlace needs. Workers only read suspended.
+// staleTenants is the part of an updater that Config.InPlace needs. Workers only read suspended.
 type staleTenants struct {
 	tenants   map[string]*staleTenant
 	suspended atomic.Pointer[map[string]bool]
@@ -119,27 +119,27 @@ func (s *staleTenants) redefine(name string, was, now *views.View) {
 }
 
 // skips reports whether the document of a key belongs to a suspended tenant.
-func (f *follower) skips(key []byte) bool {
-	suspended := f.stale.suspended.Load()
-	return suspended != nil && len(*suspended) > 0 && (*suspended)[f.def.View.TenantOf(f.def.View.ID(key))]
+func (u *updater) skips(key []byte) bool {
+	suspended := u.stale.suspended.Load()
+	return suspended != nil && len(*suspended) > 0 && (*suspended)[u.def.View.TenantOf(u.def.View.ID(key))]
 }
 
-// inPlace reports whether a load suspends tenants, instead of ending the follower.
-func (f *follower) inPlace() bool { return f.live && f.set.cfg.compares() }
+// inPlace reports whether a load suspends tenants, instead of ending the updater.
+func (u *updater) inPlace() bool { return u.live && u.set.cfg.compares() }
 
 // suspendUnready suspends the tenants that are paused, or have a table that is or was loaded again.
-func (f *follower) suspendUnready() {
-	if !f.inPlace() {
+func (u *updater) suspendUnready() {
+	if !u.inPlace() {
 		return
 	}
 	var loaded []uint32
-	for oid := range f.def.tables {
-		state, _, err := f.set.mirror.LoadState(oid)
-		if err != nil || !state.Complete || state.LoadedAt > f.mark.LSN && state.LoadedAt != f.stale.loads[oid] {
-			loaded, f.stale.loads[oid] = append(loaded, oid), state.LoadedAt
+	for oid := range u.def.tables {
+		state, _, err := u.set.mirror.LoadState(oid)
+		if err != nil || !state.Complete || state.LoadedAt > u.mark.LSN && state.LoadedAt != u.stale.loads[oid] {
+			loaded, u.stale.loads[oid] = append(loaded, oid), state.LoadedAt
 		}
 	}
-	paused, changed := f.set.pauses.ofBranches(), false
+	paused, changed := u.set.pauses.ofBranches(), false
 	if len(loaded) == 0 && len(paused) == 0 {
 		return
 	}
@@ -148,19 +148,19 @@ func (f *follower) suspendUnready() {
 		_, found := slices.BinarySearch(loaded, oid)
 		return found
 	}
-	for _, name := range f.def.View.Tenants() {
-		if _, ok := paused[name]; ok || slices.ContainsFunc(f.def.View.Tenant(name).Tables(), isLoaded) {
-			changed = f.stale.suspend(name) || changed
+	for _, name := range u.def.View.Tenants() {
+		if _, ok := paused[name]; ok || slices.ContainsFunc(u.def.View.Tenant(name).Tables(), isLoaded) {
+			changed = u.stale.suspend(name) || changed
 		}
 	}
 	if changed {
-		f.publishStale()
+		u.publishStale()
 	}
 }
 
 // publishStale passes the stale tenants on to rounds, readers and the next checkpoint.
-func (f *follower) publishStale() {
-	s, suspended := &f.stale, map[string]bool{}
+func (u *updater) publishStale() {
+	s, suspended := &u.stale, map[string]bool{}
 	s.saved = &Stale{Branches: slices.Sorted(maps.Keys(s.tenants)), Since: map[string]time.Time{}}
 	for _, name := range s.saved.Branches {
 		if s.saved.Since[name] = s.tenants[name].since; !s.tenants[name].resumed {
@@ -174,12 +174,12 @@ func (f *follower) publishStale() {
 		s.saved = nil
 	}
 	s.suspended.Store(&suspended)
-	f.view = f.def.View.Ignoring(suspended)
-	if f.live {
-		f.set.stale.Store(s.saved)
-		f.set.watermark.wake()
+	u.view = u.def.View.Ignoring(suspended)
+	if u.live {
+		u.set.stale.Store(s.saved)
+		u.set.watermark.wake()
 	}
-	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true)
+	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true)
 }
 
 // warnings returns a sentence for each paused tenant, and one for the other stale ones.

@@ -126,7 +126,7 @@ func (r *Runner) Status() Status {
 type state struct {
 	running  atomic.Bool
 	live     atomic.Int64          // generation that readers see
-	position atomic.Uint64         // of the live follower
+	position atomic.Uint64         // of the live updater
 	stall    atomic.Pointer[stall] // the last one; may be nil
 	change   changeProgress        // of the change under way
 	changed  func()                // Config.Changed

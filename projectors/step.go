@@ -31,7 +31,7 @@ const (
 	StepCatchingUp       Step = "catching up"                // with what was committed since
 	StepVerifying        Step = "verifying"                  // a sample of its documents against the mirror
 	StepEmbedding        Step = "embedding"                  // the texts, if the live generation has vectors of another embedding hash
-	StepPreparing        Step = "preparing the promotion"    // does what is possible before the live follower stops
+	StepPreparing        Step = "preparing the promotion"    // does what is possible before the live updater stops
 	StepHandingOver      Step = "handing over"               // to the runner's loop, which then catches up with the rest
 	StepSavingLive       Step = "saving the live checkpoint" // of the generation that is still live, for a later rollback
 	StepPromoting        Step = "promoting"                  // readers are sent to the other generation, in one atomic step

@@ -18,9 +18,9 @@ type supervisor struct {
 	set   *generationSet
 	waits backoff.Backoff
 
-	request  switchRequest // while the goal is requested
-	why      string        // a generation is built; for the log
-	follower *follower     // that was opened or built, until the next phase takes it
+	request switchRequest // while the goal is requested
+	why     string        // a generation is built; for the log
+	updater *updater      // that was opened or built, until the next phase takes it
 }
 
 // supervise runs the phases until the runner stops, and returns the reason. first may be the zero request.

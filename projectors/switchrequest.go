@@ -53,35 +53,35 @@ func (v switchRequest) doing() string {
 }
 
 // make builds or opens the requested generation and lets it catch up. Readers do not see it.
-func (v switchRequest) make(ctx context.Context, gs *generationSet) (*follower, error) {
+func (v switchRequest) make(ctx context.Context, gs *generationSet) (*updater, error) {
 	if err := gs.fence(ctx); err != nil { // open leaves out a view that another deployment has
 		return nil, err
 	}
 	gs.status.change.begin(v.kind())
 	gs.refused.Store(nil)
-	var f *follower
+	var u *updater
 	var err error
 	if v.back {
-		f, err = gs.reopen(ctx, v.progress)
+		u, err = gs.reopen(ctx, v.progress)
 	} else {
-		f, err = gs.build(ctx, v.definition(gs), v.progress)
+		u, err = gs.build(ctx, v.definition(gs), v.progress)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err = gs.checkComplete(ctx, f, v); err == nil && v.beside && !v.back {
-		if err = f.embedBeforePromotion(ctx); err == nil && f.vectors != nil {
-			err = gs.checkComplete(ctx, f, v) // more documents may have been parked
+	if err = gs.checkComplete(ctx, u, v); err == nil && v.beside && !v.back {
+		if err = u.embedBeforePromotion(ctx); err == nil && u.vectors != nil {
+			err = gs.checkComplete(ctx, u, v) // more documents may have been parked
 		}
 	}
 	if err == nil {
-		err = gs.prepare(ctx, f)
+		err = gs.prepare(ctx, u)
 	}
 	if err != nil {
-		v.giveUp(ctx, gs, f)
+		v.giveUp(ctx, gs, u)
 		return nil, err
 	}
-	return f, nil
+	return u, nil
 }
 
 // definition returns the definition of the new generation.
@@ -101,12 +101,12 @@ func (v switchRequest) replaces(served *definition) bool {
 func (v switchRequest) asked() bool { return v.done != nil }
 
 // giveUp removes, or puts back, what make has returned.
-func (v switchRequest) giveUp(ctx context.Context, gs *generationSet, f *follower) {
+func (v switchRequest) giveUp(ctx context.Context, gs *generationSet, u *updater) {
 	if v.back {
-		gs.putBack(ctx, f)
+		gs.putBack(ctx, u)
 		return
 	}
-	gs.abandon(ctx, f)
+	gs.abandon(ctx, u)
 }
 
 // answer returns the result to the caller that made the request. Only the first answer counts.

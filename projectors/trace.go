@@ -39,7 +39,7 @@ type roundTrace struct {
 
 // newRoundTrace returns nil if tracing is off, or if readers do not see the generation.
 func newRoundTrace(r *round) *roundTrace {
-	if r.f.set.cfg.Tracer == nil || !r.f.live {
+	if r.u.set.cfg.Tracer == nil || !r.u.live {
 		return nil
 	}
 	return &roundTrace{round: r}
@@ -58,13 +58,13 @@ func (t *roundTrace) event(batch *journal.Batch, ev *event.Event) {
 	var err error
 	r := t.round
 	if r.snapshot == nil {
-		_, err = r.f.def.View.Rows(ev, func(key []byte, _ row.Row) error { return t.add(key) })
+		_, err = r.u.def.View.Rows(ev, func(key []byte, _ row.Row) error { return t.add(key) })
 	} else {
-		all, err = r.f.def.View.Affected(r.snapshot, ev, nil, t.add)
+		all, err = r.u.def.View.Affected(r.snapshot, ev, nil, t.add)
 	}
 	t.current.Truncated = all || err != nil
 	if err != nil && !errors.Is(err, errSpanFull) {
-		r.f.set.log.Warn("documents of a span not read", "error", err)
+		r.u.set.log.Warn("documents of a span not read", "error", err)
 	}
 }
 
@@ -76,10 +76,10 @@ func (t *roundTrace) begin(batch *journal.Batch, tx *event.Transaction) {
 		return
 	}
 	t.end()
-	if f := t.round.f; traced {
+	if u := t.round.u; traced {
 		t.current = &tracing.Projection{
 			Parent: parent, CommitLSN: tx.CommitLSN, Appended: batch.Time,
-			View: f.def.View.Name(), Sink: f.set.cfg.Sink, Generation: f.info.Number,
+			View: u.def.View.Name(), Sink: u.set.cfg.Sink, Generation: u.info.Number,
 		}
 	}
 }
@@ -89,7 +89,7 @@ func (t *roundTrace) add(key []byte) error {
 	if t.keys++; t.keys > spanKeysMax {
 		return errSpanFull
 	}
-	id := t.round.f.def.View.ID(key)
+	id := t.round.u.def.View.ID(key)
 	if slices.Contains(t.current.Documents, id) {
 		return nil
 	}
@@ -105,7 +105,7 @@ func (t *roundTrace) end() {
 	switch c := t.current; {
 	case c == nil, len(c.Documents) == 0 && !c.Truncated:
 	case len(t.pending) == tracing.MaxQueued:
-		t.round.f.set.cfg.Tracer.Drop()
+		t.round.u.set.cfg.Tracer.Drop()
 	default:
 		t.pending = append(t.pending, c)
 	}
@@ -118,16 +118,16 @@ func (t *roundTrace) report(ctx context.Context) {
 		return
 	}
 	t.end()
-	f := t.round.f
+	u := t.round.u
 	for _, p := range t.pending {
 		for _, id := range p.Documents {
-			if _, parked, err := f.set.letters.Parked(ctx, f.letters.name, id); err != nil {
-				f.set.log.Warn("dead letters of a span not read", "error", err)
+			if _, parked, err := u.set.letters.Parked(ctx, u.letters.name, id); err != nil {
+				u.set.log.Warn("dead letters of a span not read", "error", err)
 			} else if parked {
 				p.Parked = append(p.Parked, id)
 			}
 		}
-		f.set.cfg.Tracer.Projected(p)
+		u.set.cfg.Tracer.Projected(p)
 	}
 	t.pending = nil
 }

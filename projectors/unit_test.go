@@ -124,26 +124,26 @@ func TestNoPromiseBeforeTheEndOfACutOffRound(t *testing.T) {
 	check(t, err)
 	e1 := s.commit(insert(orders, "10", "1", "new"))
 	at, _ := s.mirror.Progress()
-	f := r.generations.newFollower(r.generations.wanted.Load(), g, Info{Number: 1, Live: true},
+	u := r.generations.newUpdater(r.generations.wanted.Load(), g, Info{Number: 1, Live: true},
 		Checkpoint{Offset: at.Offset, Round: at.Offset + 1<<16, LSN: before.LSN, JournalID: s.journal.Identity()})
-	defer f.stop(t.Context(), false)
-	if f.behind(at) {
+	defer u.stop(t.Context(), false)
+	if u.behind(at) {
 		t.Fatal("behind, with no event to read")
 	}
 	s.mirror.Advance(e1 + 100)
 	now, _ := s.mirror.Progress()
-	_ = f.behind(now)
+	_ = u.behind(now)
 	if mark, _ := r.Watermark(); mark.LSN != 0 {
 		t.Errorf("watermark %v before the round's end", mark)
 	}
-	if cp := f.saver.wanted; cp.LSN != before.LSN || cp.Round != at.Offset+1<<16 {
+	if cp := u.saver.wanted; cp.LSN != before.LSN || cp.Round != at.Offset+1<<16 {
 		t.Errorf("checkpoint would be %+v", cp)
 	}
 	s.commit(insert(orders, "11", "1", "new"))
 	if now, _ = s.mirror.Progress(); now.Offset != at.Offset+1<<16 {
 		t.Fatalf("mirror is at %s", now.Offset)
 	}
-	check(t, f.step(t.Context()))
+	check(t, u.step(t.Context()))
 	if mark, _ := r.Watermark(); mark != now {
 		t.Errorf("watermark %v, want %v", mark, now)
 	}

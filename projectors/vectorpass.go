@@ -24,34 +24,34 @@ const (
 	passEvery = 100 * time.Millisecond
 )
 
-// vectorPass gives the pending documents of a generation their vectors. It only reads the parts of the follower that do
+// vectorPass gives the pending documents of a generation their vectors. It only reads the parts of the updater that do
 // not change, so it may run in another goroutine.
 type vectorPass struct {
-	*followerVectors
+	*updaterVectors
 	set     *generationSet
 	def     *definition
 	letters letterbox
-	inPlace bool // see follower.inPlace
-	// write runs a round of the follower with the request.
+	inPlace bool // see updater.inPlace
+	// write runs a round of the updater with the request.
 	write func(context.Context, writeRequest) writeResult
 	// wait blocks before a failed step is repeated.
 	wait func(context.Context, time.Duration) error
 	done int64 // documents
 }
 
-func (f *follower) newPass(write func(context.Context, writeRequest) writeResult) *vectorPass {
-	return &vectorPass{followerVectors: f.vectors, set: f.set, def: f.def, letters: f.letters, inPlace: f.inPlace(), write: write, wait: delay.For}
+func (u *updater) newPass(write func(context.Context, writeRequest) writeResult) *vectorPass {
+	return &vectorPass{updaterVectors: u.vectors, set: u.set, def: u.def, letters: u.letters, inPlace: u.inPlace(), write: write, wait: delay.For}
 }
 
 // startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
-func (f *follower) startPasses(ctx context.Context) {
-	v := f.vectors
+func (u *updater) startPasses(ctx context.Context) {
+	v := u.vectors
 	if v == nil || v.stop != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	pass := f.newPass(f.set.mailbox.write)
+	pass := u.newPass(u.set.mailbox.write)
 	running.Go(func() { pass.follow(ctx) })
 	v.stop = func() {
 		cancel()
@@ -60,11 +60,11 @@ func (f *follower) startPasses(ctx context.Context) {
 }
 
 // stopPasses ends the passes, and withdraws the vector watermark, which is only valid for this generation.
-func (f *follower) stopPasses() {
-	if v := f.vectors; v != nil && v.stop != nil {
+func (u *updater) stopPasses() {
+	if v := u.vectors; v != nil && v.stop != nil {
 		v.stop()
 		v.stop = nil
-		f.set.vectors.watermark.reset(mirror.Progress{})
+		u.set.vectors.watermark.reset(mirror.Progress{})
 	}
 }
 
@@ -99,10 +99,10 @@ func (p *vectorPass) follow(ctx context.Context) {
 
 // embedBeforePromotion gives a new generation its vectors while the live one serves searches, if the two have different
 // embedding hashes. The second pass covers the texts that changed during the first.
-func (f *follower) embedBeforePromotion(ctx context.Context) error {
-	gs := f.set
+func (u *updater) embedBeforePromotion(ctx context.Context) error {
+	gs := u.set
 	live := gs.served.Load().View.Embedding()
-	if f.vectors == nil || live == nil || live.Hash() == f.vectors.space.Hash {
+	if u.vectors == nil || live == nil || live.Hash() == u.vectors.space.Hash {
 		return nil
 	}
 	gs.status.change.enter(StepEmbedding)
@@ -111,12 +111,12 @@ func (f *follower) embedBeforePromotion(ctx context.Context) error {
 		total = now.Total
 	}
 	gs.status.change.count(0, total)
-	ctx, fail := context.WithCancelCause(f.start(ctx))
-	defer f.stopSaving()
+	ctx, fail := context.WithCancelCause(u.start(ctx))
+	defer u.stopSaving()
 	defer fail(nil)
-	pass := f.newPass(nil)
+	pass := u.newPass(nil)
 	pass.write = func(ctx context.Context, q writeRequest) writeResult {
-		result, err := f.write(ctx, q)
+		result, err := u.write(ctx, q)
 		if err != nil {
 			fail(err)
 		}
@@ -124,17 +124,17 @@ func (f *follower) embedBeforePromotion(ctx context.Context) error {
 		return result
 	}
 	pass.wait = func(ctx context.Context, d time.Duration) error {
-		if err := f.catchUp(ctx); err != nil { // so the journal need not keep what comes during an outage
+		if err := u.catchUp(ctx); err != nil { // so the journal need not keep what comes during an outage
 			return err
 		}
 		return delay.For(ctx, d)
 	}
 	for range 2 {
 		if err := pass.run(ctx); err != nil {
-			return fmt.Errorf("embed generation %d: %w", f.info.Number, err)
+			return fmt.Errorf("embed generation %d: %w", u.info.Number, err)
 		}
-		if err := f.catchUp(ctx); err != nil {
-			return fmt.Errorf("embed generation %d: catch up: %w", f.info.Number, err)
+		if err := u.catchUp(ctx); err != nil {
+			return fmt.Errorf("embed generation %d: catch up: %w", u.info.Number, err)
 		}
 	}
 	gs.status.change.stepDone()
@@ -267,7 +267,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 		if parked || p.inPlace && p.set.stale.Load().has(p.def.View.TenantOf(id)) {
 			continue
 		}
-		text := "" // the follower deletes a document without a key, and parks one that cannot be composed
+		text := "" // the updater deletes a document without a key, and parks one that cannot be composed
 		if key, err := p.def.View.Key(id); err == nil {
 			d, err := composer.Compose(snapshot, key)
 			if err == nil {

@@ -22,8 +22,8 @@ type Vectors struct {
 	Embedders *embedder.Set
 }
 
-// followerVectors is the part of a follower whose generation has vectors.
-type followerVectors struct {
+// updaterVectors is the part of an updater whose generation has vectors.
+type updaterVectors struct {
 	Vectors
 	holder   VectorHolder
 	settings *embedding.Settings
@@ -44,20 +44,20 @@ type freshVector struct {
 }
 
 // vectorsOf returns the vectors of a generation, or nil if it has none.
-func (p *projector) vectorsOf(view *views.View, g Generation) *followerVectors {
+func (p *projector) vectorsOf(view *views.View, g Generation) *updaterVectors {
 	settings := view.Embedding()
 	holder, ok := g.(VectorHolder)
 	if settings == nil || !ok || p.cfg.Vectors == nil {
 		return nil
 	}
-	return &followerVectors{
+	return &updaterVectors{
 		Vectors: *p.cfg.Vectors, holder: holder, settings: settings, template: settings.Template(),
 		space: vectorstore.Space{View: view.Name(), Hash: settings.Hash()},
 	}
 }
 
 // text returns the text of a document, or "" if it needs no vector.
-func (v *followerVectors) text(d views.Document) string {
+func (v *updaterVectors) text(d views.Document) string {
 	if d.Body == nil {
 		return ""
 	}
@@ -65,7 +65,7 @@ func (v *followerVectors) text(d views.Document) string {
 }
 
 // size returns the bytes of one vector. v may be nil.
-func (v *followerVectors) size() int {
+func (v *updaterVectors) size() int {
 	if v == nil {
 		return 0
 	}
@@ -74,7 +74,7 @@ func (v *followerVectors) size() int {
 
 // writeWithVectors is write for the composed documents, after it has set their vectors.
 func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) error {
-	v := w.follower.vectors
+	v := w.updater.vectors
 	if v == nil {
 		return w.write(ctx, version, w.documents)
 	}
@@ -96,7 +96,7 @@ func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) err
 		if w.unembedded = nil; pending {
 			v.marked.Store(true)
 		}
-		if pending && w.follower.live {
+		if pending && w.updater.live {
 			w.projector.vectors.fallBehind()
 		}
 	}()
@@ -124,7 +124,7 @@ func (w *worker) parkText(ctx context.Context, id string, version event.Offset, 
 	}
 	w.unembedded[id] = true
 	reason := textError{fmt.Errorf("the document has no vector: %w", refusal)}
-	return w.follower.letters.park(ctx, w.follower.def.View, views.Document{ID: id}, version, reason, 1)
+	return w.updater.letters.park(ctx, w.updater.def.View, views.Document{ID: id}, version, reason, 1)
 }
 
 // textError is the reason of a dead letter of the class deadletter.Unembedded.

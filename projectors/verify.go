@@ -30,9 +30,9 @@ const (
 // verify compares the number of documents, and a sample of them, with what the definition yields. It takes a snapshot
 // of the mirror and runs a round that ends exactly there. Nothing else writes to the generation meanwhile, so traffic
 // causes no difference.
-func (f *follower) verify(ctx context.Context) error {
-	r := f.set
-	generation, ok := f.generation.(Readable)
+func (u *updater) verify(ctx context.Context) error {
+	r := u.set
+	generation, ok := u.generation.(Readable)
 	if !ok || r.cfg.VerifySample < 0 {
 		return nil
 	}
@@ -45,11 +45,11 @@ func (f *follower) verify(ctx context.Context) error {
 			r.log.Error("snapshot not closed", "error", err)
 		}
 	}()
-	if err := f.handleRoundError(ctx, f.runRoundTo(ctx, snapshot.Progress(), snapshot)); err != nil {
+	if err := u.handleRoundError(ctx, u.runRoundTo(ctx, snapshot.Progress(), snapshot)); err != nil {
 		return err
 	}
 	began := time.Now()
-	v := &verification{f: f, generation: generation, snapshot: snapshot, composer: f.def.View.Composer()}
+	v := &verification{u: u, generation: generation, snapshot: snapshot, composer: u.def.View.Composer()}
 	v.composer.SetContext(ctx)
 	v.composer.IgnoreSummaries() // so they are verified, too
 	if err := v.run(ctx); err != nil {
@@ -59,14 +59,14 @@ func (f *follower) verify(ctx context.Context) error {
 		return Fatalf("see whether another program writes to the sink; rebuild the view to try again",
 			"%w: %s", ErrDifferent, v.text())
 	}
-	r.log.Info("generation verified", "generation", f.info.Number, "offset", f.position, "documents", v.compared,
+	r.log.Info("generation verified", "generation", u.info.Number, "offset", u.position, "documents", v.compared,
 		"took", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
 // verification is one comparison of a generation with the mirror.
 type verification struct {
-	f          *follower
+	u          *updater
 	generation Readable
 	snapshot   *mirror.Snapshot
 	composer   *views.Composer
@@ -94,7 +94,7 @@ func (v *verification) run(ctx context.Context) error {
 }
 
 func (v *verification) count(ctx context.Context) (count int64, known bool, err error) {
-	err = v.f.set.ask(ctx, "count documents", func() (err error) {
+	err = v.u.set.ask(ctx, "count documents", func() (err error) {
 		count, known, err = v.generation.Count(ctx)
 		return err
 	})
@@ -104,9 +104,9 @@ func (v *verification) count(ctx context.Context) (count int64, known bool, err 
 // compareCount compares the number of documents with the number of root rows. A row that a where clause excludes, or
 // whose document is a dead letter, may have no document.
 func (v *verification) compareCount(count int64) {
-	parked := int64(v.f.set.letters.Count(v.f.letters.name))
+	parked := int64(v.u.set.letters.Count(v.u.letters.name))
 	fewest := v.rows - parked
-	if v.f.def.View.Filtered() {
+	if v.u.def.View.Filtered() {
 		fewest = 0
 	}
 	switch {
@@ -119,16 +119,16 @@ func (v *verification) compareCount(count int64) {
 
 // sample compares documents at equal distances in the order of keys, beginning at a random one.
 func (v *verification) sample(ctx context.Context) error {
-	view := v.f.def.View
+	view := v.u.def.View
 	about, err := view.Estimate(v.snapshot)
 	if err != nil {
 		return err
 	}
-	stride := max(1, about/int64(v.f.set.cfg.VerifySample))
+	stride := max(1, about/int64(v.u.set.cfg.VerifySample))
 	next := rand.Int64N(stride)
 	var keys [][]byte
 	err = view.Keys(v.snapshot, func(key []byte, _ mirror.Record) error {
-		if v.f.skips(key) {
+		if v.u.skips(key) {
 			return nil
 		}
 		if v.rows++; v.rows-1 != next {
@@ -156,9 +156,9 @@ func (v *verification) compare(ctx context.Context, keys [][]byte) error {
 	if len(keys) == 0 {
 		return context.Cause(ctx)
 	}
-	known := &v.f.set.documentSizes
+	known := &v.u.set.documentSizes
 	most := min(known.expect(len(keys)), verifyBytes+known.largest.Load())
-	held, err := v.f.set.cfg.Memory.documents.reserve(ctx, verifyWeight*most)
+	held, err := v.u.set.cfg.Memory.documents.reserve(ctx, verifyWeight*most)
 	if err != nil {
 		return err
 	}
@@ -168,8 +168,8 @@ func (v *verification) compare(ctx context.Context, keys [][]byte) error {
 	var want [][]byte
 	bytes := 0
 	for _, key := range keys {
-		id := v.f.def.View.ID(key)
-		_, parked, err := v.f.set.letters.Parked(ctx, v.f.letters.name, id)
+		id := v.u.def.View.ID(key)
+		_, parked, err := v.u.set.letters.Parked(ctx, v.u.letters.name, id)
 		if err != nil {
 			return err
 		}
@@ -198,7 +198,7 @@ func (v *verification) readBack(ctx context.Context, ids []string, want [][]byte
 	if len(ids) == 0 {
 		return nil
 	}
-	held, err := v.f.set.readBack(ctx, v.f.generation, ids)
+	held, err := v.u.set.readBack(ctx, v.u.generation, ids)
 	if err != nil {
 		return err
 	}

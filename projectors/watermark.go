@@ -18,7 +18,7 @@ type Watermark struct {
 	progress mirror.Progress
 	changed  broadcast.Signal
 	watched  bool  // Progress was called since the last change
-	resting  *rest // of the live follower; nil unless it rests, and while watched is set
+	resting  *rest // of the live updater; nil unless it rests, and while watched is set
 }
 
 // Progress returns the watermark and a channel that is closed when it moves. The offset is 0 if it is unknown, after a
@@ -36,7 +36,7 @@ func (w *Watermark) Progress() (mirror.Progress, <-chan struct{}) {
 	return w.progress, w.changed.Next()
 }
 
-// current is Progress for a caller that does not wait. A resting follower continues to rest.
+// current is Progress for a caller that does not wait. A resting updater continues to rest.
 func (w *Watermark) current() mirror.Progress {
 	w.mu.Lock()
 	resting := w.resting
@@ -54,7 +54,7 @@ func (w *Watermark) isWatched() bool {
 	return w.watched
 }
 
-// beginRest records that the live follower rests. It reports false if the watermark is watched.
+// beginRest records that the live updater rests. It reports false if the watermark is watched.
 func (w *Watermark) beginRest(r *rest) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -22,9 +22,9 @@ func (w *worker) noteParked(id string) {
 	if w.projector.restricted() {
 		w.parked = append(w.parked, views.Document{ID: id})
 	} else {
-		w.follower.withdrawn.Store(false)
+		w.updater.withdrawn.Store(false)
 	}
-	w.follower.endIfUncertain() // the sink may keep a state that observers did not get
+	w.updater.endIfUncertain() // the sink may keep a state that observers did not get
 }
 
 // withdraw deletes what the sink has of some documents from before a version. Their letters stay. The deletions have the
@@ -38,18 +38,18 @@ func (w *worker) withdraw(ctx context.Context, version event.Offset, deletions [
 	return w.write(ctx, version-1, deletions)
 }
 
-// withdrawParked withdraws the documents that were parked while the view had no rules, or by an earlier follower. It
+// withdrawParked withdraws the documents that were parked while the view had no rules, or by an earlier updater. It
 // runs between rounds. A document whose state is not older than the position is correct, or a coming round writes it.
-func (f *follower) withdrawParked(ctx context.Context) error {
-	if !f.mustWithdraw() {
+func (u *updater) withdrawParked(ctx context.Context) error {
+	if !u.mustWithdraw() {
 		return nil
 	}
-	w := f.pool.workers[0]
-	defer f.pool.resetRetries()
-	for after := ""; !f.letters.empty(); {
-		deletions, last, err := f.letters.deletions(ctx, after)
+	w := u.pool.workers[0]
+	defer u.pool.resetRetries()
+	for after := ""; !u.letters.empty(); {
+		deletions, last, err := u.letters.deletions(ctx, after)
 		if err == nil {
-			err = w.withdraw(ctx, f.position, deletions)
+			err = w.withdraw(ctx, u.position, deletions)
 		}
 		if err != nil {
 			return fmt.Errorf("delete parked documents: %w", err)
@@ -58,16 +58,16 @@ func (f *follower) withdrawParked(ctx context.Context) error {
 			break
 		}
 	}
-	f.withdrawn.Store(true)
+	u.withdrawn.Store(true)
 	return nil
 }
 
 // mustWithdraw reports whether withdrawParked has work.
-func (f *follower) mustWithdraw() bool { return !f.withdrawn.Load() && f.set.restricted() }
+func (u *updater) mustWithdraw() bool { return !u.withdrawn.Load() && u.set.restricted() }
 
-// withdrawLive is withdrawParked for the live follower. A stalled sink is no error: the next call repeats the work.
-func (f *follower) withdrawLive(ctx context.Context) error {
-	if err := f.withdrawParked(ctx); !errors.Is(err, errStalled) {
+// withdrawLive is withdrawParked for the live updater. A stalled sink is no error: the next call repeats the work.
+func (u *updater) withdrawLive(ctx context.Context) error {
+	if err := u.withdrawParked(ctx); !errors.Is(err, errStalled) {
 		return err
 	}
 	return nil

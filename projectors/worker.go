@@ -21,7 +21,7 @@ var errStalled = errors.New("sink stalled")
 // concurrent use.
 type worker struct {
 	projector  *projector
-	follower   *follower
+	updater    *updater
 	composer   *views.Composer // nil between pieces
 	repetition *repetition
 
@@ -40,10 +40,10 @@ type worker struct {
 	withdrawing  bool              // the documents being written are such deletions
 }
 
-func (f *follower) newWorker() *worker {
-	p := f.set.projector
+func (u *updater) newWorker() *worker {
+	p := u.set.projector
 	return &worker{
-		projector: p, follower: f, repetition: p.repetition(),
+		projector: p, updater: u, repetition: p.repetition(),
 		piece: piece{limit: p.cfg.PieceDocuments}, attempts: map[string]int{},
 	}
 }
@@ -60,7 +60,7 @@ func (w *worker) process(ctx context.Context, snapshot *mirror.Snapshot, version
 	} else if err := w.reserve(ctx); err != nil {
 		return err
 	}
-	w.composer = w.follower.def.composer()
+	w.composer = w.updater.def.composer()
 	w.composer.SetContext(ctx)
 	list := documentLists.Get().(*[]views.Document)
 	w.documents = *list
@@ -102,7 +102,7 @@ func (w *worker) reserve(ctx context.Context) (err error) {
 // waitForMemory reserves memory for documents. A live round gives up if the sink has stalled.
 func (w *worker) waitForMemory(ctx context.Context, bytes int64) (reservation, error) {
 	cfg := &w.projector.cfg
-	if !w.follower.live {
+	if !w.updater.live {
 		return cfg.Memory.documents.reserve(ctx, bytes)
 	}
 	return cfg.Memory.reserveUnlessStalled(ctx, bytes, cfg.StallMax)
@@ -115,10 +115,10 @@ var documentLists = sync.Pool{New: func() any { return new([]views.Document) }}
 func (w *worker) release() {
 	if len(w.parked) > 0 { // the piece has failed
 		w.parked = nil
-		w.follower.withdrawn.Store(false)
+		w.updater.withdrawn.Store(false)
 	}
 	w.discard()
-	w.follower.def.giveBack(w.composer, w.largestBytes)
+	w.updater.def.giveBack(w.composer, w.largestBytes)
 	w.composer, w.largestBytes = nil, 0
 	w.memory.release()
 }
@@ -127,7 +127,7 @@ func (w *worker) release() {
 // composing the same rows again would fail again.
 func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version event.Offset, i int) error {
 	key := w.piece.key(i)
-	if w.follower.skips(key) {
+	if w.updater.skips(key) {
 		return nil
 	}
 	var document views.Document
@@ -141,12 +141,12 @@ func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version
 	}
 	if err == nil {
 		w.documents = append(w.documents, document)
-		w.bytes += len(document.Body) + w.follower.vectors.size()
+		w.bytes += len(document.Body) + w.updater.vectors.size()
 		w.largestBytes = max(w.largestBytes, w.bytes)
-		w.projector.documentSizes.note(len(document.Body) + w.follower.vectors.size())
+		w.projector.documentSizes.note(len(document.Body) + w.updater.vectors.size())
 		return nil
 	}
-	id := w.follower.def.View.ID(key)
+	id := w.updater.def.View.ID(key)
 	err = fmt.Errorf("compose %s at %s: %w", id, version, err)
 	if Class(err) != Permanent {
 		return err
@@ -161,9 +161,9 @@ func (w *worker) park(ctx context.Context, d views.Document, version event.Offse
 	if w.projector.cfg.StopOnPermanent {
 		return Fatalf(hintRefused, "after %d attempts: %w", attempts, reason)
 	}
-	w.follower.pool.tally.parked.Add(1)
+	w.updater.pool.tally.parked.Add(1)
 	w.noteParked(d.ID)
-	return w.follower.letters.park(ctx, w.follower.def.View, d, version, reason, attempts)
+	return w.updater.letters.park(ctx, w.updater.def.View, d, version, reason, attempts)
 }
 
 const hintRefused = "mend the row, the view or the sink, and rebuild the view or restart; or set on_permanent: park for this projector"
@@ -221,7 +221,7 @@ func (w *worker) write(ctx context.Context, version event.Offset, documents []vi
 		if err := w.repetition.again(ctx, err); err != nil {
 			return err
 		}
-		if w.follower.live && Class(err) == Transient && w.stalled() {
+		if w.updater.live && Class(err) == Transient && w.stalled() {
 			return errStalled
 		}
 	}
@@ -230,7 +230,7 @@ func (w *worker) write(ctx context.Context, version event.Offset, documents []vi
 
 // enter waits until the sink's circuit allows a call. A live round waits for at most Config.StallMax.
 func (w *worker) enter(ctx context.Context) (probe bool, err error) {
-	if w.follower.live {
+	if w.updater.live {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, w.projector.cfg.StallMax, errStalled)
 		defer cancel()
@@ -270,12 +270,12 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 		w.projector.cfg.Memory.writes.Add(1)
 	}
 	took := time.Since(began)
-	if w.follower.live {
+	if w.updater.live {
 		w.projector.wroteLive(took)
 	}
 	puts, deletes := w.projector.counters.wrote(took, documents, failures)
-	w.follower.pool.tally.documents.Add(int64(puts))
-	w.follower.pool.tally.deletes.Add(int64(deletes))
+	w.updater.pool.tally.documents.Add(int64(puts))
+	w.updater.pool.tally.deletes.Add(int64(deletes))
 	return w.settle(ctx, version, documents, failures)
 }
 
@@ -317,7 +317,7 @@ func (w *worker) divide(ctx context.Context, version event.Offset, documents []v
 // settle resolves the dead letters of what was applied and parks what was refused for the last time. It returns the
 // others with the reason. The error is fatal if one of the failures is.
 func (w *worker) settle(ctx context.Context, version event.Offset, documents []views.Document, failures []Failure) ([]views.Document, error) {
-	if len(failures) == 0 && w.follower.letters.empty() {
+	if len(failures) == 0 && w.updater.letters.empty() {
 		return nil, nil
 	}
 	failed := make(map[int]error, len(failures))
@@ -332,7 +332,7 @@ func (w *worker) settle(ctx context.Context, version event.Offset, documents []v
 			continue
 		}
 		if !refused {
-			if err := w.follower.letters.resolve(ctx, d.ID, version); err != nil {
+			if err := w.updater.letters.resolve(ctx, d.ID, version); err != nil {
 				return documents, err
 			}
 			continue

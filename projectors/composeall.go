@@ -16,22 +16,22 @@ func (r *round) composeAll() error {
 		return nil
 	}
 	r.composed = true
-	r.f.set.log.Info("reconciling all documents", "generation", r.f.info.Number, "offset", r.end.Offset)
-	_, err := r.f.scan(r.snapshot, nil)
+	r.u.set.log.Info("reconciling all documents", "generation", r.u.info.Number, "offset", r.end.Offset)
+	_, err := r.u.scan(r.snapshot, nil)
 	return err
 }
 
-// reconcileBranches reconciles those branches of a union that use a table, once in a round. The other branches still
+// composeBranches writes again those branches of a union that use a table, once in a round. The other branches still
 // need the remaining events.
-func (r *round) reconcileBranches(ctx context.Context, table *row.Schema) error {
-	view := r.f.view
+func (r *round) composeBranches(ctx context.Context, table *row.Schema) error {
+	view := r.u.view
 	if !r.composed && !r.composedUsing[table.OID] {
 		if r.composedUsing == nil {
 			r.composedUsing = map[uint32]bool{}
 		}
 		r.composedUsing[table.OID] = true
-		r.f.set.log.Info("reconciling the branches of a table", "table", table.QualifiedName(), "generation", r.f.info.Number, "offset", r.end.Offset)
-		if err := view.KeysUsing(r.snapshot, table.OID, r.f.pool.addRoot); err != nil {
+		r.u.set.log.Info("reconciling the branches of a table", "table", table.QualifiedName(), "generation", r.u.info.Number, "offset", r.end.Offset)
+		if err := view.KeysUsing(r.snapshot, table.OID, r.u.pool.addRoot); err != nil {
 			return fmt.Errorf("scan view %s: %w", view.Name(), err)
 		}
 	}
@@ -48,10 +48,10 @@ func (r *round) removeOrphans(ctx context.Context) error {
 	}
 	r.listed = true
 	// The sink may not list a parked document. Its deletion resolves its letter.
-	if err := r.f.set.visitParked(ctx, r.f.letters.name, r.end.Offset, r.removeOrphan); err != nil {
+	if err := r.u.set.visitParked(ctx, r.u.letters.name, r.end.Offset, r.removeOrphan); err != nil {
 		return err
 	}
-	return r.f.set.visitIDs(ctx, r.f.generation.IDs, r.removeOrphan)
+	return r.u.set.visitIDs(ctx, r.u.generation.IDs, r.removeOrphan)
 }
 
 // visitIDs calls list, such as Generation.IDs, until the sink has answered. An error of visit ends it.
@@ -74,11 +74,11 @@ func (p *projector) visitIDs(ctx context.Context, list func(context.Context, fun
 }
 
 // scan adds every root row of a snapshot to the pool and returns their number. It reports the progress regularly.
-func (f *follower) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (int64, error) {
-	view := f.def.View
+func (u *updater) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (int64, error) {
+	view := u.def.View
 	rows := int64(0)
 	err := view.Keys(snapshot, func(key []byte, rec mirror.Record) error {
-		if err := f.pool.addRoot(key, rec); err != nil {
+		if err := u.pool.addRoot(key, rec); err != nil {
 			return err
 		}
 		if rows++; scanned != nil && rows%1024 == 0 {
@@ -94,12 +94,12 @@ func (f *follower) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (in
 
 // removeOrphan deletes a document without a root row, unless its tenant is suspended.
 func (r *round) removeOrphan(id string) error {
-	view := r.f.def.View
+	view := r.u.def.View
 	key, own := sinkdiff.Key(view, id)
 	if !own {
-		return r.f.pool.remove(id)
+		return r.u.pool.remove(id)
 	}
-	if r.f.skips(key) {
+	if r.u.skips(key) {
 		return nil
 	}
 	orphan, err := sinkdiff.IsOrphan(view, r.snapshot, id)
@@ -109,5 +109,5 @@ func (r *round) removeOrphan(id string) error {
 	if !orphan {
 		return nil
 	}
-	return r.f.pool.add(key) // deleted, because it has no root row
+	return r.u.pool.add(key) // deleted, because it has no root row
 }
