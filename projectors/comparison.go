@@ -1,12 +1,12 @@
 package projectors
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -21,14 +21,13 @@ type PrefixLister interface {
 }
 
 // comparison finds the documents of some tenants that differ between one snapshot and the sink. It runs beside the
-// follower, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
+// updater, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
 // as for any change.
 type comparison struct {
 	set        *generationSet
 	view       *views.View
 	generation Generation
 	tenants    map[string]*staleTenant
-	write      func(context.Context, refreshRequest) error
 	cancel     context.CancelFunc
 
 	snapshot  *mirror.Snapshot
@@ -117,7 +116,7 @@ func (c *comparison) readBack(ctx context.Context, composed []views.Document) er
 	}
 	var different []string
 	for i, id := range ids {
-		if !bytes.Equal(held[i].Body, composed[i].Body) {
+		if sinkdiff.Compare(held[i].Body, composed[i].Body, sinkdiff.AsBytes) != sinkdiff.Equal {
 			different = append(different, id)
 		}
 	}
@@ -130,10 +129,8 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		if c.tenants[c.view.TenantOf(id)] == nil {
 			return nil
 		}
-		if key, err := c.view.Key(id); err == nil {
-			if found, err := c.view.Exists(c.snapshot, key); found || err != nil {
-				return err
-			}
+		if orphan, err := sinkdiff.IsOrphan(c.view, c.snapshot, id); !orphan {
+			return err
 		}
 		return c.add(ctx, id)
 	}
@@ -168,7 +165,7 @@ func (c *comparison) flush(ctx context.Context) error {
 		return nil
 	}
 	slices.Sort(c.ids)
-	q := refreshRequest{ids: slices.Compact(c.ids), done: make(chan error, 1)}
+	q := writeRequest{ids: slices.Compact(c.ids)}
 	c.ids, c.different = nil, c.different+len(q.ids)
-	return c.write(ctx, q)
+	return c.set.mailbox.write(ctx, q).err
 }

@@ -101,7 +101,7 @@ func TestDoubtAfterABuild(t *testing.T) {
 		go func() { result <- r.Rebuild(ctx, nil) }()
 		<-built
 		release := proceed
-		if inHandover { // a write keeps the live follower from taking the generation
+		if inHandover { // a write keeps the live updater from taking the generation
 			writing := make(chan struct{})
 			release = make(chan struct{})
 			block := sync.OnceFunc(func() { close(writing); <-release })
@@ -114,7 +114,7 @@ func TestDoubtAfterABuild(t *testing.T) {
 			s.commit(insert(notesA, "2", "b", ""))
 			<-writing
 			close(proceed)
-			eventually(t, "the handover", func() bool { _, step := r.status.change.at(); return step == StepHandingOver })
+			eventually(t, "the handover", func() bool { _, step := r.projector.status.change.at(); return step == StepHandingOver })
 		}
 		s.recover(mirror.DoubtNote{Tables: []uint32{notesA.OID}, Open: true, Why: "rewritten"})
 		close(release)

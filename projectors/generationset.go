@@ -1,16 +1,20 @@
 package projectors
 
-import "sync/atomic"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // generationSet has the generations of a view in one sink. It creates, fills, opens, promotes and retires them. One
-// goroutine at a time changes it, which holds Runner.building.
+// goroutine at a time changes it, which holds building.
 type generationSet struct {
 	definitions
+	building  sync.Mutex // held while a generation is opened, built or removed
 	inventory inventory
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest
-	// interrupted is why the live follower has ended, until Config.Repair or a promotion has dealt with it.
+	// interrupted is why the live updater has ended, until Config.Repair or a promotion has dealt with it.
 	interrupted error
 	surveyed    atomic.Bool           // see Runner.Surveyed
 	fenced      atomic.Bool           // the sink was fenced since open began

@@ -10,10 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
-// errPaused ends a round of a live follower that must not continue.
+// errPaused ends a round of a live updater that must not continue.
 var errPaused = errors.New("projector is paused")
 
 // pauses has the reasons why a runner is paused.
@@ -21,8 +22,8 @@ type pauses struct {
 	mu      sync.Mutex
 	reasons []string
 	hint    string
-	since   time.Time     // zero without reasons
-	changed chan struct{} // closed when the reasons change; nil until someone waits
+	since   time.Time        // zero without reasons
+	changed broadcast.Signal // notified when the reasons change
 
 	branches      map[string]string // reasons by tenant; replaced, and never changed
 	branchesSince time.Time         // since when a tenant is paused
@@ -35,21 +36,22 @@ type pauses struct {
 // Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint
 // is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
-	r.watermark.current() // a resting follower passes what was committed before the pause
-	r.pauses.set(r.log, slices.Clone(reasons), hint)
+	p := r.projector
+	p.watermark.current() // a resting updater passes what was committed before the pause
+	p.pauses.set(p.log, slices.Clone(reasons), hint)
 	if len(reasons) > 0 {
-		r.observers.end(errPaused)
+		p.observers.end(errPaused)
 	}
 }
 
 // Resume ends a pause. The runner continues where it was.
-func (r *Runner) Resume() { r.pauses.set(r.log, nil, "") }
+func (r *Runner) Resume() { r.projector.pauses.set(r.projector.log, nil, "") }
 
 // PauseBranches is Pause for single tenants, with the reason of each. It replaces those of the last call, and needs
 // Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they have resumed
 // and were compared with the sink. A build leaves them out only if readers have no documents of the view.
 func (r *Runner) PauseBranches(reasons map[string]string) {
-	p := &r.pauses
+	p := &r.projector.pauses
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if maps.Equal(p.branches, reasons) {
@@ -57,15 +59,15 @@ func (r *Runner) PauseBranches(reasons map[string]string) {
 	}
 	for name, why := range reasons {
 		if p.branches[name] != why {
-			r.log.Warn("tenant paused", "tenant", name, "because", why)
+			r.projector.log.Warn("tenant paused", "tenant", name, "because", why)
 		}
 	}
 	if len(p.branches) == 0 {
 		p.branchesSince = time.Now()
 	}
 	p.branches = maps.Clone(reasons)
-	p.notify()
-	r.watermark.wake()
+	p.changed.Notify()
+	r.projector.watermark.wake()
 }
 
 // ofBranches returns the reasons of the paused tenants.
@@ -77,14 +79,14 @@ func (p *pauses) ofBranches() map[string]string {
 
 // Paused returns why the runner is paused; nothing if it is not.
 func (r *Runner) Paused() []string {
-	return r.paused()
+	return r.projector.paused()
 }
 
 // PausedSince returns when the present pause began, or the zero time.
 func (r *Runner) PausedSince() time.Time {
-	r.pauses.mu.Lock()
-	defer r.pauses.mu.Unlock()
-	return r.pauses.since
+	r.projector.pauses.mu.Lock()
+	defer r.projector.pauses.mu.Unlock()
+	return r.projector.pauses.since
 }
 
 func (p *projector) paused() []string {
@@ -110,50 +112,22 @@ func (p *pauses) set(log *slog.Logger, reasons []string, hint string) {
 		p.since = time.Time{}
 	}
 	p.reasons = reasons
-	p.notify()
-}
-
-func (p *pauses) notify() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
-	}
+	p.changed.Notify()
 }
 
 // get returns the reasons, and a channel that is closed when they change.
 func (p *pauses) get() ([]string, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.changed == nil {
-		p.changed = make(chan struct{})
-	}
-	return p.reasons, p.changed
+	return p.reasons, p.changed.Next()
 }
 
-// awaitResume waits until the pause ends or another generation is requested.
-func (r *Runner) awaitResume(ctx context.Context) (switchRequest, error) {
-	r.status.enter(StatePaused)
-	for {
-		reasons, changed := r.pauses.get()
-		if len(reasons) == 0 {
-			return switchRequest{}, nil
-		}
-		select {
-		case request := <-r.switches:
-			return request, nil
-		case <-changed:
-		case <-ctx.Done():
-			return switchRequest{}, context.Cause(ctx)
-		}
-	}
-}
-
-// leaveJournal ends the claim of a paused follower on a full journal. The end of a pause can need a load or a
+// leaveJournal ends the claim of a paused updater on a full journal. The end of a pause can need a load or a
 // comparison, and these need room in the journal. The next round then fails with errCannotFollow.
-func (f *follower) leaveJournal(ctx context.Context) error {
-	f.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
-	f.set.journal.Release(f.set.generationName(f.info.Number))
-	return delay.For(ctx, time.Second) // the journal names the follower until it has trimmed
+func (u *updater) leaveJournal(ctx context.Context) error {
+	u.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
+	u.set.journal.Release(u.set.generationName(u.info.Number))
+	return delay.For(ctx, time.Second) // the journal names the updater until it has trimmed
 }
 
 // advice returns the hint that came with the reasons.

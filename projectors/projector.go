@@ -19,6 +19,7 @@ type projector struct {
 	letters   *deadletter.Store
 	log       *slog.Logger
 
+	mailbox     *mailbox
 	writerCheck writerCheck
 	pauses      pauses
 	repetitions repetitions
@@ -32,14 +33,14 @@ type projector struct {
 	oldest      atomic.Int64 // append time of the batch being processed, in microseconds since 1970; 0 when nothing is behind
 
 	documentSizes, batchSizes sizes // of documents, and of batches read from disk
-	batchEvents               sizes // events per batch that the live follower reads, times batchPart
+	batchEvents               sizes // events per batch that the live updater reads, times batchPart
 }
 
 // newProjector returns a projector that does nothing yet. The configuration is valid. m may be nil for Fill.
 func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) *projector {
 	log = log.With("projector", cfg.Name)
 	return &projector{
-		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log,
+		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log, mailbox: newMailbox(),
 		vectors:     vectorState{marked: make(chan struct{}, 1), failures: map[*vectorPass]error{}},
 		repetitions: repetitions{log: log}, status: state{changed: cfg.Changed, change: changeProgress{projector: cfg.Name}},
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 )
 
-// Redrive tries to write the documents of this projector's dead letters again. The follower of the live generation
+// Redrive tries to write the documents of this projector's dead letters again. The updater of the live generation
 // composes them from the present rows, as if an event had affected them. The letters of documents that the sink accepts
 // are removed. Documents that it refuses are parked again, with all attempts counted. After an error some may not have
 // been tried; nothing is lost.
@@ -16,8 +16,8 @@ func (r *Runner) Redrive(ctx context.Context, letters []deadletter.Letter) error
 	seen := map[string]bool{}
 	for i := range letters {
 		l := &letters[i]
-		if l.Projector != r.cfg.Name {
-			return fmt.Errorf("redrive dead letter %s: it is of %s, not of %s", l.ID, l.Projector, r.cfg.Name)
+		if l.Projector != r.projector.cfg.Name {
+			return fmt.Errorf("redrive dead letter %s: it is of %s, not of %s", l.ID, l.Projector, r.projector.cfg.Name)
 		}
 		if l.Class == deadletter.Damaged {
 			continue // its document is no longer known
