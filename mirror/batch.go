@@ -75,7 +75,7 @@ func (b *Batch) refuse() error {
 func (b *Batch) follow(ev *event.Event) error {
 	s := b.stage(ev.Schema.OID)
 	b.lsn = max(b.lsn, ev.Transaction.CommitLSN)
-	if s.isForsaken() {
+	if s.hasFailed() {
 		return nil
 	}
 	if ev.Transaction.CommitLSN < s.skip {
@@ -323,7 +323,7 @@ func (b *Batch) commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error
 		if err := s.seal(); err != nil {
 			return err
 		}
-		if s.isForsaken() { // readers of the batch's other rows must not take the table for complete
+		if s.hasFailed() { // readers of the batch's other rows must not take the table for complete
 			s.t.complete.Store(false)
 		}
 	}

@@ -267,7 +267,7 @@ func TestRowsShareAKeyBetweenBatches(t *testing.T) {
 		m := begin(t)
 		must(t, m.Load(1, s, 20, rows(old)))
 		if why := m.Forsaken()[1]; !strings.HasPrefix(why, errDisplaced.Error()) {
-			t.Errorf("forsaken because of %q, want %q", why, errDisplaced)
+			t.Errorf("failed because of %q, want %q", why, errDisplaced)
 		}
 	})
 	t.Run("the row lacks a value", func(t *testing.T) {
@@ -275,7 +275,7 @@ func TestRowsShareAKeyBetweenBatches(t *testing.T) {
 		commit(t, m, 1, update(older, 10, "1", "7", unchanged))
 		commit(t, m, 2, change(event.Insert, s, 20, nil, taker))
 		if why := m.Forsaken()[1]; !strings.HasPrefix(why, ErrUnknownValue.Error()) {
-			t.Errorf("forsaken because of %q, want %q", why, ErrUnknownValue)
+			t.Errorf("failed because of %q, want %q", why, ErrUnknownValue)
 		}
 	})
 }
@@ -341,8 +341,8 @@ func TestColumnsGoByNameOverVersions(t *testing.T) {
 	want(t, "table", dump(t, m, 1), []string{`"1": ["1" "long"]`})
 }
 
-// TestTablesThatCannotBeFollowedAreForsaken applies changes that do not fit the present definition of the table.
-func TestTablesThatCannotBeFollowedAreForsaken(t *testing.T) {
+// TestTablesThatCannotBeFollowedFail applies changes that do not fit the present definition of the table.
+func TestTablesThatCannotBeFollowedFail(t *testing.T) {
 	for name, make := range map[string]func(r *registry, s *row.Schema) (*event.Event, error){
 		"value of a new column": func(r *registry, _ *row.Schema) (*event.Event, error) {
 			return update(r.define(1, "orders", "id", "customer", "note", "rewritten"), 20, "1", "7", "x", unchanged), ErrUnknownValue
@@ -375,7 +375,7 @@ func TestTablesThatCannotBeFollowedAreForsaken(t *testing.T) {
 			ev, why := make(r, s)
 			commit(t, m, 2, ev, insert(other, 20, "2"), insert(s, 20, "9", "7", "x"))
 			if reason := m.Forsaken()[1]; !strings.HasPrefix(reason, why.Error()) || m.Loaded(1) {
-				t.Errorf("forsaken because of %q, want %q; loaded: %v", reason, why, m.Loaded(1))
+				t.Errorf("failed because of %q, want %q; loaded: %v", reason, why, m.Loaded(1))
 			}
 			commit(t, m, 3, truncate(s, 30), insert(other, 30, "3"))
 			want(t, "the other table", dump(t, m, 2), []string{`"1": ["1"]`, `"2": ["2"]`, `"3": ["3"]`})
@@ -387,7 +387,7 @@ func TestTablesThatCannotBeFollowedAreForsaken(t *testing.T) {
 			commit(t, m, 4, insert(s, 40, "1", "8", "y"))
 			want(t, "the table", dump(t, m, 1), []string{`"1": ["1" "8" "y"]`})
 			if len(m.Forsaken()) > 0 || !m.Loaded(1) {
-				t.Errorf("still forsaken: %v", m.Forsaken())
+				t.Errorf("still failed: %v", m.Forsaken())
 			}
 		})
 	}

@@ -64,7 +64,7 @@ func (m *Mirror) tryCheckpoint(dir string) (*Checkpoint, <-chan struct{}, error)
 	m.commit.Lock()
 	defer m.commit.Unlock()
 	if !m.pos.whole {
-		return nil, m.changed, nil
+		return nil, m.changed.Next(), nil
 	}
 	began := time.Now()
 	if err := m.db.Checkpoint(dir, pebble.WithFlushedWAL()); err != nil {

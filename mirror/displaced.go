@@ -84,7 +84,7 @@ func (s *stage) settleDisplaced(whole bool) {
 		why = fmt.Errorf("%w: %w", errDisplaced, errStaleKey)
 	}
 	for k := range s.displaced {
-		if !s.isForsaken() {
+		if !s.hasFailed() {
 			s.stopFollowing(fmt.Errorf("%w: %s", why, printKey([]byte(k))))
 		}
 		return

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Doubt describes whether the rows of a table may differ from the source's, because they changed without events. Only
@@ -91,7 +91,7 @@ func DoubtNoteOf(tx *event.Transaction) (DoubtNote, error) {
 		return DoubtNote{}, nil
 	}
 	var note DoubtNote
-	if err := json.Unmarshal(tx.Context, &note); err != nil {
+	if err := jsonrecord.Decode(tx.Context, jsonrecord.First, &note); err != nil {
 		return note, fmt.Errorf("read the doubt at %s: %w", tx.CommitLSN, err)
 	}
 	return note, nil
@@ -160,7 +160,7 @@ func (m *Mirror) restoreDoubts() error {
 	}
 	for it.First(); it.Valid(); it.Next() {
 		var d Doubt
-		if err := json.Unmarshal(it.Value(), &d); err != nil {
+		if err := jsonrecord.Decode(it.Value(), jsonrecord.First, &d); err != nil {
 			return closeWith(it, fmt.Errorf("%w: doubt: %w", ErrCorrupt, err))
 		}
 		m.doubts.Store(binary.BigEndian.Uint32(it.Key()[len(prefix):]), d)

@@ -62,7 +62,7 @@ func (b *Batch) looksUp(ev *event.Event) []byte {
 
 // expect reads the row under key k into the staged rows, where get finds it. If there is no row, get finds that, too.
 func (s *stage) expect(k []byte) error {
-	if _, ok := s.at[string(k)]; ok || s.cleared || s.isForsaken() {
+	if _, ok := s.at[string(k)]; ok || s.cleared || s.hasFailed() {
 		return nil
 	}
 	old, found, err := s.get(k)

@@ -3,10 +3,10 @@ package mirror
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
@@ -144,7 +144,7 @@ func (m *Mirror) restoreIndexes() error {
 	}
 	d := &declarations{Next: 1}
 	if v != nil {
-		if err := json.Unmarshal(v, d); err != nil {
+		if err := jsonrecord.Decode(v, jsonrecord.First, d); err != nil {
 			return fmt.Errorf("%w: index declarations: %w", ErrCorrupt, err)
 		}
 	}

@@ -117,8 +117,8 @@ func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN, unindexed int) error 
 	defer m.writer.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.state.Forsaken != "" {
-		return fmt.Errorf("%w: %s", ErrForsaken, t.state.Forsaken)
+	if t.state.Failure != "" {
+		return fmt.Errorf("%w: %s", ErrForsaken, t.state.Failure)
 	}
 	if t.load == nil {
 		return nil

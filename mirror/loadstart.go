@@ -52,8 +52,8 @@ func (m *Mirror) StartLoad(schema *row.Schema, ranges []LoadRange) error {
 }
 
 func (m *Mirror) startLoad(t *table, schema *row.Schema, ranges []LoadRange) error {
-	if t.state.Forsaken != "" {
-		return fmt.Errorf("%w: %s", ErrForsaken, t.state.Forsaken)
+	if t.state.Failure != "" {
+		return fmt.Errorf("%w: %s", ErrForsaken, t.state.Failure)
 	}
 	if len(schema.Key) == 0 {
 		return fmt.Errorf("%w: no primary key and no replica identity index", ErrNoKey)

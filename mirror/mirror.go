@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/row"
 )
@@ -41,10 +42,10 @@ type Mirror struct {
 	ensuring chan struct{}                // held while indexes are filled
 	declared atomic.Pointer[declarations] // replaced under writer
 
-	commit  sync.Mutex    // makes a batch and its position visible as one; held as long as the disk lets a batch wait
-	posMu   sync.Mutex    // locked after commit, and only to look; pos and changed are written with both held
-	pos     position      // read with either held
-	changed chan struct{} // closed when the progress changes; guarded as pos is
+	commit  sync.Mutex       // makes a batch and its position visible as one; held as long as the disk lets a batch wait
+	posMu   sync.Mutex       // locked after commit, and only to look; pos and changed are written with both held
+	pos     position         // read with either held
+	changed broadcast.Signal // of the progress
 
 	summaries summaries
 
@@ -57,7 +58,7 @@ type Mirror struct {
 
 	damage *damage
 
-	forsook atomic.Uint64 // tables
+	failures atomic.Uint64 // of tables
 
 	durable atomic.Uint64 // offset that has surely been persisted
 	shared  atomic.Int64  // bytes that snapshots remember
@@ -78,7 +79,7 @@ func Open(cfg Config, schemas Schemas, log *slog.Logger) (*Mirror, error) {
 	}
 	m := &Mirror{
 		cfg: cfg, given: given, schemas: schemas, log: log, db: db, lock: lock, damage: damage,
-		tables: map[uint32]*table{}, changed: make(chan struct{}), ensuring: make(chan struct{}, 1),
+		tables: map[uint32]*table{}, ensuring: make(chan struct{}, 1),
 	}
 	m.summaries.queue.added = make(chan struct{}, 1)
 	if err := m.restore(); err != nil {

@@ -105,7 +105,7 @@ func TestMirrorEqualsSourceWhateverTheOrder(t *testing.T) {
 			"add":      md.addTable,
 			"crash":    md.crash,
 			"reload":   md.reload,
-			"":         md.loadForsaken,
+			"":         md.loadFailed,
 		})
 		md.t = t
 		md.drain()
@@ -452,27 +452,27 @@ func (md *model) deliverSome(n int) {
 		lsn = last.ev.Transaction.EndLSN
 	}
 	md.must(b.Commit(event.Offset(next+n), lsn, last.end))
-	if md.forsaken() {
+	if md.failed() {
 		md.complete = false
 	}
 }
 
-func (md *model) forsaken() bool { return len(md.m.Forsaken()) > 0 }
+func (md *model) failed() bool { return len(md.m.Forsaken()) > 0 }
 
-// loadForsaken loads the table again if the mirror has stopped following it, because a batch ended while two rows had the
+// loadFailed loads the table again if the mirror has stopped following it, because a batch ended while two rows had the
 // same key.
-func (md *model) loadForsaken(t *rapid.T) {
+func (md *model) loadFailed(t *rapid.T) {
 	md.t = t
-	if md.forsaken() {
+	if md.failed() {
 		md.dropTable()
 		md.startLoad()
 	}
 }
 
-// mustLoad checks the error of a load, which fails if the table has been forsaken meanwhile.
+// mustLoad checks the error of a load, which fails if the table has failed meanwhile.
 func (md *model) mustLoad(err error) {
 	md.t.Helper()
-	if !errors.Is(err, ErrForsaken) || !md.forsaken() {
+	if !errors.Is(err, ErrForsaken) || !md.failed() {
 		md.must(err)
 	}
 }
@@ -543,7 +543,7 @@ func (md *model) addTable(t *rapid.T) {
 	if rapid.Bool().Draw(t, "crash") {
 		md.crash(t)
 	}
-	if !md.forsaken() { // else loadForsaken does it
+	if !md.failed() { // else loadFailed does it
 		md.startLoad()
 	}
 }
@@ -719,7 +719,7 @@ func (md *model) tryFinish(t *rapid.T) {
 }
 
 func (md *model) finish() {
-	if md.forsaken() {
+	if md.failed() {
 		return
 	}
 	err := md.m.FinishLoad(md.t.Context(), modelTable)
@@ -873,9 +873,9 @@ func (md *model) drain() {
 		md.addTable(md.t)
 	}
 	for {
-		md.loadForsaken(md.t)
+		md.loadFailed(md.t)
 		for i := range md.ranges {
-			for !md.done(i) && !md.forsaken() {
+			for !md.done(i) && !md.failed() {
 				if len(md.sessions) == 0 {
 					md.newSession()
 				}

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -266,7 +266,7 @@ func (s *Snapshot) table(oid uint32) (state tableState, err error) {
 		return state, fmt.Errorf("read state of table %d: %w", oid, err)
 	}
 	defer closer.Close()
-	if err := json.Unmarshal(v, &state); err != nil {
+	if err := jsonrecord.Decode(v, jsonrecord.First, &state); err != nil {
 		return state, fmt.Errorf("%w: state of table %d: %w", ErrCorrupt, oid, err)
 	}
 	return state, nil

@@ -17,7 +17,7 @@ type Progress struct {
 func (m *Mirror) Progress() (Progress, <-chan struct{}) {
 	m.posMu.Lock()
 	defer m.posMu.Unlock()
-	return m.pos.progress, m.changed
+	return m.pos.progress, m.changed.Next()
 }
 
 // isPartial reports whether the transaction with this commit LSN has been applied only in part.
@@ -48,7 +48,6 @@ func (m *Mirror) setPosition(pos position) {
 	defer m.posMu.Unlock()
 	m.pos = pos
 	if pos.whole {
-		close(m.changed)
-		m.changed = make(chan struct{})
+		m.changed.Notify()
 	}
 }

@@ -58,7 +58,7 @@ func (m *Mirror) trySnapshot() (*Snapshot, <-chan struct{}) {
 	m.commit.Lock()
 	defer m.commit.Unlock()
 	if !m.pos.whole {
-		return nil, m.changed
+		return nil, m.changed.Next()
 	}
 	s := &Snapshot{m: m, db: m.db.NewSnapshot(), progress: m.pos.progress, declared: m.declared.Load()}
 	s.keys.New = func() any { return new([]byte) }

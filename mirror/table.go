@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -27,7 +27,7 @@ type table struct {
 	indexes   []*index
 	fillings  []*changedKeys // of the indexes that are being filled
 	unindexed int            // how often files have brought rows without all their entries
-	summaries []*summarySet  // only while the table is complete or forsaken
+	summaries []*summarySet  // only while the table is complete or has failed
 	current   *plan          // the plan asked for last
 	plans     map[uint32]*plan
 	mappings  map[[2]uint32]mapping
@@ -47,7 +47,7 @@ type tableState struct {
 	Floor       pglogrepl.LSN `json:"floor,omitempty"`        // snapshots before it are too old: rows were dropped then
 	LoadedAt    pglogrepl.LSN `json:"loaded_at,omitempty"`    // the newest snapshot that it was loaded from, when Complete
 	LoadedBy    time.Time     `json:"loaded_by,omitzero"`     // when that load had ended, by this machine's clock
-	Forsaken    string        `json:"forsaken,omitempty"`     // why it is not followed any more, until it is dropped
+	Failure     string        `json:"forsaken,omitempty"`     // why it is not followed any more, until it is dropped
 	CopiedAt    pglogrepl.LSN `json:"copied_at,omitempty"`    // see LoadState
 	Renamed     string        `json:"renamed,omitempty"`      // the first other name under which it was changed
 	Unindexed   bool          `json:"unindexed,omitempty"`    // indexes with included columns lack entries until the load is finished
@@ -118,7 +118,7 @@ func (m *Mirror) restoreTables() error {
 
 func (m *Mirror) restoreTable(t *table, state []byte) error {
 	var stored tableState
-	if err := json.Unmarshal(state, &stored); err != nil {
+	if err := jsonrecord.Decode(state, jsonrecord.First, &stored); err != nil {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	t.setState(stored)
