@@ -77,10 +77,7 @@ func (b Bridge) storeTasks(ctx context.Context, m *mirror.Mirror, store control.
 		if err != nil {
 			return note, fmt.Errorf("read load state of table %d: %w", oid, err)
 		}
-		task := recoveryTask{Why: whyGap, Right: checked.lsn, Hole: true, Compare: true, Load: load.LoadedAt, Announced: true}
-		if old, ok := unfinished[oid]; ok {
-			task = task.after(old)
-		}
+		task := unfinished[oid].with(changesMissed, recoveryTask{Why: whyGap, Right: checked.lsn, gap: gapAnnounced, Load: load.LoadedAt})
 		if err := task.store(ctx, store, oid); err != nil {
 			return note, err
 		}

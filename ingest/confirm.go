@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
@@ -37,7 +38,7 @@ type checks struct {
 
 	mu      sync.Mutex
 	last    Check
-	changed chan struct{} // nil while no caller waits
+	changed broadcast.Signal
 }
 
 // LastCheck returns the last completed check, and a channel that is closed after the next. Before the first, the result
@@ -46,10 +47,7 @@ func (t *Tables) LastCheck() (Check, <-chan struct{}) {
 	c := &t.checks
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.changed == nil {
-		c.changed = make(chan struct{})
-	}
-	return c.last, c.changed
+	return c.last, c.changed.Next()
 }
 
 // CheckNow is like Look, and blocks until a check that began after the call is complete.
@@ -69,10 +67,8 @@ func (w *watcher) publishCheck(number uint64, states []TableState, partial bool)
 	c := &w.checks
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last = check; c.changed != nil {
-		close(c.changed)
-		c.changed = nil
-	}
+	c.last = check
+	c.changed.Notify()
 }
 
 // HasUnseen reports whether the stream has named a partition or columns of a table that no check has dealt with. The
@@ -81,5 +77,5 @@ func (t *Tables) HasUnseen(oid uint32) bool {
 	s := &t.pump.unseen
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.unseen[oid]) > 0
+	return s.unseen[oid].columns || len(s.unseen[oid].partitions) > 0
 }

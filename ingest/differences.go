@@ -35,7 +35,7 @@ func (r *recoveryRun) appendDifferences(ctx context.Context, comparison *mirror.
 	if r.pump.roleOf(r.table) == EventStore {
 		c.rows = chunkEvents
 	}
-	if comparison.OldTable == nil && !r.task.New && r.pump.roleOf(r.table) == Outbox {
+	if comparison.OldTable == nil && r.task.state != tableNew && r.pump.roleOf(r.table) == Outbox {
 		c.context = []byte(repeatedContext)
 	}
 	for !c.done {

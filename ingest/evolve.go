@@ -102,7 +102,7 @@ type watcher struct {
 	// altered has CheckedTable.Altered.
 	altered map[uint32]pglogrepl.LSN
 	// streamed has what only the stream had named when the current check began.
-	streamed map[uint32][]uint32
+	streamed map[uint32]unseen
 	// unpublished has the tables that have left the publication, so that each is logged once.
 	unpublished map[uint32]bool
 	// failed has the last error of each table whose check fails, so that it is logged once.
@@ -161,9 +161,9 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		clear(w.refused)
 		w.adoption.done = time.Time{}
 	}
-	forsaken := w.mirror.Forsaken()
+	failures := w.mirror.Forsaken()
 	for _, oid := range oids {
-		state, err := w.table(ctx, oid, shapes[oid], forsaken[oid])
+		state, err := w.table(ctx, oid, shapes[oid], failures[oid])
 		switch {
 		case err == nil:
 			delete(w.failed, oid)
@@ -190,7 +190,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 }
 
 // table compares the current shape of a table with the stored one, and corrects what it can.
-func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsaken string) (TableState, error) {
+func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, failure string) (TableState, error) {
 	was, err := w.shape(ctx, oid)
 	if err != nil {
 		return TableState{}, err
@@ -223,12 +223,12 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 		}
 	}
 	delete(w.unpublished, oid)
-	if state.Problem = unfollowed(now); state.Problem != "" && forsaken != "" {
+	if state.Problem = unfollowed(now); state.Problem != "" && failure != "" {
 		w.interrupt(oid)
 		return state, nil
 	}
 	state.Problem = ""
-	return state, w.reconcile(ctx, state.Now, was, now, forsaken)
+	return state, w.adoptShape(ctx, state.Now, was, now, failure)
 }
 
 // register registers the definition in a shape.

@@ -67,17 +67,20 @@ func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 		return nil
 	}
 	if former != 0 || t.isOfNewTenant(table) {
-		task := recoveryTask{Why: "another table has taken its name", Hole: true, Resend: true, Replaces: former}
+		in, task := rowsReplaced, recoveryTask{Why: "another table has taken its name", gap: gapOfTable, Replaces: former}
 		if former == endedHolder {
-			task.Why, task.Replaces, task.AfterGap = "the source may have lost one of its migrations", 0, true
+			task.Why, task.Replaces, task.gap = "the source may have lost one of its migrations", 0, gapOfAll
 		}
 		if former == 0 {
-			task.Why, task.New = "it is a new table of a tenant", !slices.ContainsFunc(t.registry.Versions(table.OID), t.holdsName)
+			task.Why = "it is a new table of a tenant"
+			if !slices.ContainsFunc(t.registry.Versions(table.OID), t.holdsName) {
+				in = tenantAdded
+			}
 		}
-		if r := t.unfinished(former); r != nil && r.task.Resend {
+		if t.task(former).state.resends() {
 			task.Replaces = 0 // consumers never got all of its rows
 		}
-		if err := t.storeTask(ctx, table.OID, t.nextTask(table.OID, task)); err != nil {
+		if err := t.storeTask(ctx, table.OID, t.nextTask(table.OID, in, task)); err != nil {
 			return err
 		}
 		t.Look()
@@ -108,7 +111,7 @@ func (t *Tables) holdsName(s *row.Schema) bool { return t.holders[holderKey(s)] 
 // isReplaced reports whether a task still needs the rows of a table whose name another one has taken.
 func (t *Tables) isReplaced(oid uint32) bool {
 	for _, r := range t.recoveries {
-		if r.task.Replaces == oid && !r.finished.Load() {
+		if r.task.Load().Replaces == oid {
 			return true
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -78,16 +79,16 @@ type Loader struct {
 	ended     time.Time // of the last load, if none is in progress
 	tables    []*table
 	sessions  int
-	longest   time.Duration // the longest time that a snapshot was held
-	rangeTook time.Duration // how long a range may take, estimated from the last ones
-	changed   chan struct{} // closed and replaced when a table is added, removed, or changes its state
+	longest   time.Duration    // the longest time that a snapshot was held
+	rangeTook time.Duration    // how long a range may take, estimated from the last ones
+	changed   broadcast.Signal // notified when a table is added, removed, or changes its state
 }
 
 // NewLoader returns a loader for the tables of a source. It registers the definitions of tables that are altered while
 // they are loaded. ask makes the source report when it has reached a position, so that an idle source does not delay
 // the end of a load (cdc.Reader.RequestPosition).
 func NewLoader(cfg LoadConfig, source cdc.Config, registry *schemas.Registry, m *mirror.Mirror, ask func(pglogrepl.LSN), log *slog.Logger) *Loader {
-	l := &Loader{cfg: cfg.withDefaults(), source: source, registry: registry, mirror: m, ask: ask, log: log, changed: make(chan struct{})}
+	l := &Loader{cfg: cfg.withDefaults(), source: source, registry: registry, mirror: m, ask: ask, log: log}
 	if l.cfg.Rate > 0 {
 		// A tenth of a second's rows: enough for batches to flow, too few to be felt as a burst.
 		l.bucket = rate.NewLimiter(rate.Limit(l.cfg.Rate), max(1, l.cfg.Rate/10))
@@ -175,7 +176,7 @@ func (l *Loader) Load(ctx context.Context, schemas ...*row.Schema) error {
 func (l *Loader) wait(ctx context.Context) error {
 	for {
 		l.mu.Lock()
-		loading, changed := l.loading, l.changed
+		loading, changed := l.loading, l.changed.Next()
 		l.mu.Unlock()
 		if !loading {
 			return nil
@@ -227,7 +228,7 @@ func (l *Loader) Remove(ctx context.Context, oid uint32) error {
 	t := l.tables[i]
 	t.remove()
 	for t.users > 0 {
-		changed := l.changed
+		changed := l.changed.Next()
 		l.mu.Unlock()
 		var err error
 		select {
@@ -245,13 +246,6 @@ func (l *Loader) Remove(ctx context.Context, oid uint32) error {
 	return nil
 }
 
-// changes returns a channel that is closed when a table is added, removed, or changes its state.
-func (l *Loader) changes() <-chan struct{} {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.changed
-}
-
 // change wakes the goroutines that wait for a change of a table, and ends the load when all tables are complete. The
 // caller holds mu.
 func (l *Loader) change() {
@@ -261,8 +255,7 @@ func (l *Loader) change() {
 		l.log.Info("load finished", "tables", len(l.tables), "rows", p.Rows, "took", p.Elapsed.Round(time.Millisecond),
 			"snapshots", p.Sessions, "longest_snapshot", p.Longest.Round(time.Millisecond))
 	}
-	close(l.changed)
-	l.changed = make(chan struct{})
+	l.changed.Notify()
 }
 
 // read opens one session after the other while there is something to read. It waits for a source that is unavailable.
@@ -312,7 +305,7 @@ func (l *Loader) readSnapshot(ctx context.Context, finishing *errgroup.Group) er
 func (l *Loader) await(ctx context.Context) error {
 	for {
 		l.mu.Lock()
-		some, changed := false, l.changed
+		some, changed := false, l.changed.Next()
 		var next time.Time
 		for _, t := range l.tables {
 			if t.state == reading && !t.removed() && (!some || t.due.Before(next)) {

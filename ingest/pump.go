@@ -198,7 +198,7 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 	}
 	p.withhold(parts)
 	p.lastCommit = last.CommitTime
-	batch, forsook := p.mirror.Begin(), p.mirror.Forsook()
+	batch, failures := p.mirror.Begin(), p.mirror.Forsook()
 	if err := batch.Expect(eventsOf(parts)); err != nil {
 		batch.Discard()
 		return fmt.Errorf("stage transactions up to %d at %v: %w", last.XID, last.CommitLSN, err)
@@ -232,7 +232,7 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 		return fmt.Errorf("advance mirror to %v: %w", offset, err)
 	}
 	faultpoint.Hit("ingest", "mirrored")
-	if p.mirror.Forsook() != forsook {
+	if p.mirror.Forsook() != failures {
 		p.look()
 	}
 	for i := range parts {

@@ -16,12 +16,20 @@ import (
 
 // recovery is a stored task, and the goroutine that performs it. The functions of this file need the turn of Tables.
 type recovery struct {
-	task       recoveryTask
-	definition uint32      // the ID of the one that the goroutine uses
-	repeated   bool        // an earlier run may have appended differences
-	stop       func()      // ends the goroutine, and waits for it; nil if none was started
-	finished   atomic.Bool // the doubt has ended, and the task is deleted
+	task       atomic.Pointer[recoveryTask] // the goroutine replaces it when it has finished
+	run        runState
+	definition uint32 // the ID of the one that the goroutine uses
+	stop       func() // ends a started goroutine, and waits for it
 }
+
+// runState is the state of a recovery's goroutine. It is not stored: after a restart, each counts as interrupted.
+type runState int
+
+const (
+	runDue runState = iota
+	runStarted
+	runInterrupted // it is due again, and may have appended differences
+)
 
 // openRecoveries reads what an earlier process has stored for recoveries.
 func (t *Tables) openRecoveries(ctx context.Context) error {
@@ -30,8 +38,7 @@ func (t *Tables) openRecoveries(ctx context.Context) error {
 		return err
 	}
 	for oid, task := range tasks {
-		t.recoveries[oid] = &recovery{task: task, repeated: true}
-		t.setWithheld(oid, task)
+		t.setTask(oid, task, runInterrupted)
 	}
 	shapes, err := storedShapes(ctx, t.pump.control)
 	if err != nil {
@@ -41,30 +48,39 @@ func (t *Tables) openRecoveries(ctx context.Context) error {
 	return errors.Join(t.checked.read(ctx, t.pump.control), t.readHolders(ctx, shapes), t.pump.unseen.open(ctx, t.pump.control, shapes))
 }
 
-// unfinished returns the recovery of a table, or nil.
-func (t *Tables) unfinished(oid uint32) *recovery {
-	if r := t.recoveries[oid]; r != nil && !r.finished.Load() {
-		return r
+// task returns the task of a table. That of a current table is the zero value.
+func (t *Tables) task(oid uint32) recoveryTask {
+	if r := t.recoveries[oid]; r != nil {
+		return *r.task.Load()
 	}
-	return nil
+	return recoveryTask{}
+}
+
+func (t *Tables) setTask(oid uint32, task recoveryTask, run runState) {
+	t.recoveries[oid] = &recovery{run: run}
+	t.recoveries[oid].task.Store(&task)
+	t.setWithheld(oid, task)
+}
+
+// dueTask returns the task of a table, and reports whether it waits for a goroutine.
+func (t *Tables) dueTask(oid uint32) (recoveryTask, bool) {
+	task := t.task(oid)
+	return task, task.state != tableCurrent && t.recoveries[oid].run != runStarted
 }
 
 // interrupt stops the goroutine of a table's recovery. The task stays.
 func (t *Tables) interrupt(oid uint32) {
-	if r := t.recoveries[oid]; r != nil && r.stop != nil {
+	if r := t.recoveries[oid]; r != nil && r.run == runStarted {
 		r.stop()
-		r.stop, r.repeated = nil, true
+		r.run = runInterrupted
 	}
 }
 
-// nextTask interrupts the recovery of a table, and returns a task that includes its work.
-func (t *Tables) nextTask(oid uint32, task recoveryTask) recoveryTask {
+// nextTask interrupts the recovery of a table, and returns its task after an input.
+func (t *Tables) nextTask(oid uint32, in tableInput, asked recoveryTask) recoveryTask {
 	t.interrupt(oid)
-	task.Right = t.checked.lsn
-	if r := t.unfinished(oid); r != nil {
-		return task.after(r.task)
-	}
-	return task
+	asked.Right = t.checked.lsn
+	return t.task(oid).with(in, asked)
 }
 
 // storeTask stores what nextTask has returned.
@@ -73,9 +89,11 @@ func (t *Tables) storeTask(ctx context.Context, oid uint32, task recoveryTask) e
 		return err
 	}
 	faultpoint.Hit("recovery", "stored")
-	old := t.unfinished(oid)
-	t.recoveries[oid] = &recovery{task: task, repeated: old != nil && old.repeated}
-	t.setWithheld(oid, task)
+	run := runDue
+	if t.task(oid).state != tableCurrent {
+		run = t.recoveries[oid].run
+	}
+	t.setTask(oid, task, run)
 	return nil
 }
 
@@ -97,17 +115,17 @@ func (t *Tables) appendNote(ctx context.Context, note mirror.DoubtNote) error {
 
 // openDoubt makes the journal show the doubt of a table's task, if it has one that is not running.
 func (t *Tables) openDoubt(ctx context.Context, table *row.Schema) error {
-	r := t.unfinished(table.OID)
-	if r == nil || r.stop != nil {
+	task, due := t.dueTask(table.OID)
+	if !due {
 		return nil
 	}
-	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= r.task.Right && d.Skip == r.task.Skip &&
-		slices.Equal(d.Columns, r.task.Columns) && maps.Equal(d.Moved, r.task.Moved) {
+	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= task.Right && d.Skip == task.Skip &&
+		slices.Equal(d.Columns, task.Columns) && maps.Equal(d.Moved, task.Moved) {
 		return nil
 	}
 	note := mirror.DoubtNote{
-		Tables: t.withDerived(table), Open: true, Why: r.task.Why, Columns: r.task.Columns,
-		Right: r.task.Right, Moved: r.task.Moved, Skip: r.task.Skip, Noticed: time.Now().UTC(),
+		Tables: t.withDerived(table), Open: true, Why: task.Why, Columns: task.Columns,
+		Right: task.Right, Moved: task.Moved, Skip: task.Skip, Noticed: time.Now().UTC(),
 	}
 	return wrapped("record the doubt about "+table.QualifiedName(), t.appendNote(ctx, note))
 }
@@ -127,25 +145,28 @@ func (t *Tables) withDerived(table *row.Schema) []uint32 {
 
 // resume starts the recovery of a table, if it has one that is not running. The source sends all changes of the table.
 func (t *Tables) resume(ctx context.Context, table *row.Schema) error {
-	if r := t.unfinished(table.OID); r != nil && r.definition != table.ID {
+	r := t.recoveries[table.OID]
+	if r != nil && r.definition != table.ID {
 		t.interrupt(table.OID)
 		r.definition = table.ID
 	}
-	r := t.unfinished(table.OID)
-	if r == nil || r.stop != nil {
+	task, due := t.dueTask(table.OID)
+	if !due {
 		return nil
 	}
 	if err := t.openDoubt(ctx, table); err != nil {
 		return err
 	}
-	run := &recoveryRun{Tables: t, task: r.task, table: table, repeated: r.repeated, gapped: r.task.Announced && !r.task.Resend}
+	run := &recoveryRun{
+		Tables: t, task: task, table: table, repeated: r.run == runInterrupted, gapped: task.gap >= gapAnnounced && !task.state.resends(),
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	r.stop = func() { cancel(); <-done }
+	r.run, r.stop = runStarted, func() { cancel(); <-done }
 	go func() {
 		defer close(done)
 		if run.retry(ctx) {
-			r.finished.Store(true)
+			r.task.Store(&recoveryTask{state: task.state.next(runFinished)})
 			t.Look()
 		}
 	}()
@@ -164,12 +185,12 @@ func (t *Tables) stopRecoveries() {
 
 // tidyRecoveries removes finished recoveries, those of tables that are no longer captured, and what they leave.
 func (t *Tables) tidyRecoveries(ctx context.Context) error {
-	for oid, r := range t.recoveries {
-		if _, captured := t.captured.since[oid]; captured && !r.finished.Load() {
+	for oid := range t.recoveries {
+		if _, captured := t.captured.since[oid]; captured && t.task(oid).state != tableCurrent {
 			continue
 		}
 		t.interrupt(oid)
-		if !r.finished.Load() {
+		if t.task(oid).state != tableCurrent {
 			if err := t.pump.control.Delete(ctx, recoveryKey(oid)); err != nil {
 				return fmt.Errorf("delete %s: %w", recoveryKey(oid), err)
 			}

@@ -19,7 +19,7 @@ type recoveryRun struct {
 	*Tables
 	task     recoveryTask
 	table    *row.Schema
-	repeated bool // see recovery
+	repeated bool // an earlier run may have appended differences
 
 	gapped      bool // the journal has the gap
 	differences int
@@ -50,12 +50,12 @@ func (r *recoveryRun) appendAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.task.Compare {
+	if r.task.state.hasStaleRows() {
 		if err := r.compare(ctx, since); err != nil {
 			return err
 		}
 	}
-	if r.task.Resend {
+	if r.task.state.resends() {
 		return r.resend(ctx, since)
 	}
 	return nil
@@ -77,7 +77,7 @@ func (r *recoveryRun) compare(ctx context.Context, since pglogrepl.LSN) error {
 	r.setWithheld(r.table.OID, r.task)
 	return r.withCopy(ctx, r.table, scratchTable{since, r.task.Scope}, func(copied *mirror.Mirror) error {
 		faultpoint.Hit("recovery", "loaded")
-		if r.task.Hole {
+		if r.task.gap >= gapOfTable {
 			if err := r.appendGap(ctx); err != nil {
 				return err
 			}
@@ -96,7 +96,7 @@ func (r *recoveryRun) resend(ctx context.Context, since pglogrepl.LSN) error {
 	}
 	load, _, err := r.mirror.LoadState(r.table.OID)
 	hasRows := func(part mirror.LoadRange) bool { return part.Rows > 0 }
-	if err != nil || r.task.New && !r.repeated && !slices.ContainsFunc(load.Ranges, hasRows) {
+	if err != nil || r.task.state == tableNew && !r.repeated && !slices.ContainsFunc(load.Ranges, hasRows) {
 		return err
 	}
 	c := &mirror.Comparison{Old: r.mirror, New: r.mirror, OldTable: r.replaced(), NewTable: r.table, Since: since}
@@ -104,7 +104,7 @@ func (r *recoveryRun) resend(ctx context.Context, since pglogrepl.LSN) error {
 	if c.OldTable == nil {
 		// These rows are events. They are only repeated if some may never have been sent.
 		role := r.pump.roleOf(r.table)
-		if role == EventStore && !r.task.followsGap() || role == Outbox && !r.task.Hole {
+		if role == EventStore && r.task.gap < gapOfAll || role == Outbox && r.task.gap == gapPossible {
 			return r.appendGap(ctx)
 		}
 		if role != EventStore { // its TRUNCATE would empty the folds
@@ -122,7 +122,7 @@ func (r *recoveryRun) resend(ctx context.Context, since pglogrepl.LSN) error {
 // awaitTable blocks until the mirror's table is complete, and the stream has reached a position.
 func (r *recoveryRun) awaitTable(ctx context.Context, lsn pglogrepl.LSN) error {
 	for {
-		changed := r.loader.changes()
+		changed := r.loader.changed.Next()
 		progress, moved := r.mirror.Progress()
 		if progress.LSN >= lsn && r.mirror.Loaded(r.table.OID) {
 			return nil
@@ -167,7 +167,7 @@ func (r *recoveryRun) withGap(events []event.Event, end pglogrepl.LSN) ([]event.
 		return events, nil
 	}
 	name, epoch, reason := r.table.QualifiedName(), r.pump.cfg.Epoch, mirror.GapTableChanged
-	if r.task.Resend {
+	if r.task.state.resends() {
 		reason = mirror.GapTableReplaced
 	}
 	gap, err := event.NewGap(event.GapInfo{

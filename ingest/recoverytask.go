@@ -2,12 +2,8 @@ package ingest
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/jackc/pglogrepl"
 
@@ -17,109 +13,67 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// keyRecovery and an OID are the key of a table's recoveryTask.
-const keyRecovery = "ingest/recovery/"
-
-// recoveryFormat is the format of stored tasks.
-const recoveryFormat = 1
-
 // recoveryTask describes what the journal lacks of a table. It is stored before the table's new shape, and deleted after
 // the doubt has ended. Its progress is not stored: the mirror has the differences that were appended.
 type recoveryTask struct {
-	Format int    `json:"format"`
-	Why    string `json:"why"`
+	state tableState
+	gap   gapKind
+	Why   string
 	// Right is a position at which the journal still had all changes of the table.
-	Right pglogrepl.LSN `json:"right,omitempty"`
-	// Hole reports that the stream has left out changes, so that there is a gap even without a difference.
-	Hole bool `json:"hole,omitempty"`
-	// Announced is true if the journal already has a gap of all tables. The comparison then appends no gap.
-	Announced bool `json:"announced,omitempty"`
-	// AfterGap is true if the task includes the work for a gap of all tables. Announced implies it.
-	AfterGap bool `json:"after_gap,omitempty"`
+	Right pglogrepl.LSN
+	// Moved and Skip are as in mirror.Doubt.
+	Moved map[string]int16
+	Skip  pglogrepl.LSN
 
-	// Moved is as in mirror.Doubt.
-	Moved map[string]int16 `json:"moved,omitempty"`
-	// Compare requests the differences between the mirror's table, whose LoadedAt is Load, and the source's. Columns and
-	// Scope are as in cdc.Rewrite.
-	Compare bool          `json:"compare,omitempty"`
-	Load    pglogrepl.LSN `json:"load,omitempty"`
-	Columns []int16       `json:"columns,omitempty"`
-	Scope   *cdc.Scope    `json:"scope,omitempty"`
+	// Load is the LoadedAt of the rows that are compared. Columns and Scope are as in cdc.Rewrite.
+	Load    pglogrepl.LSN
+	Columns []int16
+	Scope   *cdc.Scope
 
-	// Resend reports that consumers have other rows under the table's name than the mirror. They have those of the table
-	// Replaces, or unknown ones if that is 0.
-	Resend   bool   `json:"resend,omitempty"`
-	Replaces uint32 `json:"replaces,omitempty"`
-	// New reports that consumers only lack the rows of the table's first load.
-	New bool `json:"new,omitempty"`
-	// Skip is as in mirror.Doubt.
-	Skip pglogrepl.LSN `json:"skip,omitempty"`
+	// Replaces is the table whose rows consumers have, in a state that resends. It is 0 if their rows are unknown.
+	Replaces uint32
 }
-
-func (r recoveryTask) followsGap() bool { return r.AfterGap || r.Announced }
 
 // canCompare reports whether a mirror has the rows that the journal's readers know, under the table's current key. A
 // copy that a follower has loaded after the migration has the source's rows instead.
 func (r recoveryTask) canCompare(m *mirror.Mirror, table *row.Schema) bool {
+	if !r.state.hasStaleRows() || r.state == tableDropping {
+		return false
+	}
 	state, _, err := m.LoadState(table.OID)
 	return err == nil && state.Complete && state.LoadedAt == r.Load && state.CopiedAt <= r.Right && !m.HasOtherKey(table)
 }
 
-// after returns a task that also does the work of an unfinished one.
-func (r recoveryTask) after(old recoveryTask) recoveryTask {
-	r.Right, r.Skip, r.Hole = min(r.Right, old.Right), old.Skip, r.Hole || old.Hole
-	r.AfterGap = r.AfterGap || old.followsGap()
-	r.New, r.Moved = false, maps.Collect(maps.All(r.Moved))
-	maps.Copy(r.Moved, old.Moved)
-	switch {
-	case !old.Compare:
-	case !r.Compare:
-		r.Compare, r.Load, r.Columns, r.Scope = true, old.Load, old.Columns, old.Scope
-	case len(r.Columns) == 0 || len(old.Columns) == 0:
-		r.Load, r.Columns, r.Scope = old.Load, nil, r.Scope.Union(old.Scope)
-	default:
-		r.Load, r.Columns = old.Load, slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Columns, old.Columns))))
+// with returns the task after an input that requests work. asked has the details of the request. The result includes
+// the unfinished work of r.
+func (r recoveryTask) with(in tableInput, asked recoveryTask) recoveryTask {
+	next := asked
+	if next.state = r.state.next(in); r.state == tableCurrent {
+		return next
 	}
-	switch {
-	case !old.Resend:
-	case !r.Resend:
-		r.Resend, r.Replaces = true, old.Replaces
-	case r.Replaces != old.Replaces:
-		r.Replaces = 0
-	}
-	if r.Resend {
-		r.Columns = nil
-	}
-	return r
-}
-
-func recoveryKey(oid uint32) string { return keyRecovery + strconv.FormatUint(uint64(oid), 10) }
-
-func (r recoveryTask) store(ctx context.Context, store control.Store, oid uint32) error {
-	r.Format = recoveryFormat
-	text, err := json.Marshal(r)
-	if err == nil {
-		err = store.Put(ctx, recoveryKey(oid), text)
-	}
-	return wrapped("write "+recoveryKey(oid), err)
-}
-
-// storedTasks returns the unfinished tasks, by OID.
-func storedTasks(ctx context.Context, store control.Store) (map[uint32]recoveryTask, error) {
-	tasks := map[uint32]recoveryTask{}
-	err := store.List(ctx, keyRecovery, func(key string, value []byte) error {
-		var task recoveryTask
-		oid, err := strconv.ParseUint(strings.TrimPrefix(key, keyRecovery), 10, 32)
-		if err == nil {
-			err = json.Unmarshal(value, &task)
+	next.Right, next.Skip, next.gap = min(asked.Right, r.Right), r.Skip, asked.gap.after(r.gap)
+	next.Moved = maps.Collect(maps.All(asked.Moved))
+	maps.Copy(next.Moved, r.Moved)
+	switch in {
+	case changesMissed:
+		next.Replaces = r.Replaces
+		switch {
+		case !r.state.hasStaleRows():
+		case len(asked.Columns) == 0 || len(r.Columns) == 0:
+			next.Load, next.Columns, next.Scope = r.Load, nil, asked.Scope.Union(r.Scope)
+		default:
+			next.Load, next.Columns = r.Load, slices.Compact(slices.Sorted(slices.Values(slices.Concat(asked.Columns, r.Columns))))
 		}
-		if task.Format > recoveryFormat {
-			err = fmt.Errorf("format %d is newer than this program; run the version that wrote it", task.Format)
+	case rowsReplaced, tenantAdded:
+		next.Load, next.Scope = r.Load, r.Scope
+		if r.state.resends() && asked.Replaces != r.Replaces {
+			next.Replaces = 0
 		}
-		tasks[uint32(oid)] = task
-		return wrapped(key, err)
-	})
-	return tasks, wrapped("read unfinished comparisons", err)
+	}
+	if next.state.resends() {
+		next.Columns = nil
+	}
+	return next
 }
 
 // Recovering returns the tables with unfinished comparisons, in ascending order of OID.
@@ -131,8 +85,5 @@ func Recovering(ctx context.Context, store control.Store) ([]uint32, error) {
 // ComparesAll reports whether each of the tables has an unfinished comparison, and the mirror has the rows for it.
 func ComparesAll(ctx context.Context, store control.Store, m *mirror.Mirror, tables []*row.Schema) (bool, error) {
 	tasks, err := storedTasks(ctx, store)
-	return !slices.ContainsFunc(tables, func(table *row.Schema) bool {
-		task := tasks[table.OID]
-		return !task.Compare || !task.canCompare(m, table)
-	}), err
+	return !slices.ContainsFunc(tables, func(table *row.Schema) bool { return !tasks[table.OID].canCompare(m, table) }), err
 }

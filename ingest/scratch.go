@@ -102,14 +102,14 @@ func (t *Tables) Failing() []TableError {
 	return nil
 }
 
-// forsakenCheck is how often a comparison checks that its copy can still be completed.
-const forsakenCheck = time.Second
+// failureCheck is how often a comparison checks that its copy can still be completed.
+const failureCheck = time.Second
 
 // await blocks until the copy of a table is complete.
 func (s *scratch) await(ctx context.Context, oid uint32) error {
-	tick := time.NewTicker(forsakenCheck)
+	tick := time.NewTicker(failureCheck)
 	defer tick.Stop()
-	for changed := s.loader.changes(); !s.mirror.Loaded(oid); changed = s.loader.changes() {
+	for changed := s.loader.changed.Next(); !s.mirror.Loaded(oid); changed = s.loader.changed.Next() {
 		select {
 		case <-changed:
 		case <-tick.C:

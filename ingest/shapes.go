@@ -2,14 +2,13 @@ package ingest
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -27,13 +26,8 @@ type storedShape struct {
 
 func decodeShape(text []byte) (*cdc.Shape, error) {
 	var s storedShape
-	if err := json.Unmarshal(text, &s); err != nil {
-		return nil, err
-	}
-	if s.Format > shapeFormat {
-		return nil, fmt.Errorf("format %d is newer than this program; run the version that wrote it", s.Format)
-	}
-	return &s.Shape, nil
+	err := jsonrecord.Decode(text, shapeFormat, &s)
+	return &s.Shape, err
 }
 
 func shapeKey(oid uint32) string { return keyShape + strconv.FormatUint(uint64(oid), 10) }
@@ -62,26 +56,23 @@ func (t *Tables) putShape(ctx context.Context, oid uint32, s *cdc.Shape) error {
 }
 
 func storeShape(ctx context.Context, store control.Store, oid uint32, s *cdc.Shape) error {
-	text, err := json.Marshal(storedShape{shapeFormat, *s})
-	if err == nil {
-		err = store.Put(ctx, shapeKey(oid), text)
-	}
+	err := jsonrecord.Write(ctx, store, shapeKey(oid), storedShape{shapeFormat, *s})
 	return wrapped("write the shape of "+s.Definition.QualifiedName(), err)
 }
 
 // storedShapes returns all stored shapes, by OID.
 func storedShapes(ctx context.Context, store control.Store) (map[uint32]*cdc.Shape, error) {
 	shapes := map[uint32]*cdc.Shape{}
-	err := store.List(ctx, keyShape, func(key string, value []byte) error {
-		oid, err := strconv.ParseUint(strings.TrimPrefix(key, keyShape), 10, 32)
-		if err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		shapes[uint32(oid)], err = decodeShape(value)
-		return wrapped(key, err)
+	err := jsonrecord.Each(ctx, store, keyShape, shapeFormat, func(name string, s *storedShape) error {
+		oid, err := strconv.ParseUint(name, 10, 32)
+		shapes[uint32(oid)] = &s.Shape
+		return wrapped(keyShape+name, err)
 	})
 	return shapes, wrapped("read the shapes of captured tables", err)
 }
+
+// kindOutdated is stored as the kind of a shape whose rows were dropped. No shape of the source equals such a one.
+const kindOutdated = ""
 
 // outdateShapes marks all stored shapes, because their rows are dropped. Their definitions are still needed.
 func outdateShapes(ctx context.Context, store control.Store) error {
@@ -90,7 +81,7 @@ func outdateShapes(ctx context.Context, store control.Store) error {
 		return err
 	}
 	for oid, s := range shapes {
-		s.Kind = ""
+		s.Kind = kindOutdated
 		if err := storeShape(ctx, store, oid, s); err != nil {
 			return err
 		}
@@ -99,7 +90,7 @@ func outdateShapes(ctx context.Context, store control.Store) error {
 }
 
 // isOutdated reports whether a stored shape is missing, or describes no rows of the mirror.
-func isOutdated(s *cdc.Shape) bool { return s == nil || s.Kind == "" }
+func isOutdated(s *cdc.Shape) bool { return s == nil || s.Kind == kindOutdated }
 
 // noteShapes stores the shapes of tables that are about to be loaded, unless they are stored already.
 func (t *Tables) noteShapes(ctx context.Context, tables []*row.Schema) error {

@@ -184,8 +184,8 @@ func (t *Tables) Start(ctx context.Context) error {
 		}
 	}
 	// Tables that the mirror stopped following are left to Watch, which determines whether they can be loaded.
-	forsaken := t.mirror.Forsaken()
-	known = slices.DeleteFunc(known, func(s *row.Schema) bool { return forsaken[s.OID] != "" })
+	failures := t.mirror.Forsaken()
+	known = slices.DeleteFunc(known, func(s *row.Schema) bool { return failures[s.OID] != "" })
 	// A table that is about to be loaded gets its current shape. A complete table has a stored shape; without one, its
 	// earlier shape cannot be known.
 	if err := t.noteShapes(ctx, known); err != nil {

@@ -60,7 +60,7 @@ func (t *Tables) setWithheld(oid uint32, task recoveryTask) {
 	}
 	t.pump.between(func() {
 		delete(t.pump.withheld, oid)
-		if task.Compare && task.Hole && t.mirror.Loaded(oid) {
+		if task.state.hasStaleRows() && task.gap >= gapOfTable && t.mirror.Loaded(oid) {
 			t.pump.withheld[oid] = &withheld{}
 		}
 	})

@@ -13,9 +13,9 @@ import (
 
 const whyUnpublished = "it was not in the publication, or not with all of its changes, for a while"
 
-// reconcile has a table compared or loaded again if it needs that, and stores its shape. The source sends all of its
+// adoptShape has a table compared or loaded again if it needs that, and stores its shape. The source sends all of its
 // changes. was may be nil. The shape is stored last, so a crash only repeats the steps before.
-func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cdc.Shape, forsaken string) error {
+func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *cdc.Shape, failure string) error {
 	task, err := w.missed(ctx, was, now)
 	if err != nil {
 		return err
@@ -26,8 +26,8 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 			return err
 		}
 	}
-	if why, lossy := w.reloadReason(table, was, now, forsaken); why != "" {
-		if err := w.reloadTable(ctx, table, why, lossy); err != nil {
+	if why, in := w.reloadReason(table, was, now, failure); why != "" {
+		if err := w.reloadTable(ctx, table, why, in); err != nil {
 			return err
 		}
 	}
@@ -88,12 +88,12 @@ func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask
 	isUnknown := func(partition uint32) bool { return was.Partitions[partition] == 0 && now.Partitions[partition] == 0 }
 	switch {
 	case was.Published != now.Published || !was.Sends():
-		return recoveryTask{Why: whyUnpublished, Hole: true}, nil
+		return recoveryTask{Why: whyUnpublished, gap: gapOfTable}, nil
 	case was.OptionsWritten != 0 && was.OptionsWritten != now.OptionsWritten:
 		return recoveryTask{Why: "the publication was altered, and may have left out changes"}, nil
-	case slices.Contains(w.streamed[oid], unknownColumns):
+	case w.streamed[oid].columns:
 		return recoveryTask{Why: "rows were written between two changes of its columns"}, nil
-	case slices.ContainsFunc(w.streamed[oid], isUnknown):
+	case slices.ContainsFunc(w.streamed[oid].partitions, isUnknown):
 		return recoveryTask{Why: "a partition was added, written and removed between two checks"}, nil
 	case w.last[oid] == nil && len(now.Labels) > len(was.Labels) && len(was.LabelsWritten) > 0:
 		return recoveryTask{Why: "an enum got a label while the daemon was stopped, and may have renamed it since"}, nil
@@ -154,47 +154,46 @@ func (w *watcher) requestComparison(ctx context.Context, table *row.Schema, task
 	if state.Complete {
 		w.log.Warn("table is compared with the source", "table", table.QualifiedName(), "why", task.Why)
 	}
-	task.Compare, task.Load = true, state.LoadedAt
+	task.Load = state.LoadedAt
 	if w.pump.roleOf(table) == EventStore {
 		task.Columns = nil // the doubt is also that of the folds, which have other columns
 	}
-	return w.storeTask(ctx, table.OID, w.nextTask(table.OID, task))
+	return w.storeTask(ctx, table.OID, w.nextTask(table.OID, changesMissed, task))
 }
 
-// reloadReason returns why the mirror cannot keep the rows of a table, or "". lossy reports that consumers have missed
-// changes, or know the rows by another key.
-func (w *watcher) reloadReason(table *row.Schema, was, now *cdc.Shape, forsaken string) (why string, lossy bool) {
-	switch r := w.unfinished(table.OID); {
+// reloadReason returns why the mirror cannot keep the rows of a table, or "". in is rowsUnusable if consumers have
+// missed changes, or know the rows by another key.
+func (w *watcher) reloadReason(table *row.Schema, was, now *cdc.Shape, failure string) (why string, in tableInput) {
+	switch task := w.task(table.OID); {
 	case len(table.Key) > 0 && w.mirror.HasOtherKey(table):
-		return "it has another key", true
-	case forsaken != "":
-		return forsaken, mirror.MissedChanges(forsaken)
-	case r != nil && r.task.Compare && !r.task.canCompare(w.mirror, table):
-		return r.task.Why, true
+		return "it has another key", rowsUnusable
+	case mirror.MissedChanges(failure):
+		return failure, rowsUnusable
+	case failure != "":
+		return failure, reloadNeeded
+	case task.state.hasStaleRows() && !task.canCompare(w.mirror, table):
+		return task.Why, rowsUnusable
 	case was != nil && len(excludedSince(was.Definition, now.Definition)) > 0:
-		return "a column is now excluded; " + earlierValues, false
+		return "a column is now excluded; " + earlierValues, reloadNeeded
 	}
-	return "", false
+	return "", in
 }
 
 // reloadTable drops a table, so that it is loaded again. If its rows were in doubt, consumers then get all of them.
-func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string, lossy bool) error {
+func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string, in tableInput) error {
 	w.log.Warn("table is loaded again", "table", table.QualifiedName(), "why", why)
 	if err := w.loader.Remove(ctx, table.OID); err != nil {
 		return err
 	}
-	task := w.nextTask(table.OID, recoveryTask{Why: why, Resend: lossy})
-	if !lossy && !task.Compare {
+	task := w.nextTask(table.OID, in, recoveryTask{Why: why})
+	if task.state != tableDropping {
 		return w.forget(ctx, []*row.Schema{table})
 	}
 	skip, err := w.inserter.position(ctx)
 	if err != nil {
 		return err
 	}
-	// Until the rows are dropped, the task asks for a comparison that is impossible. A crash then leads here again.
-	task = recoveryTask{
-		Why: why, Right: task.Right, Moved: task.Moved, Hole: task.Hole, AfterGap: task.followsGap(), Resend: true, Skip: skip, Compare: true, Load: never,
-	}
+	task.Skip = skip
 	if err := w.storeTask(ctx, table.OID, task); err != nil {
 		return err
 	}
@@ -204,7 +203,7 @@ func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string
 	if err := w.forget(ctx, []*row.Schema{table}); err != nil {
 		return err
 	}
-	task.Compare, task.Load = false, 0
+	task.state = task.state.next(rowsDropped)
 	return w.storeTask(ctx, table.OID, task)
 }
 
@@ -214,10 +213,10 @@ func (w *watcher) suspend(ctx context.Context, table *row.Schema) error {
 	if err := w.loader.Remove(ctx, table.OID); err != nil {
 		return err
 	}
-	if r := w.unfinished(table.OID); r != nil && r.task.Hole && r.task.Compare && r.task.Scope == nil {
+	if task := w.task(table.OID); task.state.hasStaleRows() && task.gap >= gapOfTable && task.Scope == nil {
 		return nil
 	}
-	return w.requestComparison(ctx, table, recoveryTask{Why: whyUnpublished, Hole: true})
+	return w.requestComparison(ctx, table, recoveryTask{Why: whyUnpublished, gap: gapOfTable})
 }
 
 // leaveUnpublished opens the doubt about a table that cannot be published now. No erasure would reach its rows, so an
