@@ -10,7 +10,6 @@ package confirm
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -102,14 +100,6 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 // streamWait is how long an attempt waits for the stream. That usually saves a second look.
 const streamWait = 10 * time.Millisecond
 
-func hold(reason string) httpapi.Confirmation { return httpapi.Confirmation{Hold: reason} }
-
-const (
-	holdMoving    = "it is being moved or changed"
-	holdUnchecked = "its tables have not been checked for migrations yet"
-	holdAway      = "the source has not answered whether there was a migration"
-)
-
 // Confirm implements httpapi.Confirmer.
 func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
 	if outage := c.cfg.Outage(); outage != nil {
@@ -127,23 +117,32 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 	}
 	check, _ := c.cfg.Tables.LastCheck()
 	// A further migration can end a pause. Other holds end without a look.
-	if known := s.verdict(c.cfg.Mirror); known.Hold != "" && !(known.Paused && s.isChecked(check)) {
+	if known := s.verdict(c.cfg.Mirror, nil); known.Hold != "" && !(known.Paused && s.isChecked(check)) {
 		return known
 	}
+	return c.confirmByLook(ctx, q, s, check)
+}
+
+// confirmByLook looks at the catalog, and performs the step that decide returns.
+func (c *Confirmer) confirmByLook(ctx context.Context, q httpapi.ConfirmRequest, s scope, check ingest.Check) httpapi.Confirmation {
 	_, wasSeen := c.covered.floor(s, q.LSN, true)
 	seen, ok := c.looks.look(ctx, s.signs(check), s.names(check), wasSeen || q.LSN <= check.Flushed)
-	switch {
-	case !ok:
-		return c.withoutSource(q, s, check)
-	case seen.Inserted < q.LSN:
-		return httpapi.Confirmation{Hold: "the source has not reached it", Early: true}
-	case q.XID != 0 && seen.Running(q.XID):
-		return hold("its transaction is not visible yet")
+	found := findings{answered: ok, away: !ok && c.looks.isAway(), checked: q.LSN <= check.Flushed && len(s.unknown) == 0}
+	if ok {
+		found.early, found.running = seen.Inserted < q.LSN, q.XID != 0 && seen.Running(q.XID)
+		found.newTenant, found.changed = s.newTenant(check, seen.named, c.cfg.Tables), !s.isUnchanged(check, seen)
+	} else if floor, covered := c.covered.floor(s, q.LSN, true); covered && found.away {
+		return httpapi.Confirmation{Floor: floor}
 	}
-	if tenant := s.newTenant(check, seen.named, c.cfg.Tables); tenant != "" {
-		return c.awaitTenant(tenant)
-	}
-	if !s.isUnchanged(check, seen) {
+	switch next, held := decide(found, c.cfg.AddsTenants); next {
+	case stepHold:
+		return held
+	case stepAdopt:
+		c.cfg.Tables.Look()
+		return held
+	case stepLastCheck:
+		return c.conclude(q, s, check, check.Moment)
+	case stepNewCheck:
 		if c.cfg.Tables.CheckNow(ctx) != nil {
 			return hold(holdUnchecked)
 		}
@@ -169,35 +168,10 @@ func (c *Confirmer) conclude(q httpapi.ConfirmRequest, looked scope, check inges
 		}
 		at.Settled, at.Flushed = min(at.Settled, streamed.LSN), min(at.Flushed, streamed.LSN)
 	}
-	// A check opens the doubt before it forgets what was unseen, so this order misses neither.
-	unseen := slices.ContainsFunc(s.tables, func(t *row.Schema) bool { return c.cfg.Tables.HasUnseen(t.OID) })
-	verdict := s.verdict(c.cfg.Mirror)
-	if verdict.Hold == "" && (unseen || !s.isChecked(check)) {
+	verdict := s.verdict(c.cfg.Mirror, c.cfg.Tables.HasUnseen)
+	if verdict.Hold == "" && !s.isChecked(check) {
 		return hold(holdUnchecked)
 	}
 	c.covered.add(s, at, verdict)
 	return verdict
-}
-
-// withoutSource confirms a token that an earlier look or check has covered, if the source is away.
-func (c *Confirmer) withoutSource(q httpapi.ConfirmRequest, s scope, check ingest.Check) httpapi.Confirmation {
-	if !c.looks.isAway() {
-		return hold(holdAway)
-	}
-	if floor, ok := c.covered.floor(s, q.LSN, true); ok {
-		return httpapi.Confirmation{Floor: floor}
-	}
-	if q.LSN > check.Flushed || len(s.unknown) > 0 {
-		return hold(holdAway)
-	}
-	return c.conclude(q, s, check, check.Moment)
-}
-
-// awaitTenant returns the hold for a tenant that the source has, and the view lacks.
-func (c *Confirmer) awaitTenant(name string) httpapi.Confirmation {
-	if !c.cfg.AddsTenants {
-		return hold("tenant " + name + " is not part of it yet; run `lanternist apply`")
-	}
-	c.cfg.Tables.Look()
-	return hold("tenant " + name + " is not part of it yet")
 }

@@ -3,6 +3,7 @@ package confirm
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/folds"
@@ -12,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -141,41 +143,19 @@ func (s scope) newTenant(check ingest.Check, named []*row.Schema, tables *ingest
 	return ""
 }
 
-// verdict returns what the known migrations demand of a read.
-func (s scope) verdict(m *mirror.Mirror) (c httpapi.Confirmation) {
-	if reason := s.pause(); reason != "" && !sabotage.Off(sabotage.ReadUnpaused) {
-		return httpapi.Confirmation{Hold: reason, Paused: true}
+// verdict returns what the known migrations demand of a read. unseen may be nil. Watermark and stale tenants are
+// left to the node that runs the projector.
+func (s scope) verdict(m *mirror.Mirror, unseen func(oid uint32) bool) httpapi.Confirmation {
+	p := trust.Projector{View: func() *views.View { return s.View }, Rebuilding: s.Leaving || s.isSwitching()}
+	if !sabotage.Off(sabotage.ReadUnpaused) {
+		p.Pause = func() ([]string, time.Time) { return s.Paused, time.Time{} }
+		p.Tenants = func() trust.Tenants { return trust.Tenants{Paused: s.PausedTenants} }
 	}
-	if s.Leaving || s.isSwitching() {
-		return hold("it is being rebuilt after a migration")
+	tables := trust.Tables{Unseen: unseen}
+	if !sabotage.Off(sabotage.ReadLoaded) {
+		tables.Doubts, tables.Load = m, m.LoadState
 	}
-	if sabotage.Off(sabotage.ReadLoaded) {
-		return c
-	}
-	for _, part := range s.parts {
-		for _, t := range part.Schemas() {
-			doubt := m.Doubt(t.OID)
-			if part.InDoubt(t.OID, doubt) {
-				return hold(t.QualifiedName() + " is being compared with the source: " + doubt.Why)
-			}
-			load, _, err := m.LoadState(t.OID)
-			if err != nil || !load.Complete {
-				return hold(t.QualifiedName() + " is being loaded")
-			}
-			c.Floor.Offset, c.Floor.LSN = max(c.Floor.Offset, doubt.Ended.Offset), max(c.Floor.LSN, load.LoadedAt)
-		}
-	}
-	return c
-}
-
-// pause returns why the view or one of the tenants is paused, or "".
-func (s scope) pause() string {
-	for tenant, reason := range s.PausedTenants {
-		if s.tenants == nil || slices.Contains(s.tenants, tenant) {
-			return "tenant " + tenant + ": " + reason
-		}
-	}
-	return strings.Join(s.Paused, "; ")
+	return verdictOf(trust.Of(p, tables, s.tenants))
 }
 
 // isSwitching reports whether the next definition makes other documents of the present tenants.
