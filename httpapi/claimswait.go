@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
@@ -80,30 +79,7 @@ func (s *servedViews) confirmClaims(ctx context.Context, p *access.Principal, wa
 	if err := s.describeClaims(ctx, p, &q); err != nil {
 		return err
 	}
-	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold == "" {
-		return nil
-	}
-	if want.confirmed.Early {
-		if _, err := w.await(ctx, mirrored{s.mirror}, goal{lsn: q.LSN}); err != nil {
-			return err
-		}
-	}
-	leave, err := w.enter()
-	if err != nil {
-		return err
-	}
-	defer leave()
-	for pauses := backoff.New(backoff.Config{Min: nudgeIntervalMin, Max: nudgeIntervalMax}); want.confirmed.Hold != ""; {
-		if pauses.Wait(ctx) != nil {
-			return context.Cause(ctx)
-		}
-		if err := s.describeClaims(ctx, p, &q); err != nil {
-			return err
-		}
-		w.source.RequestKeepalive()
-		want.confirmed = w.attempt(ctx, q, confirmTimeout)
-	}
-	return nil
+	return w.awaitConfirmation(ctx, q, want, func(q *ConfirmRequest) error { return s.describeClaims(ctx, p, q) })
 }
 
 // describeClaims makes a request name the view and the tenant of a principal's claims. Its error is a Problem.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -73,13 +72,16 @@ func (w *waiter) confirm(ctx context.Context, p Projector, want *goal) error {
 		return err
 	}
 	q.Projector, q.Tenants = p.Status().Projector, want.scope.tenants
-	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold != "" {
-		err = w.repeatAttempts(ctx, q, want)
+	unchanged := func(*ConfirmRequest) error {
+		if want.scope.isReplaced() {
+			return errReplaced
+		}
+		return nil
 	}
-	if err == nil && want.scope.isReplaced() {
-		return errReplaced
+	if err := w.awaitConfirmation(ctx, q, want, unchanged); err != nil {
+		return err
 	}
-	return err
+	return unchanged(&q)
 }
 
 // confirmRequest returns a request with the position of a goal. It waits until the mirror has the goal's offset.
@@ -88,8 +90,8 @@ func (w *waiter) confirmRequest(ctx context.Context, want *goal) (ConfirmRequest
 	if want.offset == 0 {
 		return q, nil
 	}
-	at, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
-	q.LSN = max(q.LSN, at.LSN)
+	last, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
+	q.LSN = max(q.LSN, last.at.LSN)
 	return q, err
 }
 
@@ -109,38 +111,37 @@ func (w *waiter) attempt(ctx context.Context, q ConfirmRequest, limit time.Durat
 	return w.confirmer.Confirm(ctx, q)
 }
 
-// repeatAttempts returns when the goal is confirmed, or the view was replaced.
-func (w *waiter) repeatAttempts(ctx context.Context, q ConfirmRequest, want *goal) error {
+// awaitConfirmation makes attempts until the goal is confirmed. It calls prepare before a repetition, to change
+// the request or end the wait.
+func (w *waiter) awaitConfirmation(ctx context.Context, q ConfirmRequest, want *goal, prepare func(*ConfirmRequest) error) error {
+	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold == "" {
+		return nil
+	}
 	if want.confirmed.Early {
 		if _, err := w.await(ctx, mirrored{w.mirror}, goal{lsn: q.LSN}); err != nil {
 			return err
 		}
 	}
-	leave, err := w.enter()
-	if err != nil {
-		return err
-	}
-	defer leave()
-	pauses := backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: nudgeIntervalMax})
-	for want.confirmed.Hold != "" {
-		if pauses.Wait(ctx) != nil {
-			return context.Cause(ctx)
+	held := awaited{lack: lacksConfirmation}
+	_, err := w.until(ctx, held, func(wakeup) (awaited, error) {
+		if err := prepare(&q); err != nil {
+			return held, err
 		}
-		if want.scope.isReplaced() {
-			return errReplaced
-		}
-		w.source.RequestKeepalive()
 		if next := w.attempt(ctx, q, confirmTimeout); next.Hold == "" || ctx.Err() == nil { // else the earlier reason stays
 			want.confirmed = next
 		}
-	}
-	return nil
+		if want.confirmed.Hold == "" {
+			return awaited{}, nil
+		}
+		return held, nil
+	})
+	return err
 }
 
 // floorOf returns the first position of a view that reflects the migrations before a token. Its error is a Problem.
 func (w *waiter) floorOf(ctx context.Context, p Projector, scope readScope, f Freshness) (mirror.Progress, error) {
 	wait, err := w.cfg.waitTime(f.Wait)
-	if _, frozen := p.(*Frozen); frozen || err != nil {
+	if traitsOf(p).frozen != nil || err != nil {
 		return mirror.Progress{}, err
 	}
 	ctx, drained := untilDrained(ctx, w.ending)

@@ -81,11 +81,11 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	ctx, cancel = context.WithDeadline(ctx, until)
 	defer cancel()
 	var mark marked = polled{s.views, p}
-	if m, ok := p.(marked); ok {
+	if m := traitsOf(p).marked; m != nil {
 		mark = m
 	}
-	progress, err := s.wait.await(ctx, mark, goal{offset: found.Place.Offset})
-	reached := s.cfg.tokenAt(progress.LSN)
+	last, err := s.wait.await(ctx, mark, goal{offset: found.Place.Offset})
+	reached := s.cfg.tokenAt(last.at.LSN)
 	if err == nil {
 		return &eventWaitOutput{Body: eventWaitBody{
 			EventID: found.ID, EventType: found.Type, Offset: found.Place.String(), Projector: in.Projector, Position: reached,
@@ -94,7 +94,7 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	refused := s.wait.refusal(ctx, p.Status(), err)
 	if refused == nil {
 		refused = problem(codeTokenNotReached, "projector %s is at offset %d, and has not reached event %s at %s in time",
-			in.Projector, uint64(progress.Offset), found.ID, found.Place)
+			in.Projector, uint64(last.at.Offset), found.ID, found.Place)
 	}
 	refused.Wanted, refused.Reached = s.cfg.tokenAt(found.Transaction.LSN), reached
 	return nil, refused.retryAfter(time.Second)

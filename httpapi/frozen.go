@@ -88,7 +88,7 @@ func composeNothing(_ context.Context, ids []string) ([]views.Document, event.Of
 // frozen returns the Frozen of a view as of a moment, or nil if the view follows the source.
 func (v *View) frozen() *Frozen {
 	for _, p := range v.projectors() {
-		if f, ok := p.(*Frozen); ok {
+		if f := traitsOf(p).frozen; f != nil {
 			return f
 		}
 	}

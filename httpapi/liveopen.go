@@ -20,7 +20,7 @@ import (
 // records when they must be checked again. Its error is a Problem.
 func (st *liveStream) authorize(ctx context.Context) (*access.Principal, *viewReader, error) {
 	s := st.routes
-	st.accessChanged, st.viewsChanged = s.cfg.accessChanged(), s.views.nextChange() // first, so that no change is missed
+	st.accessChanged, st.viewsChanged = s.cfg.accessChanged(), s.views.changed.Next() // first, so that no change is missed
 	p, err := s.cfg.authenticate(ctx, st.request.credential)
 	if err == nil && hasExpired(p.Expires) {
 		err = errExpired

@@ -78,8 +78,7 @@ func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 
 // follow sets the projector whose writes the query follows.
 func (q *liveQuery) follow(p Projector) error {
-	var ok bool
-	if q.projector, ok = p.(liveProjector); !ok {
+	if q.projector = traitsOf(p).live; q.projector == nil {
 		return problem(codeUnavailable, "view %s does not run in this process, and cannot be followed here", q.view)
 	}
 	q.definition = q.projector.Definition().View

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
@@ -29,8 +30,8 @@ type Lobby struct {
 	ended     context.Context // canceled with the error of http.Server.Serve
 
 	mu     sync.Mutex
-	server *Server       // may be nil
-	next   chan struct{} // closed when a Server begins
+	server *Server          // may be nil
+	begun  broadcast.Signal // notified when a Server begins
 }
 
 // Lobby is like Leave, and gives the listener to a Lobby. Later calls return the same one. Entrance.Close closes it,
@@ -41,7 +42,7 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	}
 	ctx = context.WithoutCancel(ctx)
 	l := &Lobby{
-		cfg: *e.gate.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(), next: make(chan struct{}),
+		cfg: *e.gate.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(),
 		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout}, disks: &e.disks,
 	}
 	l.cfg.Listener = e.listener
@@ -145,7 +146,7 @@ func (l *Lobby) enter() (*Server, <-chan struct{}) {
 	if l.server != nil {
 		l.server.handlers.running.RLock()
 	}
-	return l.server, l.next
+	return l.server, l.begun.Next()
 }
 
 // set replaces the Server. s may be nil.
@@ -153,8 +154,7 @@ func (l *Lobby) set(s *Server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server = s; s != nil {
-		close(l.next)
-		l.next = make(chan struct{})
+		l.begun.Notify()
 	}
 }
 

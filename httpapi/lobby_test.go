@@ -17,7 +17,7 @@ func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
 		answering := func(status int) http.Handler {
 			return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 		}
-		l := &Lobby{starting: answering(503), http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context(), next: make(chan struct{})}
+		l := &Lobby{starting: answering(503), http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context()}
 		ask := func(path string) chan int {
 			status := make(chan int, 1)
 			go func() {
@@ -44,7 +44,7 @@ func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
 
 func TestLobbyRepeatsAReadThatAServerLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &Lobby{http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context(), next: make(chan struct{})}
+		l := &Lobby{http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context()}
 		begin := func(handler http.HandlerFunc) {
 			l.set(&Server{cfg: &Config{}, handler: handler, handlers: newHandlerGroup(t.Context())})
 		}

@@ -69,14 +69,15 @@ type mirrorRead struct {
 	readSink  sinkRead
 
 	want    goal
-	repeats bool // the request waits for a change of the documents
-	refused bool // the mirror cannot answer this request
+	last    awaited // the result of the last wait
+	repeats bool    // the request waits for a change of the documents
+	refused bool    // the mirror cannot answer this request
 }
 
 // begin returns a read of documents, or nil if the request must wait for the sink. waitFor is its parameter.
 func (m *mirrorReader) begin(r *viewReader, waitFor string, ids []string, readSink sinkRead) *mirrorRead {
-	composing, ok := r.projector().(composingProjector)
-	if !ok || len(ids) == 0 || cmp.Or(waitFor, m.cfg.WaitFor) != fromMirror {
+	composing := traitsOf(r.projector()).composing
+	if composing == nil || len(ids) == 0 || cmp.Or(waitFor, m.cfg.WaitFor) != fromMirror {
 		return nil
 	}
 	return &mirrorRead{mirrorReader: m, reader: r, projector: composing, ids: ids, readSink: readSink}
@@ -113,7 +114,7 @@ func (r *mirrorRead) run(ctx context.Context, f Freshness, least event.Offset, a
 	if _, isProblem := errors.AsType[*Problem](err); err == nil || isProblem {
 		return got, err
 	}
-	return got, r.wait.problem(waiting, r.projector, r.want, got.pos, err)
+	return got, r.wait.problem(waiting, r.projector, r.want, r.last, got.pos, err)
 }
 
 // errNotAccepted means that no document was accepted in time.
@@ -153,81 +154,54 @@ var errLeftToSink = errors.New("the documents were not composed")
 
 // await waits until it has composed the documents, or until answered is closed, which may be nil. With orSink it also
 // ends when the watermark has reached r.want; the result then has only the position.
-func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <-chan struct{}) (readResult, error) {
-	progress, _ := r.projector.Watermark()
-	sink := func() readResult {
-		return readResult{pos: r.wait.position(r.projector, r.want.scope, progress), from: fromSink}
+func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <-chan struct{}) (got readResult, err error) {
+	if !orSink && r.refused {
+		return got, errLeftToSink
 	}
-	if orSink && r.want.reached(progress) {
-		return sink(), nil
+	rest := awaited{answered: answered}
+	first := r.want.check(r.projector)
+	if orSink && first.lack != lacksNothing && r.sinkMayArrive(waiting) {
+		rest.headStart = time.After(sinkHeadStart)
 	}
-	leave, err := r.wait.enter()
-	if err != nil {
-		return sink(), err
-	}
-	defer leave()
-	var hold <-chan time.Time // the sink's head start; nil when it is over
-	if orSink && r.sinkMayArrive(waiting) {
-		hold = time.After(sinkHeadStart)
-	}
-	var retry, moved <-chan struct{} // retry is not nil while the mirror must move before the next attempt
-	for interval := nudgeIntervalMin; ; {
-		switch progress, moved = r.projector.Watermark(); {
-		case orSink && r.want.reached(progress):
-			return sink(), nil
-		case !orSink && r.refused:
-			return sink(), errLeftToSink
-		}
-		next := r.nextStep(hold == nil && retry == nil, interval)
-		if !tryToSend(next.slots) { // a free slot is taken even if no time is left, as with wait=0s
-			select {
-			case next.slots <- struct{}{}:
-			case <-moved:
-				continue
-			case <-next.applied:
-				continue
-			case <-retry:
-				retry = nil
-				continue
-			case <-hold:
-				hold = nil
-				continue
-			case <-next.nudge:
-				interval = min(2*interval, nudgeIntervalMax)
-				continue
-			case <-answered:
-				return sink(), errLeftToSink
-			case <-waiting.Done():
-				return sink(), context.Cause(waiting)
+	r.last, err = r.wait.until(waiting, r.orMirror(first, rest, orSink), func(by wakeup) (_ awaited, err error) {
+		switch by {
+		case byHeadStart:
+			rest.headStart = nil
+		case byMirror:
+			rest.applied = nil
+		case bySlot:
+			_, rest.applied = r.mirror.Progress() // the mirror must move before the next attempt
+			if got, err = r.compose(ctx); err != nil || got.from != "" {
+				return awaited{}, err
 			}
 		}
-		_, retry = r.mirror.Progress()
-		if got, err := r.compose(ctx); err != nil || got.from != "" {
-			return got, err
+		if by == byAnswer || !orSink && r.refused {
+			err = errLeftToSink
 		}
+		return r.orMirror(r.want.check(r.projector), rest, orSink), err
+	})
+	if got.from == "" {
+		got = readResult{pos: r.wait.position(r.projector, r.want.scope, r.last.at), from: fromSink}
 	}
+	return got, err
 }
 
-// awaited has what a read waits for next. The other channels are nil.
-type awaited struct {
-	slots   chan<- struct{}  // if the mirror has reached the goal
-	applied <-chan struct{}  // if only the mirror's progress is missing
-	nudge   <-chan time.Time // when to ask for a keepalive again
-}
-
-// nextStep returns what a read waits for next. Unless that is a slot, it asks for a keepalive, because nothing else
-// moves the mirror and the watermark on a quiet source.
-func (r *mirrorRead) nextStep(mayCompose bool, interval time.Duration) (next awaited) {
-	if mayCompose && !r.refused {
-		at, changed := r.mirror.Progress()
-		if r.want.reached(at) {
-			return awaited{slots: r.slots}
-		}
-		next.applied = changed
+// orMirror adds to a, which the watermark lacks, what a read needs for composing. rest has the channels that are left
+// from earlier steps of the wait.
+func (r *mirrorRead) orMirror(a, rest awaited, orSink bool) awaited {
+	if !orSink {
+		a.lack = lacksDocuments
 	}
-	r.wait.source.RequestKeepalive()
-	next.nudge = time.After(interval)
-	return next
+	a.headStart, a.applied, a.answered = rest.headStart, rest.applied, rest.answered
+	if a.lack == lacksNothing || a.headStart != nil || a.applied != nil || r.refused {
+		return a
+	}
+	if inMirror := r.want.check(mirrored{r.mirror}); inMirror.lack == lacksNothing {
+		a.slots = r.slots
+	} else {
+		a.applied = inMirror.moved
+	}
+	return a
 }
 
 // tryToSend sends a value if that does not block, and reports whether it did.

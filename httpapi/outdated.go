@@ -19,8 +19,8 @@ var _ parkingProjector = (*projectors.Runner)(nil)
 
 // unwritten returns the documents that a projector could not write. Its error is a Problem.
 func (r *viewReader) unwritten(p Projector) (deadletter.Unwritten, error) {
-	parking, ok := p.(parkingProjector)
-	if !ok { // a view as of a moment lacks these documents, and has no older versions
+	parking := traitsOf(p).parking
+	if parking == nil { // a view as of a moment lacks these documents, and has no older versions
 		return deadletter.Unwritten{Count: p.Status().Parked}, nil
 	}
 	u, err := parking.Unwritten()

@@ -123,7 +123,7 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 	if already, ok := errors.AsType[*Problem](err); ok {
 		return already
 	}
-	_, frozen := p.(*Frozen)
+	frozen := traitsOf(p).frozen != nil
 	open, refused := errors.AsType[*projectors.OpenError](err)
 	switch {
 	case refused:

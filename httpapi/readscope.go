@@ -7,8 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -121,58 +121,34 @@ func (s readScope) isReplaced() bool {
 	return s.reader != nil && s.reader.views.own(s.reader.name()) != s.reader.view
 }
 
-// staleProjector is a Projector whose watermark does not cover all tenants. A *projectors.Runner is one.
-type staleProjector interface{ Stale() projectors.Stale }
-
-// staleTenant returns a tenant of the scope that the watermark does not cover, and reports whether one exists. A view
-// without tenants has the name "". Call it after Watermark.
-func (s readScope) staleTenant(p Projector) (string, bool) {
-	if vectors, ok := p.(byVectors); ok {
-		p = vectors.vectorProjector
+// trustOf returns how far the scope's documents can be trusted. Without mark the answer has no position, and without m
+// no doubts. p may be nil, too.
+func (s readScope) trustOf(p Projector, mark marked, m *mirror.Mirror) trust.Answer {
+	var facts trust.Projector
+	if mark != nil {
+		facts.Watermark = mark.Watermark
 	}
-	if partial, ok := p.(staleProjector); ok {
-		stale := partial.Stale().Branches
-		if i := slices.IndexFunc(stale, s.includes); i >= 0 {
-			return stale[i], true
+	t := traitsOf(p)
+	if t.pausing != nil {
+		facts.Pause = func() ([]string, time.Time) { return nil, t.pausing.PausedSince() }
+	}
+	if t.stale != nil {
+		facts.Tenants = func() trust.Tenants {
+			stale := t.stale.Stale()
+			return trust.Tenants{Stale: stale.Branches, Since: stale.Earliest(s.includes)}
 		}
 	}
-	return "", false
+	if t.defined != nil && m != nil {
+		facts.View = func() *views.View { return t.defined.Definition().View }
+	}
+	return trust.Of(facts, trust.Tables{Doubts: m}, s.tenants)
 }
 
 // currentAt returns at, or the earlier time since which the scope's documents are known to miss changes. Their position
 // then proves nothing: the stream continues without the changes of a table that was rewritten, replaced or unpublished.
 func (s readScope) currentAt(p Projector, m *mirror.Mirror, at time.Time) time.Time {
-	lower := func(since time.Time) {
-		if !since.IsZero() && since.Before(at) {
-			at = since
-		}
-	}
-	if pausing, ok := p.(interface{ PausedSince() time.Time }); ok {
-		lower(pausing.PausedSince())
-	}
-	if partial, ok := p.(staleProjector); ok {
-		lower(partial.Stale().Earliest(s.includes))
-	}
-	if defined, ok := p.(interface{ Definition() projectors.Definition }); ok {
-		for _, oid := range m.Doubted() {
-			d := m.Doubt(oid)
-			if slices.ContainsFunc(s.parts(defined.Definition().View), func(v *views.View) bool { return v.InDoubt(oid, d) }) {
-				lower(d.Noticed)
-			}
-		}
+	if since := s.trustOf(p, nil, m).Since; !since.IsZero() && since.Before(at) {
+		return since
 	}
 	return at
-}
-
-// parts returns the view, or the branches of the scope's tenants.
-func (s readScope) parts(v *views.View) (parts []*views.View) {
-	if s.tenants == nil {
-		return []*views.View{v}
-	}
-	for _, name := range s.tenants {
-		if branch := v.Tenant(name); branch != nil {
-			parts = append(parts, branch)
-		}
-	}
-	return parts
 }

@@ -26,8 +26,31 @@ func TestStaleDocumentsHoldAReachedToken(t *testing.T) {
 		{stale: []string{"a"}, read: []string{"b"}, want: true},
 	} {
 		g := goal{lsn: 1, scope: readScope{tenants: c.read}, projector: withStale{tenants: c.stale}}
-		if got := g.reached(mirror.Progress{LSN: 2}); got != c.want {
+		if got := g.check(fixedMark{LSN: 2}).lack == lacksNothing; got != c.want {
 			t.Errorf("reading %q while %q are stale: reached is %t", c.read, c.stale, got)
+		}
+	}
+}
+
+type fixedMark mirror.Progress
+
+func (m fixedMark) Watermark() (mirror.Progress, <-chan struct{}) { return mirror.Progress(m), nil }
+
+func TestWhatAGoalNeeds(t *testing.T) {
+	for _, c := range []struct {
+		goal goal
+		want lack
+	}{
+		{goal{lsn: 5, offset: 5}, lacksNothing},
+		{goal{lsn: 6, offset: 6}, lacksPosition},
+		{goal{lsn: 5, offset: 6}, lacksVersion},
+		{goal{confirmed: Confirmation{Floor: mirror.Progress{LSN: 6}}}, lacksPosition},
+		{goal{confirmed: Confirmation{Floor: mirror.Progress{Offset: 6}}}, lacksPosition},
+		{goal{lsn: 6, projector: withStale{tenants: []string{"a"}}}, lacksTenant},
+		{goal{projector: withStale{tenants: []string{""}}}, lacksPosition},
+	} {
+		if got := c.goal.check(fixedMark{LSN: 5, Offset: 5}).lack; got != c.want {
+			t.Errorf("%+v needs %d, want %d", c.goal, got, c.want)
 		}
 	}
 }

@@ -207,7 +207,7 @@ func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refus
 	}
 	p, err := s.views.projector(l.Projector)
 	if err == nil {
-		if r, ok := p.(Redriver); ok {
+		if r := traitsOf(p).redriver; r != nil {
 			if l.View == "" {
 				return r, "delivered again, with the later events of its key that wait for it", ""
 			}

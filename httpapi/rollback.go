@@ -54,7 +54,7 @@ func (s *viewRoutes) checkRollback(in *rollbackInput) error {
 		return nil
 	}
 	for sink, p := range v.projectors() {
-		if ruled, ok := p.(ruledProjector); ok && (in.Sink == "" || in.Sink == sink) {
+		if ruled := traitsOf(p).ruled; ruled != nil && (in.Sink == "" || in.Sink == sink) {
 			if err := ruled.CheckRollback(); err != nil {
 				return problem(codeConflict, "%v", err)
 			}

@@ -80,7 +80,7 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *
 		if shown >= in.MinRow || err != nil {
 			return doc, pos, err
 		}
-		if f, ok := projector.(*Frozen); ok {
+		if f := traitsOf(projector).frozen; f != nil {
 			return doc, pos, f.tooOld(pos, "version "+strconv.FormatInt(in.MinRow, 10)+" of the row")
 		}
 		if _, err = s.wait.await(waiting, projector, goal{offset: progress.Offset + 1}); err == nil {
@@ -95,7 +95,7 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *
 // rowProblem returns the problem of a request that waited in vain for a version of a row.
 func (s *documentRoutes) rowProblem(ctx context.Context, r *viewReader, in *getInput, shown int64, pos position, err error) error {
 	if !errors.Is(err, context.DeadlineExceeded) || len(r.projector().Status().Paused) > 0 {
-		return s.wait.problem(ctx, r.projector(), goal{}, pos, err)
+		return s.wait.problem(ctx, r.projector(), goal{}, goal{projector: r.projector()}.check(r.projector()), pos, err)
 	}
 	if shown == 0 {
 		return problem(codeTokenNotReached, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).at(pos).retryAfter(time.Second)

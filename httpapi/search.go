@@ -115,7 +115,7 @@ func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, scop
 		}
 	}
 	q.After = pos.offset
-	if _, elsewhere := sink.Projector.(Checkpointed); elsewhere {
+	if traitsOf(sink.Projector).checkpointed != nil {
 		q.After = pos.written
 	} else if q.After == 0 { // the watermark does not know its offset: show all that was written
 		q.After = s.journal.Head().Offset
@@ -130,7 +130,7 @@ func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, sco
 		return pos, badQuery("cursor", in.Cursor, "not a cursor of a search")
 	}
 	q.Cursor, pos.epoch = inner, s.cfg.Epoch
-	if f, ok := sink.Projector.(*Frozen); ok {
+	if f := traitsOf(sink.Projector).frozen; f != nil {
 		pos.asOf, pos.epoch = f.record.At, f.record.Epoch
 	}
 	if in.After == "" {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -18,7 +19,7 @@ type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
 	objects func() Objects          // has the projectors of events; may be nil
-	changed chan struct{}           // closed when the list is replaced; nil while no caller waits for that
+	changed broadcast.Signal        // notified when a view is added, replaced or removed
 
 	cfg    *Config
 	clock  *sourceClock    // nil in a reader of the sinks
@@ -76,20 +77,7 @@ func (s *servedViews) drop(name string) {
 // replace publishes a list. The caller holds mu.
 func (s *servedViews) replace(list []*View) {
 	s.list.Store(&list)
-	if s.changed != nil {
-		close(s.changed)
-		s.changed = nil
-	}
-}
-
-// nextChange returns a channel that is closed when a view is added, replaced or removed.
-func (s *servedViews) nextChange() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.changed == nil {
-		s.changed = make(chan struct{})
-	}
-	return s.changed
+	s.changed.Notify()
 }
 
 // get returns the view of a name, or nil.
@@ -172,7 +160,7 @@ func (s *servedViews) projector(name string) (Replayer, error) {
 	}
 	for _, v := range s.all() {
 		for _, p := range v.projectors() {
-			if f, ok := p.(*Frozen); ok && f.Status().Projector == name {
+			if f := traitsOf(p).frozen; f != nil && f.Status().Projector == name {
 				return nil, f.refusal("given events")
 			}
 		}

@@ -51,7 +51,7 @@ func readGuarded[T any](ctx context.Context, r *viewReader, p Projector, read fu
 		return none, err
 	}
 	result, err := read()
-	if remote, ok := p.(remoteProjector); ok {
+	if remote := traitsOf(p).remote; remote != nil {
 		if err := remote.StillLive(ctx); err != nil {
 			return none, err
 		}
@@ -71,8 +71,8 @@ func (r *viewReader) checkSink(ctx context.Context, p Projector) error {
 }
 
 func (r *viewReader) checkGenerations(p Projector) error {
-	switching, ok := p.(switchingProjector)
-	if !ok {
+	switching := traitsOf(p).switching
+	if switching == nil {
 		return nil
 	}
 	all, known := switching.Reachable()
@@ -114,8 +114,8 @@ func (r *viewReader) staleAfter() time.Duration {
 
 // checkAge returns a Problem if the documents of a projector are too old for the caller.
 func (r *viewReader) checkAge(ctx context.Context, p Projector) error {
-	remote, ok := p.(remoteProjector)
-	if !ok {
+	remote := traitsOf(p).remote
+	if remote == nil {
 		return r.checkPosition(ctx, p, func() pglogrepl.LSN {
 			progress, _ := p.Watermark()
 			return progress.LSN

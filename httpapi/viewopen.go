@@ -97,20 +97,8 @@ func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, n
 	return r, nil
 }
 
-// openWhole returns a view for a read that applies no rules, and therefore refuses restricted callers. what names the
-// read: "read sources", for example. Its error is a Problem.
-func (s *servedViews) openWhole(ctx context.Context, name, what string) (*View, error) {
-	if err := s.refuseRestricted(ctx, what); err != nil {
-		return nil, err
-	}
-	r, err := s.open(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	return r.view, nil
-}
-
-// refuseRestricted returns a Problem unless ctx has a principal with scopes.
+// refuseRestricted returns a Problem unless ctx has a principal with scopes. It guards the reads that apply no rules.
+// what names the read: "read sources", for example.
 func (s *servedViews) refuseRestricted(ctx context.Context, what string) error {
 	p, err := s.caller(ctx)
 	if err == nil && p.Restricted() && !sabotage.Off(sabotage.RuleWhole) {

@@ -17,8 +17,7 @@ import (
 )
 
 // viewReader reads one view for one caller. It is the only place that applies rules: every document for a restricted
-// caller passes admit. A read that has no method here gets its view from servedViews.openWhole, which refuses such
-// callers.
+// caller passes admit. A read that has no method here must call servedViews.refuseRestricted first.
 //
 // A restricted caller gets the same answer for a forbidden, a failed and a missing document.
 type viewReader struct {

@@ -220,7 +220,7 @@ func wantStatus(t *testing.T, what string, err error, status int) {
 func TestReadWithoutPrincipalIsRefused(t *testing.T) {
 	w := newRuledWorld(t, inMemory, nil)
 	wantStatus(t, "open", errorOf(w.server.views.open(t.Context(), "tickets")), http.StatusInternalServerError)
-	wantStatus(t, "openWhole", errorOf(w.server.views.openWhole(t.Context(), "tickets", "search")), http.StatusInternalServerError)
+	wantStatus(t, "refuseRestricted", w.server.views.refuseRestricted(t.Context(), "search"), http.StatusInternalServerError)
 	wantStatus(t, "list", errorOf(w.server.listViews(t.Context(), nil)), http.StatusInternalServerError)
 }
 

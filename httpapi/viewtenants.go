@@ -23,8 +23,8 @@ type goneTenants struct {
 // tenantsOf returns the tenants that a projector withholds. It reports false if it cannot tell. Only the holder of a
 // view knows their names.
 func tenantsOf(p Projector) (t goneTenants, known bool) {
-	tenants, ok := p.(tenantProjector)
-	if !ok {
+	tenants := traitsOf(p).tenants
+	if tenants == nil {
 		return t, true
 	}
 	t.Tenancy, t.gone, known = tenants.Tenants()

@@ -37,32 +37,6 @@ type waiter struct {
 	started      time.Time
 }
 
-// How often a waiting request asks for a keepalive when the watermark does not move. The reader merges the requests
-// that arrive while one is under way.
-const (
-	nudgeIntervalMin = time.Millisecond
-	nudgeIntervalMax = 100 * time.Millisecond
-)
-
-// goal is what a request waits for.
-type goal struct {
-	lsn    pglogrepl.LSN
-	offset event.Offset
-	xid    uint64 // that lsn stands for, or 0
-	bare   bool   // the token names no epoch
-
-	scope     readScope
-	projector Projector // may be nil
-	confirmed Confirmation
-}
-
-// reached reports whether a position that was just read satisfies the goal.
-func (g goal) reached(p mirror.Progress) bool {
-	floor := g.confirmed.Floor
-	_, stale := g.scope.staleTenant(g.projector)
-	return p.LSN >= max(g.lsn, floor.LSN) && p.Offset >= max(g.offset, floor.Offset) && !stale
-}
-
 // reach waits until the view shows what the request asks for, and returns the position that it shows then. Its error is
 // a Problem.
 func (w *waiter) reach(ctx context.Context, p Projector, scope readScope, f Freshness, minVersion event.Offset) (position, error) {
@@ -70,12 +44,12 @@ func (w *waiter) reach(ctx context.Context, p Projector, scope readScope, f Fres
 	if err != nil {
 		return position{}, err
 	}
-	if frozen, ok := p.(*Frozen); ok {
+	if frozen := traitsOf(p).frozen; frozen != nil {
 		ctx, cancel := context.WithTimeout(ctx, wait)
 		defer cancel()
 		return w.reachFrozen(ctx, frozen, f, minVersion)
 	}
-	if elsewhere, ok := p.(Checkpointed); ok {
+	if elsewhere := traitsOf(p).checkpointed; elsewhere != nil {
 		return w.reachCheckpointed(elsewhere, f.After != "" || minVersion != 0)
 	}
 	if f.After == "" && minVersion == 0 {
@@ -90,12 +64,12 @@ func (w *waiter) reach(ctx context.Context, p Projector, scope readScope, f Fres
 	if err != nil {
 		return position{}, err
 	}
-	progress, err := w.await(ctx, p, want)
-	pos := w.position(p, scope, progress)
+	last, err := w.await(ctx, p, want)
+	pos := w.position(p, scope, last.at)
 	if err == nil {
 		return pos, nil
 	}
-	return pos, w.problem(ctx, p, want, pos, err)
+	return pos, w.problem(ctx, p, want, last, pos, err)
 }
 
 // goalOf returns the confirmed goal of a token, which may be "", and an offset. Its error is a Problem.
@@ -108,8 +82,8 @@ func (w *waiter) goalOf(ctx context.Context, p Projector, scope readScope, after
 		return want, err
 	}
 	if err := w.confirm(ctx, p, &want); err != nil {
-		progress, _ := p.Watermark()
-		return want, w.problem(ctx, p, want, w.position(p, scope, progress), err)
+		last := want.check(p)
+		return want, w.problem(ctx, p, want, last, w.position(p, scope, last.at), err)
 	}
 	return want, nil
 }
@@ -160,56 +134,6 @@ func (w *waiter) reachFrozen(ctx context.Context, f *Frozen, fresh Freshness, mi
 	return pos, nil
 }
 
-// marked returns how far a projector is, with a channel that is closed when that changes.
-type marked interface {
-	Watermark() (mirror.Progress, <-chan struct{})
-}
-
-// errBusy means that too many requests wait.
-var errBusy = errors.New("too many requests are waiting")
-
-// enter counts a request as waiting until leave is called. It returns errBusy if too many wait.
-func (w *waiter) enter() (leave func(), err error) {
-	if !tryToSend(w.places) {
-		return nil, errBusy
-	}
-	began := time.Now()
-	return func() {
-		w.waited.Observe(time.Since(began).Seconds())
-		<-w.places
-	}, nil
-}
-
-// await waits until the watermark has reached the goal. Meanwhile it asks the source for keepalives: on a quiet source
-// nothing else moves the watermark.
-func (w *waiter) await(ctx context.Context, p marked, want goal) (mirror.Progress, error) {
-	progress, changed := p.Watermark()
-	if want.reached(progress) {
-		return progress, nil
-	}
-	leave, err := w.enter()
-	if err != nil {
-		return progress, err
-	}
-	defer leave()
-	interval := nudgeIntervalMin
-	timer := time.NewTimer(interval)
-	defer timer.Stop()
-	for !want.reached(progress) {
-		w.source.RequestKeepalive()
-		select {
-		case <-changed:
-		case <-timer.C:
-			interval = min(2*interval, nudgeIntervalMax)
-			timer.Reset(interval)
-		case <-ctx.Done():
-			return progress, context.Cause(ctx)
-		}
-		progress, changed = p.Watermark()
-	}
-	return progress, nil
-}
-
 // nudgeAge is how old the last keepalive may be before an answer asks for another one, which the next answer uses.
 const nudgeAge = 250 * time.Millisecond
 
@@ -217,7 +141,7 @@ const nudgeAge = 250 * time.Millisecond
 // the last keepalive was complete at the time of that keepalive; another one is as old as the oldest change that it has
 // not applied.
 func (w *waiter) position(p Projector, scope readScope, progress mirror.Progress) position {
-	if f, ok := p.(*Frozen); ok {
+	if f := traitsOf(p).frozen; f != nil {
 		return f.position()
 	}
 	heard, end := w.lastHeard()
@@ -245,12 +169,11 @@ func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
 	return stats.CurrentAt(), keepalive.WALEnd
 }
 
-// problem returns why a request waited in vain.
-func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos position, err error) error {
+// problem returns why a request waited in vain. last is the result of its wait.
+func (w *waiter) problem(ctx context.Context, p Projector, want goal, last awaited, pos position, err error) error {
 	status := p.Status()
 	refused := w.refusal(ctx, status, err)
 	const late = "view %s has not reached the position in time"
-	tenant, _ := want.scope.staleTenant(p)
 	switch held := want.confirmed; {
 	case refused != nil:
 	case held.Paused:
@@ -259,9 +182,9 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos positi
 		refused = pausedProblem(status.View, strings.Join(status.Paused, "; "))
 	case held.Hold != "" && !held.Early && w.source.Stats().HeldBy == "":
 		refused = problem(codeTokenNotReached, late+": %s", status.View, held.Hold)
-	case tenant != "":
-		refused = problem(codeTokenNotReached, late+": the documents of tenant %s are being written", status.View, tenant)
-	case want.lsn > pos.lsn || want.offset <= pos.offset:
+	case last.lack == lacksTenant:
+		refused = problem(codeTokenNotReached, late+": the documents of tenant %s are being written", status.View, last.tenant)
+	case last.lack != lacksVersion:
 		refused = problem(codeTokenNotReached, late, status.View)
 		if slots := w.source.Stats().HeldBy; slots != "" {
 			refused.Detail += ": Postgres holds changes back until the standby at slot " + slots + " has them"

@@ -22,8 +22,8 @@ func (p byVectors) Watermark() (mirror.Progress, <-chan struct{}) { return p.Vec
 
 // reachVectors waits until the vectors reflect the token of a request. The documents then do, too. Its error is a Problem.
 func (w *waiter) reachVectors(ctx context.Context, p Projector, scope readScope, f Freshness) error {
-	keeper, ok := p.(vectorProjector)
-	if !ok {
+	keeper := traitsOf(p).vectors
+	if keeper == nil {
 		return problem(codeInvalidRequest, "vectors=wait: the vectors of this view do not follow the source; leave it out")
 	}
 	_, err := w.reach(ctx, byVectors{keeper}, scope, f, 0)

@@ -1,0 +1,168 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/trust"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// goal is what a request waits for.
+type goal struct {
+	lsn    pglogrepl.LSN
+	offset event.Offset
+	xid    uint64 // that lsn stands for, or 0
+	bare   bool   // the token names no epoch
+
+	scope     readScope
+	projector Projector // may be nil
+	confirmed Confirmation
+}
+
+// marked returns how far a projector is, with a channel that is closed when that changes.
+type marked interface {
+	Watermark() (mirror.Progress, <-chan struct{})
+}
+
+// lack is a kind of thing that a request waits for.
+type lack int
+
+const (
+	lacksNothing      lack = iota
+	lacksConfirmation      // goal.confirmed has the reason
+	lacksTenant            // its documents are stale
+	lacksPosition          // that of the token, or the floor
+	lacksVersion           // the goal's offset
+	lacksDocuments         // the sink has the position, but has not answered
+)
+
+// awaited is what a request waits for, with the channels that may end the wait. Any of them may be nil.
+type awaited struct {
+	lack   lack
+	tenant string          // for lacksTenant
+	at     mirror.Progress // the position that was reached
+
+	moved <-chan struct{} // at has changed
+
+	// These are for reads from the mirror.
+	applied   <-chan struct{}  // the mirror has moved
+	headStart <-chan time.Time // that of the sink is over
+	slots     chan<- struct{}  // a send takes a slot for composing
+	answered  <-chan struct{}  // the sink has answered
+}
+
+// check returns what a watermark lacks of the goal.
+func (g goal) check(mark marked) awaited {
+	answer, floor := g.scope.trustOf(g.projector, mark, nil), g.confirmed.Floor
+	a := awaited{at: answer.Position, moved: answer.Changed}
+	switch stale, isStale := answer.Reason(trust.Stale); {
+	case stale.Tenant != "":
+		a.lack, a.tenant = lacksTenant, stale.Tenant
+	case a.at.LSN >= g.lsn && a.at.Offset < g.offset:
+		a.lack = lacksVersion
+	case isStale || a.at.LSN < max(g.lsn, floor.LSN) || a.at.Offset < floor.Offset:
+		a.lack = lacksPosition
+	}
+	return a
+}
+
+// await waits until a watermark has reached the goal.
+func (w *waiter) await(ctx context.Context, mark marked, want goal) (awaited, error) {
+	return w.until(ctx, want.check(mark), func(wakeup) (awaited, error) { return want.check(mark), nil })
+}
+
+// wakeup is why a waiting request continues.
+type wakeup int
+
+const (
+	byWatermark wakeup = iota
+	byInterval
+	byMirror
+	byHeadStart
+	bySlot // the request has taken it
+	byAnswer
+)
+
+// How often a waiting request asks for a keepalive when the watermark does not move. The reader merges the requests
+// that arrive while one is under way.
+const (
+	nudgeIntervalMin = time.Millisecond
+	nudgeIntervalMax = 100 * time.Millisecond
+)
+
+// until is the wait of a read. While a lacks something, it blocks, and gets another a from next. With an error
+// it returns what it was waiting for. Meanwhile it asks for keepalives, because nothing else moves the mirror and the
+// watermarks on a quiet source.
+func (w *waiter) until(ctx context.Context, a awaited, next func(wakeup) (awaited, error)) (awaited, error) {
+	if a.lack == lacksNothing {
+		return a, nil
+	}
+	leave, err := w.enter()
+	if err != nil {
+		return a, err
+	}
+	defer leave()
+	interval := nudgeIntervalMin
+	timer := time.NewTimer(interval)
+	defer timer.Stop()
+	for err == nil && a.lack != lacksNothing {
+		if a.slots == nil {
+			w.source.RequestKeepalive()
+		}
+		by, ok := a.block(ctx, timer.C)
+		if !ok {
+			return a, context.Cause(ctx)
+		}
+		if a, err = next(by); by == byInterval {
+			interval = min(2*interval, nudgeIntervalMax)
+			timer.Reset(interval)
+		}
+	}
+	return a, err
+}
+
+// block returns the next wakeup. It reports false if ctx ends first.
+func (a awaited) block(ctx context.Context, interval <-chan time.Time) (wakeup, bool) {
+	if tryToSend(a.slots) { // a free slot is taken even if no time is left, as with wait=0s
+		return bySlot, true
+	}
+	if a.slots != nil {
+		interval = nil // the request keeps its place in the queue
+	}
+	select {
+	case <-a.moved:
+		return byWatermark, true
+	case <-interval:
+		return byInterval, true
+	case <-a.applied:
+		return byMirror, true
+	case <-a.headStart:
+		return byHeadStart, true
+	case a.slots <- struct{}{}:
+		return bySlot, true
+	case <-a.answered:
+		return byAnswer, true
+	case <-ctx.Done():
+		return 0, false
+	}
+}
+
+// errBusy means that too many requests wait.
+var errBusy = errors.New("too many requests are waiting")
+
+// enter counts a request as waiting until leave is called. It returns errBusy if too many wait.
+func (w *waiter) enter() (leave func(), err error) {
+	if !tryToSend(w.places) {
+		return nil, errBusy
+	}
+	began := time.Now()
+	return func() {
+		w.waited.Observe(time.Since(began).Seconds())
+		<-w.places
+	}, nil
+}

@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"time"
+
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// traits has what a projector offers beyond the released interfaces, which cannot get further methods. A field is nil
+// if the projector lacks that trait.
+type traits struct {
+	// Of a view as of a moment:
+	frozen *Frozen
+
+	// Of a view that runs in another process:
+	checkpointed Checkpointed
+	remote       remoteProjector
+
+	// Of a projector that runs here:
+	marked    marked
+	stale     staleProjector
+	pausing   pausingProjector
+	defined   definedProjector
+	composing composingProjector
+	live      liveProjector
+	parking   parkingProjector
+	redriver  Redriver
+	ruled     ruledProjector
+	vectors   vectorProjector
+
+	// Of both of these:
+	switching switchingProjector
+	tenants   tenantProjector
+}
+
+type (
+	staleProjector   interface{ Stale() projectors.Stale }
+	pausingProjector interface{ PausedSince() time.Time }
+	definedProjector interface{ Definition() projectors.Definition }
+)
+
+// traitsOf is the only place that asks for the type of a projector. p may be nil.
+func traitsOf(p Replayer) (t traits) {
+	if v, ok := p.(byVectors); ok {
+		return traits{marked: v, stale: traitsOf(v.vectorProjector).stale}
+	}
+	t.frozen, _ = p.(*Frozen)
+	t.checkpointed, _ = p.(Checkpointed)
+	t.remote, _ = p.(remoteProjector)
+	t.marked, _ = p.(marked)
+	t.stale, _ = p.(staleProjector)
+	t.pausing, _ = p.(pausingProjector)
+	t.defined, _ = p.(definedProjector)
+	t.composing, _ = p.(composingProjector)
+	t.live, _ = p.(liveProjector)
+	t.parking, _ = p.(parkingProjector)
+	t.redriver, _ = p.(Redriver)
+	t.ruled, _ = p.(ruledProjector)
+	t.vectors, _ = p.(vectorProjector)
+	t.switching, _ = p.(switchingProjector)
+	t.tenants, _ = p.(tenantProjector)
+	return t
+}
