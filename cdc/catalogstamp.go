@@ -3,7 +3,6 @@ package cdc
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -24,7 +23,7 @@ const readsPerChange = 2
 
 // unchanged reports whether the result of the caller's last full read is still valid. parts has the rows of the
 // catalog on which that result depends.
-func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []string) (bool, error) {
+func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []catalogRows) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	if s.conn != conn {
@@ -50,32 +49,16 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []st
 	return s.reads >= readsPerChange, nil
 }
 
-var (
-	// identityRows lists catalog rows. One changes when a published table becomes unwritable. A column can cause that
-	// only by being added, which changes its table's row, or by being dropped together with an index.
-	identityRows = []string{
-		`tables`, `pg_inherits`, `pg_publication`, `pg_publication_rel`,
-		`pg_index WHERE (indisprimary OR indisreplident) AND indrelid IN (SELECT oid FROM tables)`,
-	}
-	// shapeRows has the rows on which shapes, and the right to publish their tables, depend.
-	shapeRows = append([]string{
-		`schemas`, `pg_enum`, `pg_auth_members`,
-		`pg_attribute WHERE attnum > 0 AND attrelid IN (SELECT oid FROM tables)`,
-		`pg_type WHERE typnamespace IN (SELECT oid FROM schemas)`,
-	}, identityRows...)
-)
-
 // digestQuery returns a query whose result changes with every row of the parts. A row that is written gets a new xmin;
 // VACUUM and ANALYZE change none. Temporary tables are left out, because some applications create them all the time.
-func digestQuery(version int, parts []string) string {
-	if version >= 150000 {
-		parts = append(slices.Clip(parts), `pg_publication_namespace`)
-	}
+func digestQuery(version int, parts []catalogRows) string {
 	sql := `WITH tables AS (SELECT oid, xmin FROM pg_class WHERE relkind IN ('r', 'p', 'f', 'c', 'v') AND relpersistence <> 't'),
 		     schemas AS (SELECT oid, xmin FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%temp\_%')
 		SELECT ROW((SELECT ROW(rolsuper, rolinherit) FROM pg_roles WHERE rolname = current_user)`
-	for _, from := range parts {
-		sql += `, (SELECT sum(hashtextextended(xmin::text, n)) FROM (SELECT xmin, count(*) AS n FROM ` + from + ` GROUP BY xmin) x)`
+	for _, rows := range parts {
+		if version >= rows.since {
+			sql += `, (SELECT sum(hashtextextended(xmin::text, n)) FROM (SELECT xmin, count(*) AS n FROM ` + rows.all + ` GROUP BY xmin) x)`
+		}
 	}
 	return sql + `)::text`
 }

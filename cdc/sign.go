@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -38,24 +39,18 @@ func (s *Signs) sumOf(sign *Sign) int64 {
 }
 
 // signQuery returns the query of a Moment, of a hash of the publication $1, and of hashes of the rows of the objects $2.
-// It reads only catalogs, and so locks no other table. Each row that it reads must be among shapeRows.
+// It reads only catalogs, and so locks no other table.
 func signQuery(version int) string {
-	bySchema := ""
-	if version >= 150000 {
-		bySchema = `UNION ALL SELECT pnnspid, xmin::text FROM pg_publication_namespace WHERE pnnspid = ANY($2)`
+	var queries []string
+	for _, rows := range shapeRows {
+		if rows.sign != "" && version >= rows.since {
+			queries = append(queries, rows.sign)
+		}
 	}
 	return `SELECT ` + momentColumns + `,
 	       coalesce((SELECT hashtextextended(xmin::text, 0) FROM pg_publication WHERE pubname = $1), 0), objects, hashes
 	  FROM pg_current_snapshot() s, (SELECT array_agg(o) AS objects, array_agg(hashtextextended(written, 0)) AS hashes FROM (
-	       SELECT oid, xmin::text FROM pg_class WHERE oid = ANY($2::oid[])
-	       UNION ALL SELECT oid, xmin::text FROM pg_namespace WHERE oid = ANY($2)
-	       UNION ALL SELECT attrelid, xmin::text FROM pg_attribute WHERE attrelid = ANY($2) AND attnum > 0
-	       UNION ALL SELECT indrelid, xmin::text FROM pg_index WHERE indrelid = ANY($2) AND (indisprimary OR indisreplident)
-	       UNION ALL SELECT enumtypid, xmin::text FROM pg_enum WHERE enumtypid = ANY($2)
-	       UNION ALL SELECT prrelid, xmin::text FROM pg_publication_rel WHERE prrelid = ANY($2)
-	       UNION ALL SELECT inhparent, concat(xmin, ' ', (SELECT c.xmin FROM pg_class c WHERE c.oid = inhrelid))
-	                   FROM pg_inherits WHERE inhparent = ANY($2)
-	       ` + bySchema + `) r(o, written)) found`
+	       ` + strings.Join(queries, " UNION ALL ") + `) r(o, written)) found`
 }
 
 // querySigns reads the present state of the rows that signs summarize.
