@@ -3,14 +3,13 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -83,11 +82,7 @@ func (c *compiler) acceptNext(ctx context.Context, v *views.View) error {
 // storeAcceptance stores the definitions that a view is composed with. In a running daemon, the caller holds lockViews.
 func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptance) error {
 	if !c.state.get().view(view).accepted.equal(a) {
-		text, err := json.Marshal(a)
-		if err == nil {
-			err = c.stores.Control.Put(ctx, keyAccepted+view, text)
-		}
-		if err != nil {
+		if err := jsonrecord.Write(ctx, c.stores.Control, keyAccepted+view, a); err != nil {
 			return fmt.Errorf("write which tables view %s is made of: %w", view, err)
 		}
 	}
@@ -100,14 +95,10 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 // readAcceptances returns what is stored, by name of view.
 func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
 	accepted := map[string]acceptance{}
-	err := c.stores.Control.List(ctx, keyAccepted, func(key string, value []byte) error {
-		var a acceptance
-		if err := json.Unmarshal(value, &a); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
+	err := jsonrecord.Each(ctx, c.stores.Control, keyAccepted, jsonrecord.First, func(view string, a *acceptance) error {
 		a.Source = views.RepairSource(a.Source)
 		a.Rejected.Names = follow.WithoutReusedOIDs(a.Rejected.Names, c.stores.Registry)
-		accepted[strings.TrimPrefix(key, keyAccepted)] = a
+		accepted[view] = *a
 		return nil
 	})
 	return accepted, err

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -68,31 +68,21 @@ func (r *reconciler) repairJoins(now *state) (due []step) {
 
 // begin reads the record, or stores the first one.
 func (j *joinRepair) begin(ctx context.Context) error {
-	text, found, err := j.stores.Control.Get(ctx, keyJoinRepair)
-	if err == nil && !found {
-		return j.store(ctx, joinRepairRecord{Format: joinRepairFormat, Since: time.Now().UTC()})
-	}
 	var record joinRepairRecord
-	if err == nil {
-		err = json.Unmarshal(text, &record)
-	}
+	found, err := jsonrecord.Read(ctx, j.stores.Control, keyJoinRepair, joinRepairFormat, &record)
 	if err != nil {
-		return fmt.Errorf("read %s: %w", keyJoinRepair, err)
+		return err
 	}
-	if record.Format != joinRepairFormat {
-		return fmt.Errorf("read %s: it has format %d, and this version reads %d", keyJoinRepair, record.Format, joinRepairFormat)
+	if !found {
+		return j.store(ctx, joinRepairRecord{Format: joinRepairFormat, Since: time.Now().UTC()})
 	}
 	j.record.Store(&record)
 	return nil
 }
 
 func (j *joinRepair) store(ctx context.Context, record joinRepairRecord) error {
-	text, err := json.Marshal(record)
-	if err == nil {
-		err = j.stores.Control.Put(ctx, keyJoinRepair, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", keyJoinRepair, err)
+	if err := jsonrecord.Write(ctx, j.stores.Control, keyJoinRepair, record); err != nil {
+		return err
 	}
 	j.record.Store(&record)
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
@@ -45,16 +46,8 @@ const intentFormat = 1
 // readIntents returns the stored intents by the names of their objects.
 func readIntents(ctx context.Context, store control.Store) (map[string]objectIntent, error) {
 	all := map[string]objectIntent{}
-	err := store.List(ctx, objectIntents, func(key string, value []byte) error {
-		var stored storedIntent
-		err := json.Unmarshal(value, &stored)
-		if stored.Format > intentFormat {
-			return fmt.Errorf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one", key, stored.Format, intentFormat)
-		}
-		if err != nil {
-			return fmt.Errorf("read %s: %w", key, err)
-		}
-		all[strings.TrimPrefix(key, objectIntents)] = stored.objectIntent
+	err := jsonrecord.Each(ctx, store, objectIntents, intentFormat, func(name string, stored *storedIntent) error {
+		all[name] = stored.objectIntent
 		return nil
 	})
 	return all, err

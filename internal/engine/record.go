@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/shared"
@@ -41,14 +42,7 @@ func ReadRecord(ctx context.Context, store control.Store) (*plan.Deployment, err
 
 func readStoredRecord(ctx context.Context, store control.Store) (*storedRecord, error) {
 	d := &storedRecord{}
-	text, ok, err := store.Get(ctx, keyDeployed)
-	if err != nil {
-		return nil, fmt.Errorf("read what is deployed: %w", err)
-	}
-	if !ok {
-		return d, nil
-	}
-	if err := json.Unmarshal(text, d); err != nil {
+	if _, err := jsonrecord.Read(ctx, store, keyDeployed, jsonrecord.First, d); err != nil {
 		return nil, fmt.Errorf("read what is deployed: %w", err)
 	}
 	return d, nil
