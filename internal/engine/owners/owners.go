@@ -1,9 +1,11 @@
-package engine
+// Package owners finds views whose names another deployment or program uses in a sink.
+package owners
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -21,17 +23,17 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// CheckOwners returns a problem for each view whose name another deployment or program uses in one of its sinks, and
+// Check returns a problem for each view whose name another deployment or program uses in one of its sinks, and
 // one for the copies that a dump has brought. It does not compare the owners of projectors for which follows returns
 // true. It leaves out sinks that do not answer, which other checks report.
-func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) []kind.Problem {
+func Check(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) []kind.Problem {
 	if cfg.Postgres != nil && cfg.Postgres.URL.IsZero() || cfg.Redis != nil && cfg.Redis.URL.IsZero() ||
 		cfg.Elasticsearch != nil && cfg.Elasticsearch.URL.IsZero() {
 		return nil // a problem of the configuration
 	}
 	var open sinks.Set
 	defer open.Close()
-	if open.Open(cfg, Quiet) != nil {
+	if open.Open(cfg, slog.New(slog.DiscardHandler)) != nil {
 		return nil
 	}
 	c := ownerCheck{follows: follows, names: sync.OnceValues(func() ([]string, error) { return deploymentNames(ctx, cfg) })}
@@ -52,7 +54,7 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 	return c.problems
 }
 
-// ownerCheck collects the problems of CheckOwners.
+// ownerCheck collects the problems of Check.
 type ownerCheck struct {
 	follows  func(projector string) bool
 	names    func() ([]string, error) // of the deployment
