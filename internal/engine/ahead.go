@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -148,7 +149,7 @@ func (w waitingFiles) tablesBeside(configured []string, now *state) []string {
 }
 
 // releaseKept leaves the tables of keepTables to releaseTables when all views have switched.
-func releaseKept(r *reconciler, now *state) []step {
+func releaseKept(r *reconciler, now *state) []schedule.Step {
 	due := func(s *state) bool {
 		return len(s.tables.kept) > 0 && s.tables.current != nil &&
 			!slices.ContainsFunc(s.views, func(v deployedView) bool { return v.standsIn() || v.switching != nil })
@@ -156,7 +157,7 @@ func releaseKept(r *reconciler, now *state) []step {
 	if !due(now) {
 		return nil
 	}
-	return []step{{name: "release kept tables", locks: []string{lockViews}, run: func(context.Context) error {
+	return []schedule.Step{{Name: "release kept tables", Locks: []string{lockViews}, Run: func(context.Context) error {
 		r.state.update(func(next *state) {
 			if due(next) {
 				next.tables.names, next.tables.kept = next.tables.current, nil
@@ -168,10 +169,10 @@ func releaseKept(r *reconciler, now *state) []step {
 
 // compileAhead makes the files that were ahead of their migrations the wanted views as soon as they can be compiled.
 // Without views.auto_rebuild, that needs an apply.
-func compileAhead(r *reconciler, now *state) (due []step) {
+func compileAhead(r *reconciler, now *state) (due []schedule.Step) {
 	for _, v := range now.filter(func(v deployedView) bool { return v.isUntried(r.cfg, now.tables) }) {
 		ahead := v.ahead
-		due = append(due, step{name: "compile file of " + v.name, locks: []string{lockViews}, run: func(context.Context) error {
+		due = append(due, schedule.Step{Name: "compile file of " + v.name, Locks: []string{lockViews}, Run: func(context.Context) error {
 			defer r.pauses.update()
 			list, err := r.compiler.compileViews(withPrecedents(now, r.stores.Registry, ahead.File), now.tables.of(now.tables.names))
 			err = cmp.Or(err, checkEmbeddings(cmp.Or(now.config, r.cfg), r.stores.Registry, list))

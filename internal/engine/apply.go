@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -20,7 +21,7 @@ import (
 // look at the present state. objectSet.setTarget has set the target of objects before.
 func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progress *applyProgress) error {
 	r.state.update(func(next *state) { next.applying = true })
-	defer r.steps.wake()
+	defer r.steps.Wake()
 	defer r.state.update(func(next *state) {
 		next.applying = false
 		for _, v := range next.views {
@@ -30,7 +31,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	defer progress.update()
 
 	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
-	err := progress.await(ctx, request{step: step{name: "capture tables", locks: []string{lockTables}, run: func(ctx context.Context) error {
+	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "capture tables", Locks: []string{lockTables}, Run: func(ctx context.Context) error {
 		if err := r.runners.recordRules(ctx, false); err != nil {
 			return err
 		}
@@ -43,7 +44,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 		progress.set(kindTable, plan.Add, httpapi.StepFailed, err.Error())
 		return err
 	}
-	err = progress.await(ctx, request{step: step{name: "set target", locks: []string{lockViews}, run: func(ctx context.Context) error {
+	err = progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "set target", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return r.setTarget(ctx, t, o)
 	}}})
 	if err != nil {
@@ -85,7 +86,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 		}
 	}
 	sinks := r.stores.Sinks.Names()
-	r.steps.forgetResults()
+	r.steps.ForgetResults()
 	r.state.update(func(next *state) {
 		next.tables.names, next.tables.configured, next.keepData = follow.Union(t.names, t.awaited), t.sinks.Source.Tables, o.KeepData
 		next.tables.current, next.tables.awaited = nil, t.awaited
@@ -127,7 +128,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 // awaitTarget waits until no step is due, the new tables are loaded, and the new projectors have documents. It returns
 // the errors of the steps and projectors that have failed. It keeps waiting for a step that is only blocked.
 func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) error {
-	idle := request{step: step{name: "await target", run: func(context.Context) error { return nil }}, whenIdle: true}
+	idle := schedule.Request{Step: schedule.Step{Name: "await target", Run: func(context.Context) error { return nil }}, WhenIdle: true}
 	tick := time.NewTicker(progress.every)
 	defer tick.Stop()
 	// The end of a first build can make more steps due, so the last wait begins after it.
@@ -136,7 +137,7 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 			return err
 		}
 		filling, err := progress.filling()
-		failures := r.steps.failures()
+		failures := r.steps.Failures()
 		if len(progress.plan.Waiting) > 0 {
 			delete(failures, stepCompile) // the plan has named the views that do not fit
 		}
@@ -164,7 +165,7 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 func (r *reconciler) finishApply(ctx context.Context, progress *applyProgress) error {
 	progress.set(kindTable, plan.Remove, httpapi.StepRunning, "")
 	note := ""
-	err := progress.await(ctx, request{step: step{name: "finish apply", locks: []string{lockTables}, run: func(ctx context.Context) (err error) {
+	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "finish apply", Locks: []string{lockTables}, Run: func(ctx context.Context) (err error) {
 		note, err = r.release(ctx)
 		return errors.Join(err, r.recorder.record(ctx))
 	}}})

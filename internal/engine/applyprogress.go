@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -27,7 +28,7 @@ const (
 type applyProgress struct {
 	stores  *stores.Stores
 	state   *stateStore
-	steps   *scheduler
+	steps   *schedule.Scheduler
 	plan    *plan.Plan
 	list    []httpapi.Step // one for each part of the plan; those of plan.Tables come first
 	earlier []*runner      // the projectors before the apply
@@ -72,8 +73,8 @@ func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatu
 }
 
 // await submits a request and reports the progress until the request has ended.
-func (a *applyProgress) await(ctx context.Context, q request) error {
-	done := a.steps.submit(q)
+func (a *applyProgress) await(ctx context.Context, q schedule.Request) error {
+	done := a.steps.Submit(q)
 	tick := time.NewTicker(a.every)
 	defer tick.Stop()
 	for {
@@ -99,7 +100,7 @@ func (a *applyProgress) set(kind string, action plan.Action, state httpapi.StepS
 
 // update reports the present progress.
 func (a *applyProgress) update() {
-	now, failures := a.state.get(), a.steps.failures()
+	now, failures := a.state.get(), a.steps.Failures()
 	for i := range a.list {
 		switch s := &a.list[i]; {
 		case s.Kind == kindObject:
@@ -161,7 +162,7 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 		}
 		setStep(s, build != nil, p.announced.Load(), cmp.Or(failures[buildName(s.Subject)], a.failedFirstBuild(p)))
 	default:
-		building, v := p.Status().Build != nil || a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name())
+		building, v := p.Status().Build != nil || a.steps.IsRunning(buildName(s.Subject)), now.view(p.view().Name())
 		done := !building && v.wanted != nil && !v.needsBuild(p)
 		if count := p.built.Load(); count != nil && (building || done) {
 			s.Done, s.Total = count.done, count.total
@@ -203,7 +204,7 @@ func (a *applyProgress) filling() (bool, error) {
 		return true, nil
 	}
 	var errs []error
-	failures := a.steps.failures()
+	failures := a.steps.Failures()
 	for _, p := range a.state.get().projectors() {
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }
 		state := p.ownStatus().State
@@ -225,7 +226,7 @@ func (a *applyProgress) filling() (bool, error) {
 // failedFirstBuild returns the error that has stopped an added projector before it had documents. It returns nil if
 // the projector has not failed. It also returns nil while another build is due or running.
 func (a *applyProgress) failedFirstBuild(p *runner) error {
-	if !p.filling() || p.again.Load() || a.steps.isRunning(buildName(p.Name())) {
+	if !p.filling() || p.again.Load() || a.steps.IsRunning(buildName(p.Name())) {
 		return nil
 	}
 	return failedOwnBuild(p)

@@ -121,7 +121,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	a := &begunApply{t, p, o, file}
 	change := n.changeOf(a)
 	change.Begin = func(ctx context.Context) error {
-		defer n.reconciler.steps.wake()
+		defer n.reconciler.steps.Wake()
 		err := n.begin(ctx, t, p)
 		if err == nil && !capture.SameExclusions(n.cfg, t.sinks) {
 			n.options.carried.Store(a)

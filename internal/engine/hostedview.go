@@ -230,7 +230,7 @@ func (v *hostedView) publish(list []*runner) {
 	for _, p := range was {
 		p.removed.Store(true) // this cancels a rebuild
 	}
-	v.host.runners.steps.wake()
+	v.host.runners.steps.Wake()
 }
 
 // watch returns when the view must return to the leader.

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -44,23 +45,23 @@ type joinRepairRecord struct {
 }
 
 // repairJoins repairs the live generations. A kept one is repaired when a rollback has made it live.
-func (r *reconciler) repairJoins(now *state) (due []step) {
+func (r *reconciler) repairJoins(now *state) (due []schedule.Step) {
 	j := r.joinRepair
 	if _, mixed := r.placer.otherVersion(); mixed {
 		return nil // that node may still write through a stale index
 	}
 	if j.record.Load() == nil {
-		return []step{{name: "begin join repair", locks: []string{lockJoinRepair}, background: true, run: j.begin}}
+		return []schedule.Step{{Name: "begin join repair", Locks: []string{lockJoinRepair}, Background: true, Run: j.begin}}
 	}
 	for _, p := range now.projectors() {
 		generation := j.due(p)
 		if generation == "" || !p.duty.held() || p.Runner.Status().State != projectors.StateRunning {
 			continue
 		}
-		due = append(due, step{
-			name: "repair joins of " + p.Name(), locks: []string{lockJoinRepair}, pause: buildPause, background: true,
-			obsolete: func() bool { return p.removed.Load() || !p.duty.held() || j.due(p) != generation },
-			run:      func(ctx context.Context) error { return j.repair(ctx, p, generation) },
+		due = append(due, schedule.Step{
+			Name: "repair joins of " + p.Name(), Locks: []string{lockJoinRepair}, Pause: buildPause, Background: true,
+			Obsolete: func() bool { return p.removed.Load() || !p.duty.held() || j.due(p) != generation },
+			Run:      func(ctx context.Context) error { return j.repair(ctx, p, generation) },
 		})
 	}
 	return due

@@ -56,7 +56,7 @@ func (w *leaderWatch) run(ctx context.Context) {
 		roster := w.member.Roster()
 		w.needs.Store(uint64(w.daemon.stores.Mirror.DurableOffset()))
 		if !slices.Equal(roster.Duties, known.Duties) || !slices.EqualFunc(roster.Nodes, known.Nodes, sameAvailability) {
-			w.daemon.reconciler.steps.wake()
+			w.daemon.reconciler.steps.Wake()
 		}
 		known = roster
 		// Without heartbeats, or after the process was stopped, neither the roster nor the times are reliable.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -72,7 +73,7 @@ func (s *links) of(other cluster.Node) link {
 func instructName(node string) string { return "instruct node " + node }
 
 // due returns a step for each follower that has or had views, or is preferred for one.
-func (s *links) due(roster cluster.Roster) (due []step) {
+func (s *links) due(roster cluster.Roster) (due []schedule.Step) {
 	p := s.placer
 	preferred := slices.Collect(maps.Values(p.placement()))
 	for _, other := range roster.Nodes {
@@ -80,9 +81,9 @@ func (s *links) due(roster cluster.Roster) (due []step) {
 		if other.Name == p.name || !other.Alive || !holds && !slices.Contains(preferred, other.Name) && len(s.of(other).report.Views) == 0 {
 			continue
 		}
-		due = append(due, step{
-			name: instructName(other.Name), periodic: true, background: true, pause: instructEvery,
-			run: func(ctx context.Context) error { return s.instruct(ctx, other) },
+		due = append(due, schedule.Step{
+			Name: instructName(other.Name), Periodic: true, Background: true, Pause: instructEvery,
+			Run: func(ctx context.Context) error { return s.instruct(ctx, other) },
 		})
 	}
 	return due

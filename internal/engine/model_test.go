@@ -316,12 +316,12 @@ func (p *modelDaemon) await(condition func() error) {
 	defer tick.Stop()
 	for err := condition(); err != nil && p.ctx.Err() == nil; err = condition() {
 		p.capture.Look()
-		p.steps.endPauses()
-		p.steps.wake()
+		p.steps.EndPauses()
+		p.steps.Wake()
 		select {
 		case <-tick.C:
 		case <-deadline:
-			p.model.t.Fatalf("not within a minute: %v; failures: %v", err, p.steps.failures())
+			p.model.t.Fatalf("not within a minute: %v; failures: %v", err, p.steps.Failures())
 		}
 	}
 }

@@ -157,7 +157,7 @@ func (m *consumerModel) begin(p *modelDaemon, t modelConsumers, o plan.Options) 
 	if err != nil {
 		return err
 	}
-	defer p.steps.wake()
+	defer p.steps.Wake()
 	return p.host.objects.setTarget(p.ctx, cfg, wanted, o.KeepData, strings.Split(o.DeleteBacklogs, ",")...)
 }
 

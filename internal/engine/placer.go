@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -62,7 +63,7 @@ func dutyLock(view string) string { return "duty " + view }
 func (p *placer) placement() map[string]string { return p.settings.get().stored.Target.Placement }
 
 // due returns the steps that move the duties of views, and those that instruct other nodes.
-func (p *placer) due(now *state) (due []step) {
+func (p *placer) due(now *state) (due []schedule.Step) {
 	roster, needed := p.member.Roster(), map[string]bool{}
 	for _, left := range now.removed {
 		needed[left.View] = true
@@ -79,14 +80,14 @@ func (p *placer) due(now *state) (due []step) {
 				due = append(due, p.giveStep(v, versionOf(v, now.tables).key(), to))
 			}
 		case to == "" || !p.isWith(roster.Duty(cluster.ViewDuty(name)), name, to):
-			due = append(due, step{name: "take view " + name, locks: []string{dutyLock(name)}, run: func(ctx context.Context) error {
+			due = append(due, schedule.Step{Name: "take view " + name, Locks: []string{dutyLock(name)}, Run: func(ctx context.Context) error {
 				return p.take(ctx, name, to)
 			}})
 		}
 	}
 	for _, d := range roster.Duties {
 		if name, ok := strings.CutPrefix(d.Name, cluster.ViewDuty("")); ok && d.Node != "" && !needed[name] {
-			due = append(due, step{name: "free view " + name, locks: []string{dutyLock(name)}, background: true, run: func(ctx context.Context) error {
+			due = append(due, schedule.Step{Name: "free view " + name, Locks: []string{dutyLock(name)}, Background: true, Run: func(ctx context.Context) error {
 				return p.free(ctx, name)
 			}})
 		}
@@ -181,12 +182,12 @@ func (p *placer) setMove(view string, m move) {
 }
 
 // giveStep returns the step that stops the projectors of a view, which save their checkpoints, and releases its duty.
-func (p *placer) giveStep(v deployedView, key, to string) step {
+func (p *placer) giveStep(v deployedView, key, to string) schedule.Step {
 	locks := []string{dutyLock(v.name)}
 	for _, r := range v.projectors {
 		locks = append(locks, generationsLock(r.Name()))
 	}
-	return step{name: "give view " + v.name, locks: locks, run: func(ctx context.Context) error {
+	return schedule.Step{Name: "give view " + v.name, Locks: locks, Run: func(ctx context.Context) error {
 		d := p.duties.of(v.name)
 		p.retain(v, 0) // until the node reports what it needs
 		var statuses []projectors.Status
@@ -196,9 +197,9 @@ func (p *placer) giveStep(v deployedView, key, to string) step {
 		d.statuses.Store(&statuses)
 		d.leaving.Store(true)
 		p.r.runners.serving(v.name)
-		p.r.steps.wake()
+		p.r.steps.Wake()
 		for _, r := range v.projectors {
-			for p.r.steps.isRunning(runLock(r.Name())) {
+			for p.r.steps.IsRunning(runLock(r.Name())) {
 				if delay.For(ctx, 5*time.Millisecond) != nil {
 					return context.Cause(ctx)
 				}
@@ -207,7 +208,7 @@ func (p *placer) giveStep(v deployedView, key, to string) step {
 		}
 		p.setMove(v.name, move{to: to, key: key, given: time.Now()})
 		p.releaseLease(d.lease.Load(), to)
-		p.r.steps.endPause(instructName(to))
+		p.r.steps.EndPause(instructName(to))
 		p.log.Info("view moves to its preferred node", "view", v.name, "to", to)
 		return nil
 	}}
@@ -238,7 +239,7 @@ func (p *placer) take(ctx context.Context, view, destination string) error {
 	p.links.mu.Unlock()
 	if !held {
 		p.releaseLease(lease, "")
-		return errStopping
+		return schedule.ErrStopping
 	}
 	p.r.runners.serving(view)
 	return nil

@@ -88,6 +88,6 @@ func TestAppliedServiceRepeatsBlockedCalls(t *testing.T) {
 	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	m.check(err)
 	m.check(p.host.objects.setTarget(p.ctx, cfg, wanted, false))
-	p.steps.wake()
+	p.steps.Wake()
 	m.returns(p, "1", "SELECT count(*) FROM lanternist.pending WHERE kind = 'call' AND due <= now()")
 }

@@ -98,7 +98,7 @@ func (m *processModel) prepare(p *modelDaemon, all modelProcesses) (begin func()
 	cfg := adoptSettings(now, file)
 	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	return func() error {
-		defer p.steps.wake()
+		defer p.steps.Wake()
 		return p.host.objects.setTarget(p.ctx, cfg, wanted, false)
 	}, err
 }

@@ -1,6 +1,10 @@
 package engine
 
-import "context"
+import (
+	"context"
+
+	"github.com/lanternist/lanternist/internal/engine/schedule"
+)
 
 // The locks of steps. Each projector also has two of its own; see runLock and generationsLock.
 const (
@@ -11,7 +15,7 @@ const (
 
 // rules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
 // rule starts. The conditions of the rules put the steps of one view in order.
-var rules = []func(*reconciler, *state) []step{
+var rules = []func(*reconciler, *state) []schedule.Step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
 	compileAhead,                   // when tables have changed, and a file waits; its earlier definition need not follow then
@@ -35,12 +39,12 @@ var rules = []func(*reconciler, *state) []step{
 
 // reconcile runs the steps that are due and those that are requested, until the context ends.
 func (r *reconciler) reconcile(ctx context.Context) error {
-	return r.steps.run(ctx, func() (due []step) {
+	return r.steps.Run(ctx, func() (due []schedule.Step) {
 		now := r.state.get()
 		for _, rule := range rules {
 			for _, s := range rule(r, now) {
-				if s.report == nil {
-					s.report = func(err error) { r.log.Warn("step failed and will be repeated", "step", s.name, "error", err) }
+				if s.Report == nil {
+					s.Report = func(err error) { r.log.Warn("step failed and will be repeated", "step", s.Name, "error", err) }
 				}
 				due = append(due, s)
 			}
@@ -50,7 +54,7 @@ func (r *reconciler) reconcile(ctx context.Context) error {
 }
 
 // placeViews takes the duties of views, and passes them to their preferred nodes.
-func (r *reconciler) placeViews(now *state) []step {
+func (r *reconciler) placeViews(now *state) []schedule.Step {
 	if r.placer == nil {
 		return nil
 	}
@@ -58,8 +62,8 @@ func (r *reconciler) placeViews(now *state) []step {
 }
 
 // updateRecord regularly stores what is deployed, because projectors also create generations by themselves.
-func (r *reconciler) updateRecord(*state) []step {
-	return []step{{name: "record", periodic: true, run: r.recorder.record}}
+func (r *reconciler) updateRecord(*state) []schedule.Step {
+	return []schedule.Step{{Name: "record", Periodic: true, Run: r.recorder.record}}
 }
 
 // reportLeftover logs why something that is no longer configured was not removed.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
@@ -357,7 +358,7 @@ func TestViewMovesToAnotherSink(t *testing.T) {
 		applied <- err
 	}()
 	<-reached
-	m.check(<-p.steps.submit(request{step: step{name: "idle", run: func(context.Context) error { return nil }}, whenIdle: true}))
+	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "idle", Run: func(context.Context) error { return nil }}, WhenIdle: true}))
 	m.check(p.readersSee(in(sinks.Cache)))
 	release()
 	m.check(<-applied)
@@ -404,7 +405,7 @@ func TestChangeAfterTheMarkNeedsAnAcknowledgement(t *testing.T) {
 	marked := p.state.get().view("one")
 	m.swapColumns("a")
 	p.pauses.onDefinition(m.source.tables["a"])
-	m.check(<-p.steps.submit(request{step: step{name: "compile", locks: []string{lockViews}, run: func(ctx context.Context) error {
+	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return p.compileAgain(ctx, []deployedView{marked}, false)
 	}}}))
 	if !p.state.get().view("one").wanted.Same(marked.wanted) {
@@ -427,7 +428,7 @@ func TestGuessedDefinitionIsNotCompiled(t *testing.T) {
 		c.Number, c.Likely = 0, c.Number
 	}
 	p.pauses.onDefinition(&guessed)
-	m.check(<-p.steps.submit(request{step: step{name: "compile", locks: []string{lockViews}, run: func(ctx context.Context) error {
+	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return p.compileAgain(ctx, []deployedView{marked}, false)
 	}}}))
 	if !p.state.get().view("one").wanted.Same(marked.wanted) {

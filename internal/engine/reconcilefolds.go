@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/processes"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -52,13 +53,13 @@ func isFoldFilling(p *plan.Plan, table *row.Schema, m *mirror.Mirror) bool {
 }
 
 // removeFolds removes the folds that are no longer configured, with their tables.
-func removeFolds(r *reconciler, now *state) (due []step) {
+func removeFolds(r *reconciler, now *state) (due []schedule.Step) {
 	h := r.host
 	for _, table := range now.tables.ofFolds() {
 		if now.needsFold(table) {
 			continue
 		}
-		due = append(due, step{name: "remove fold " + table.Name, locks: []string{lockViews}, run: func(ctx context.Context) error {
+		due = append(due, schedule.Step{Name: "remove fold " + table.Name, Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 			if h.state.get().needsFold(table) { // the target has changed since the step was due
 				return nil
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 )
 
 // objectStepName returns the name of the step that opens, replaces or removes an object. There is one for each object,
@@ -12,7 +13,7 @@ import (
 func objectStepName(object string) string { return "change " + object }
 
 // changeObjects opens, replaces and removes objects.
-func changeObjects(r *reconciler, now *state) (due []step) {
+func changeObjects(r *reconciler, now *state) (due []schedule.Step) {
 	for _, o := range now.objects {
 		var run func(context.Context, string) error
 		switch set := r.host.objects; {
@@ -27,7 +28,7 @@ func changeObjects(r *reconciler, now *state) (due []step) {
 		default:
 			continue
 		}
-		due = append(due, step{name: objectStepName(o.name), run: func(ctx context.Context) error {
+		due = append(due, schedule.Step{Name: objectStepName(o.name), Run: func(ctx context.Context) error {
 			if err := run(ctx, o.name); err != nil {
 				return fmt.Errorf("%s: %w", o.name, err)
 			}
@@ -38,10 +39,10 @@ func changeObjects(r *reconciler, now *state) (due []step) {
 }
 
 // runObjects runs the tasks of the open objects until they are stopped.
-func runObjects(_ *reconciler, now *state) (due []step) {
+func runObjects(_ *reconciler, now *state) (due []schedule.Step) {
 	for _, o := range now.objects {
 		if o.open != nil && !o.open.IsStopped() && !o.intent.Remove && len(o.open.Tasks) > 0 {
-			due = append(due, step{name: "run " + o.name, background: true, run: o.open.Run})
+			due = append(due, schedule.Step{Name: "run " + o.name, Background: true, Run: o.open.Run})
 		}
 	}
 	return due

@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 )
 
 // runLock returns the lock that is held while a projector runs.
@@ -15,11 +17,11 @@ func generationsLock(projector string) string { return "generations " + projecto
 const stepAdd = "add projectors"
 
 // addProjectors creates a projector for each view that is new, or new in a sink.
-func (r *reconciler) addProjectors(now *state) []step {
+func (r *reconciler) addProjectors(now *state) []schedule.Step {
 	if !slices.ContainsFunc(now.views, deployedView.needsProjectors) {
 		return nil
 	}
-	return []step{{name: stepAdd, locks: []string{lockProjectors, lockViews}, run: func(ctx context.Context) error {
+	return []schedule.Step{{Name: stepAdd, Locks: []string{lockProjectors, lockViews}, Run: func(ctx context.Context) error {
 		added, err := r.runners.create(ctx, true)
 		for _, p := range added {
 			r.log.Info("projector added", "projector", p.Name())
@@ -30,24 +32,24 @@ func (r *reconciler) addProjectors(now *state) []step {
 }
 
 // runProjectors runs each projector until it is removed. One with a fatal error stops alone and waits for a rebuild.
-func (r *reconciler) runProjectors(now *state) (due []step) {
+func (r *reconciler) runProjectors(now *state) (due []schedule.Step) {
 	for _, p := range now.projectors() {
 		if awaitsReplaced(p) || !p.duty.held() {
 			continue
 		}
 		lock, ended := runLock(p.Name()), p.duty.tenure()
 		obsolete := func() bool { return p.removed.Load() || ended() }
-		due = append(due, step{name: lock, locks: []string{lock}, background: true, obsolete: obsolete, run: p.Serve})
+		due = append(due, schedule.Step{Name: lock, Locks: []string{lock}, Background: true, Obsolete: obsolete, Run: p.Serve})
 	}
 	return due
 }
 
 // removeProjectors takes the projectors that are no longer wanted out of the state and the API, and then stops them.
-func (r *reconciler) removeProjectors(now *state) []step {
+func (r *reconciler) removeProjectors(now *state) []schedule.Step {
 	if len(now.removable()) == 0 {
 		return nil
 	}
-	return []step{{name: "remove projectors", locks: []string{lockProjectors}, run: func(context.Context) error {
+	return []schedule.Step{{Name: "remove projectors", Locks: []string{lockProjectors}, Run: func(context.Context) error {
 		for _, p := range r.state.get().removable() {
 			r.state.update(func(next *state) { next.removeProjector(p) })
 			r.runners.serving(p.view().Name())
@@ -74,7 +76,7 @@ func (s *state) removable() (list []*runner) {
 func retireName(projector string) string { return "retire " + projector }
 
 // retireRemoved deletes what removed projectors have left.
-func (r *reconciler) retireRemoved(now *state) (due []step) {
+func (r *reconciler) retireRemoved(now *state) (due []schedule.Step) {
 	for _, p := range now.removed {
 		if slices.Contains(now.view(p.View).sinks, p.Sink) {
 			continue // it is being added again
@@ -82,10 +84,10 @@ func (r *reconciler) retireRemoved(now *state) (due []step) {
 		if !r.runners.duties.of(p.View).held() {
 			continue
 		}
-		due = append(due, step{
-			name: retireName(p.Name), locks: []string{lockProjectors, runLock(p.Name), generationsLock(p.Name)},
-			run:    func(ctx context.Context) error { return r.runners.retire(ctx, p, now.keepData) },
-			report: r.reportLeftover,
+		due = append(due, schedule.Step{
+			Name: retireName(p.Name), Locks: []string{lockProjectors, runLock(p.Name), generationsLock(p.Name)},
+			Run:    func(ctx context.Context) error { return r.runners.retire(ctx, p, now.keepData) },
+			Report: r.reportLeftover,
 		})
 	}
 	return due

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -50,13 +51,13 @@ func (r *reconciler) newNames(t *target) (names []string, err error) {
 }
 
 // releaseTables ends the capture of tables that are no longer configured. During an apply, its last step does that.
-func (r *reconciler) releaseTables(now *state) []step {
+func (r *reconciler) releaseTables(now *state) []schedule.Step {
 	if now.applying || len(r.unwantedNames(now)) == 0 {
 		return nil
 	}
-	return []step{{
-		name: "release tables", locks: []string{lockTables}, version: fmt.Sprint(now.checkUnused()), report: r.reportLeftover,
-		run: func(ctx context.Context) error {
+	return []schedule.Step{{
+		Name: "release tables", Locks: []string{lockTables}, Version: fmt.Sprint(now.checkUnused()), Report: r.reportLeftover,
+		Run: func(ctx context.Context) error {
 			_, err := r.release(ctx)
 			return err
 		},
@@ -103,12 +104,12 @@ func (s *state) checkUnused() error {
 }
 
 // forgetReplaced deletes what is stored of dropped tables that were replaced, or whose schema is gone.
-func (r *reconciler) forgetReplaced(now *state) (due []step) {
+func (r *reconciler) forgetReplaced(now *state) (due []schedule.Step) {
 	for _, oid := range slices.Sorted(maps.Keys(now.tables.replaced)) {
 		if now.userOf(oid) != "" {
 			continue
 		}
-		due = append(due, step{name: fmt.Sprint("forget table ", oid), locks: []string{lockTables}, run: func(ctx context.Context) error {
+		due = append(due, schedule.Step{Name: fmt.Sprint("forget table ", oid), Locks: []string{lockTables}, Run: func(ctx context.Context) error {
 			if err := r.tables.Forget(ctx, oid); err != nil {
 				return err
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -22,15 +23,15 @@ const stepIndexes = "build indexes"
 const stepCompile = "compile views"
 
 // compileChanged compiles the views of changed tables again.
-func (r *reconciler) compileChanged(now *state) []step {
+func (r *reconciler) compileChanged(now *state) []schedule.Step {
 	changed := now.filter(func(v deployedView) bool { return v.recompile })
 	if len(changed) == 0 {
 		return nil
 	}
-	return []step{{
-		name: stepCompile, locks: []string{lockViews},
-		run:    func(ctx context.Context) error { return r.compileAgain(ctx, changed, false) },
-		report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
+	return []schedule.Step{{
+		Name: stepCompile, Locks: []string{lockViews},
+		Run:    func(ctx context.Context) error { return r.compileAgain(ctx, changed, false) },
+		Report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
 	}}
 }
 
@@ -90,12 +91,12 @@ func (r *reconciler) continueWith(ctx context.Context, v *views.View, tables tab
 }
 
 // buildIndexes makes the mirror build the indexes of the wanted views.
-func (r *reconciler) buildIndexes(now *state) []step {
+func (r *reconciler) buildIndexes(now *state) []schedule.Step {
 	missing := now.filter(func(v deployedView) bool { return v.switching != nil && !v.indexed })
 	if len(missing) == 0 {
 		return nil
 	}
-	return []step{{name: stepIndexes, pause: buildPause, run: func(ctx context.Context) error {
+	return []schedule.Step{{Name: stepIndexes, Pause: buildPause, Run: func(ctx context.Context) error {
 		if err := r.definitions.ensureIndexes(ctx, missing); err != nil {
 			r.state.endSwitches(missing...)
 			return fmt.Errorf("build indexes: %w", err)
@@ -106,7 +107,7 @@ func (r *reconciler) buildIndexes(now *state) []step {
 
 // buildGenerations moves projectors to the wanted view. With views.auto_rebuild, it also builds the definitions that
 // changed while the daemon did not run.
-func (r *reconciler) buildGenerations(now *state) (due []step) {
+func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 	for _, v := range now.views {
 		for _, p := range v.projectors {
 			switch {
@@ -117,7 +118,7 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
 				!r.placer.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
 				s := r.buildStep(v, p, p.Configured().View)
-				s.name, s.background = "automatic "+s.name, true // its result must not hide that of a switch
+				s.Name, s.Background = "automatic "+s.Name, true // its result must not hide that of a switch
 				due = append(due, s)
 			}
 		}
@@ -131,14 +132,14 @@ func buildName(projector string) string { return "build " + projector }
 // buildStep returns the step that makes a projector continue with a definition. It builds and promotes a generation,
 // unless the live one has that definition. A failure ends the switch of the view: the next apply, or the next check of
 // a changed table, begins another. After a projectors.MissingError, the table must change again for that.
-func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
-	return step{
-		name: buildName(p.Name()), locks: []string{generationsLock(p.Name())}, pause: buildPause, version: to.Hash() + to.Binding(),
-		obsolete: func() bool {
+func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedule.Step {
+	return schedule.Step{
+		Name: buildName(p.Name()), Locks: []string{generationsLock(p.Name())}, Pause: buildPause, Version: to.Hash() + to.Binding(),
+		Obsolete: func() bool {
 			now := r.state.get().view(v.name)
 			return p.removed.Load() || now.switching != nil && !now.wanted.Same(to)
 		},
-		run: func(ctx context.Context) error {
+		Run: func(ctx context.Context) error {
 			defer r.pauses.update(p)
 			p.again.Store(false)
 			def, err := r.definitions.redefined(p.sink, p.Definition().Store, to)
@@ -159,22 +160,22 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 			}
 			return err
 		},
-		report: func(err error) {
+		Report: func(err error) {
 			r.log.Error("changed definition not built", "projector", p.Name(), "view", v.name, "error", err, "hint", projectors.Hint(err))
 		},
 	}
 }
 
 // acceptViews ends the switches of the views whose projectors all follow the wanted view.
-func (r *reconciler) acceptViews(now *state) []step {
-	building := func(p *runner) bool { return p.again.Load() || r.steps.isRunning(buildName(p.Name())) }
+func (r *reconciler) acceptViews(now *state) []schedule.Step {
+	building := func(p *runner) bool { return p.again.Load() || r.steps.IsRunning(buildName(p.Name())) }
 	switched := func(v deployedView) bool {
 		return v.switching != nil && v.indexed && len(v.missingSinks()) == 0 && v.follows(v.wanted) && !slices.ContainsFunc(v.projectors, building)
 	}
 	if !slices.ContainsFunc(now.views, switched) {
 		return nil
 	}
-	return []step{{name: "accept views", locks: []string{lockViews}, run: func(ctx context.Context) error {
+	return []schedule.Step{{Name: "accept views", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		defer r.pauses.update()
 		list := r.state.get().filter(switched)
 		for _, v := range list {

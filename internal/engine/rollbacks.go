@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -32,7 +33,7 @@ func (v deployedView) servedInstead(now *state) *views.View {
 
 // findRollbacks stores the rollbacks that only the sinks show: those of other nodes and earlier releases, and those
 // that a crash has interrupted.
-func findRollbacks(r *reconciler, now *state) (due []step) {
+func findRollbacks(r *reconciler, now *state) (due []schedule.Step) {
 	for _, v := range now.views {
 		chosen := func(p *runner) bool {
 			return v.isRejected(p.view()) || p.RolledBack() && p.Configured().View.Source() == v.wanted.Source()
@@ -46,8 +47,8 @@ func findRollbacks(r *reconciler, now *state) (due []step) {
 
 // wantServed returns the step that begins or ends a rollback. It makes the served definition the wanted and accepted
 // one, so that this one follows migrations.
-func (rs *runners) wantServed(view string) step {
-	return step{name: "store rollback of " + view, locks: []string{lockViews}, run: func(ctx context.Context) error {
+func (rs *runners) wantServed(view string) schedule.Step {
+	return schedule.Step{Name: "store rollback of " + view, Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		now := rs.state.get()
 		v := now.view(view)
 		served := v.servedInstead(now)
@@ -83,7 +84,7 @@ func (rs *runners) switchTo(ctx context.Context, p *runner, run func() error) er
 		return err // only the leader has wanted views
 	}
 	select {
-	case err := <-rs.steps.submit(request{step: rs.wantServed(was.Name())}):
+	case err := <-rs.steps.Submit(schedule.Request{Step: rs.wantServed(was.Name())}):
 		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -98,14 +99,14 @@ func follows(p *runner, v *views.View) bool { return p.view().Same(v) && p.Confi
 
 // Rebuild is projectors.Runner.Rebuild as a step of reconcile.
 func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) error {
-	return p.owner.steps.changeGenerations(ctx, p, "rebuild", progress, func(ctx context.Context, progress projectors.Progress) error {
+	return p.owner.changeGenerations(ctx, p, "rebuild", progress, func(ctx context.Context, progress projectors.Progress) error {
 		return p.owner.rebuild(ctx, p, progress)
 	})
 }
 
 // Rollback is projectors.Runner.Rollback as a step of reconcile.
 func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) error {
-	return p.owner.steps.changeGenerations(ctx, p, "roll back", progress, func(ctx context.Context, progress projectors.Progress) error {
+	return p.owner.changeGenerations(ctx, p, "roll back", progress, func(ctx context.Context, progress projectors.Progress) error {
 		return p.owner.switchTo(ctx, p, func() error { return p.Runner.Rollback(ctx, progress) })
 	})
 }
@@ -125,36 +126,36 @@ func (p *runner) CheckRollback() error {
 
 // Retire is projectors.Runner.Retire as a step of reconcile.
 func (p *runner) Retire(ctx context.Context, progress projectors.Progress) error {
-	return p.owner.steps.changeGenerations(ctx, p, "retire generations of", progress, p.Runner.Retire)
+	return p.owner.changeGenerations(ctx, p, "retire generations of", progress, p.Runner.Retire)
 }
 
 // changeGenerations requests a step that changes a projector's generations, and waits for its end. The step is refused
 // while another one changes them, and is canceled when the context ends.
-func (s *scheduler) changeGenerations(caller context.Context, p *runner, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
+func (rs *runners) changeGenerations(caller context.Context, p *runner, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
 	name := verb + " " + p.Name()
-	defer context.AfterFunc(caller, s.wake)()
+	defer context.AfterFunc(caller, rs.steps.Wake)()
 	used := p.Configured().View
 	lostTable := func() bool { // the step could wait for it for ever, and the switch needs the step's lock
 		now := p.state.get()
 		isGone := func(oid uint32) bool { return now.tables.latest[oid] == nil }
 		return now.view(used.Name()).switching != nil && slices.ContainsFunc(used.Tables(), isGone)
 	}
-	err := <-s.submit(request{
-		refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
-		step: step{
-			name: name, locks: []string{generationsLock(p.Name())},
-			obsolete: func() bool { return p.removed.Load() || caller.Err() != nil || lostTable() },
-			run: func(ctx context.Context) error {
+	err := <-rs.steps.Submit(schedule.Request{
+		Refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
+		Step: schedule.Step{
+			Name: name, Locks: []string{generationsLock(p.Name())},
+			Obsolete: func() bool { return p.removed.Load() || caller.Err() != nil || lostTable() },
+			Run: func(ctx context.Context) error {
 				ctx, cancel := withValuesOf(caller, ctx)
 				defer cancel()
 				return run(ctx, progress)
 			},
 		},
 	})
-	if errors.Is(err, errObsolete) && caller.Err() != nil {
+	if errors.Is(err, schedule.ErrObsolete) && caller.Err() != nil {
 		return fmt.Errorf("%s: %w", name, context.Cause(caller))
 	}
-	if errors.Is(err, errObsolete) && !p.removed.Load() {
+	if errors.Is(err, schedule.ErrObsolete) && !p.removed.Load() {
 		return fmt.Errorf("%s: a table of the view was dropped or replaced; try again when the view has followed: %w", name, err)
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/tracing"
@@ -25,7 +26,7 @@ type runners struct {
 	log    *slog.Logger
 	stores *stores.Stores
 	state  *stateStore
-	steps  *scheduler
+	steps  *schedule.Scheduler
 
 	definitions *definitions
 	compiler    *compiler
@@ -126,7 +127,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 				rs.serving(name)
 				p.opened.Store(true)
 			}
-			rs.steps.wake()
+			rs.steps.Wake()
 		},
 	}
 	if rs.access != nil {

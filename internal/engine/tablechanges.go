@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -38,7 +39,7 @@ func (r *reconciler) onTables(tables []ingest.TableState) {
 			p.intact.Store(new(time.Now()))
 		}
 	}
-	r.steps.wake()
+	r.steps.Wake()
 }
 
 // setChecked records that a view continues with the tables, or why it cannot be compiled with them. A table that has
@@ -60,11 +61,11 @@ func (r *reconciler) acknowledge(ctx context.Context, name string) (paused []str
 		}
 	}
 	users := now.filter(func(v deployedView) bool { return slices.ContainsFunc(v.projectors, uses) })
-	done := r.steps.submit(request{step: step{name: "acknowledge", locks: []string{lockViews}, run: func(ctx context.Context) error {
+	done := r.steps.Submit(schedule.Request{Step: schedule.Step{Name: "acknowledge", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		if err := r.captureSuccessor(ctx, name); err != nil {
 			return err
 		}
-		r.steps.endPauses()
+		r.steps.EndPauses()
 		return r.compileAgain(ctx, users, true)
 	}}})
 	select {

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
@@ -102,7 +103,9 @@ func (h *viewHost) run(ctx context.Context) error {
 	}
 	failed := make(chan error, 4)
 	stages := []*stage{
-		start(failed, func(ctx context.Context) error { return h.runners.steps.run(ctx, func() []step { return nil }) }),
+		start(failed, func(ctx context.Context) error {
+			return h.runners.steps.Run(ctx, func() []schedule.Step { return nil })
+		}),
 		start(failed, h.standby.Sinks.Watch), start(failed, claims.run), start(failed, api.Run),
 	}
 	h.front.SetLocal(api, front.Follower)

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
@@ -11,7 +12,7 @@ import (
 // the same parts. A follower does not call compiler, pauses and recorder, because the leader decides what is deployed.
 type viewParts struct {
 	state       *stateStore
-	steps       *scheduler
+	steps       *schedule.Scheduler
 	compiler    *compiler
 	pauses      *pauser
 	definitions *definitions
@@ -23,7 +24,7 @@ type viewParts struct {
 func newViewParts(cfg *config.Config, open *stores.Stores, now *stateStore, log *slog.Logger) viewParts {
 	p := viewParts{
 		state:       now,
-		steps:       newScheduler(),
+		steps:       schedule.New(),
 		compiler:    &compiler{cfg: cfg, stores: open, state: now},
 		pauses:      &pauser{cfg: cfg, stores: open, state: now},
 		definitions: &definitions{log: log, stores: open, state: now},
