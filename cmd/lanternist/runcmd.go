@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/profile"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/node"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
@@ -38,7 +39,11 @@ func (c *runCmd) Run(a *app) (err error) {
 	for _, p := range cfg.Overlooked() {
 		log.Warn(p.Error())
 	}
-	err = engine.Serve(a.ctx, cfg, log, engine.Options{
+	serve := engine.Serve
+	if cfg.Cluster != nil {
+		serve = node.Serve
+	}
+	err = serve(a.ctx, cfg, log, engine.Options{
 		Version: version, Adopt: c.Adopt, HangUps: hangUps, Load: output.LogProgress(a.stderr, log, "load tables", "rows"),
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {

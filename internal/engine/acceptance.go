@@ -38,8 +38,8 @@ func (a acceptance) equal(b acceptance) bool {
 		maps.Equal(a.Tables, b.Tables) && maps.Equal(a.Seen, b.Seen) && maps.Equal(a.Next, b.Next)
 }
 
-// definitionIDs returns the IDs of a view's tables as they were when it was compiled, by OID.
-func definitionIDs(v *views.View) map[uint32]uint32 {
+// DefinitionIDs returns the IDs of a view's tables as they were when it was compiled, by OID.
+func DefinitionIDs(v *views.View) map[uint32]uint32 {
 	ids := map[uint32]uint32{}
 	for _, s := range v.Schemas() {
 		ids[s.OID] = s.ID
@@ -56,7 +56,7 @@ type compiler struct {
 
 // acceptDefinitions stores that a view, as it was compiled, is correct for the tables.
 func (c *compiler) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
-	a := acceptance{Source: v.Source(), Tables: definitionIDs(v), Aliases: v.Aliases(), Rejected: c.state.get().view(v.Name()).rejected}
+	a := acceptance{Source: v.Source(), Tables: DefinitionIDs(v), Aliases: v.Aliases(), Rejected: c.state.get().view(v.Name()).rejected}
 	for _, s := range v.Schemas() {
 		if now := tables.latest[s.OID]; now != nil && now.ID != s.ID {
 			if a.Seen == nil {
@@ -75,7 +75,7 @@ func (c *compiler) acceptNext(ctx context.Context, v *views.View) error {
 	if a.Source != v.Source() {
 		return nil
 	}
-	a.Next = definitionIDs(v)
+	a.Next = DefinitionIDs(v)
 	return c.storeAcceptance(ctx, v.Name(), a)
 }
 

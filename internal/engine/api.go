@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"errors"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
@@ -11,22 +13,17 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
 )
 
 // newAPI creates the query API with the parts of the daemon that it reads. Without a lobby or a node, it listens.
 func newAPI(n *Daemon) (*httpapi.Server, error) {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if err := deadletter.Register(registry, n.stores.Letters); err != nil {
-		return nil, err
-	}
-	if err := projectors.RegisterSinks(registry, n.stores.Sinks.Statuses); err != nil {
-		return nil, err
-	}
 	store, err := events.NewStore(n.host.Host)
 	if err != nil {
 		return nil, err
@@ -47,20 +44,11 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	if err := events.Check(current, n.contracts, n.state.get().tables.captured()); err != nil {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
-	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
-	lineage := n.source.Lineage()
-	cfg.Epoch, cfg.Deployment = lineage.Epoch, lineage.Deployment
-	cfg.Embed = n.options.embedders.Query
+	cfg := roleConfig(n.cfg, n.options, n.source.Lineage())
 	cfg.Reopens = func() bool { return n.options.carriedApply() != nil }
-	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
-	check := verifier{
-		cfg: n.cfg, log: n.log, stores: n.stores, state: n.state, source: n.source, ask: n.capture.Reader.RequestPosition,
-		folds: func() *folds.Set { return n.folds },
-	}
 	parts := httpapi.Parts{
-		Views: served.all(), Verify: check.verify, Comparison: check.comparison, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
-		Sinks:  n.stores.Sinks.Statuses,
-		Source: n.capture, Outages: n.capture, Journal: n.stores.Journal, Mirror: n.stores.Mirror, Letters: n.stores.Letters,
+		Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
+		Changes: n, Source: n.capture, Outages: n.capture,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store,
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
@@ -69,24 +57,48 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 			return append(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses)...)
 		},
 	}
-	parts.Claims, parts.WithheldClaims = declaredClaims(n.options.access, n.state.claimsSource), n.withheldClaims
+	parts.Claims, parts.WithheldClaims = n.state.claimsSource, n.withheldClaims
 	confirmer := newConfirmer(n)
 	parts.Confirmer, parts.RunConfirmer = confirmer, confirmer.Run
 	if l := n.options.leader; l != nil {
-		parts.Node = l.front
+		parts.Node = l.Front
 	}
 	if err := n.services.expose(&parts); err != nil {
 		return nil, err
 	}
-	api, err := httpapi.New(cfg, parts, n.log)
+	check := verifier{source: n.source, folds: func() *folds.Set { return n.folds }, ask: n.capture.Reader.RequestPosition}
+	return n.reconciler.runners.newServer(cfg, parts, check, n.services.statuses)
+}
+
+// newServer creates the API of a daemon or a follower, and makes it read the views from their projectors. It completes
+// parts and check with what all roles have. others returns the statuses of the projectors of events, and may be nil.
+func (rs *runners) newServer(cfg httpapi.Config, parts httpapi.Parts, check verifier, others func() []projectors.Status) (*httpapi.Server, error) {
+	s, registry := rs.stores, parts.Metrics
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	err := errors.Join(
+		deadletter.Register(registry, s.Letters), projectors.RegisterSinks(registry, s.Sinks.Statuses), RegisterSummaries(registry, s.Mirror))
 	if err != nil {
 		return nil, err
 	}
-	if err := projectors.RegisterWithLag(registry, n.Projectors, n.services.statuses, api.SourceLag); err != nil {
+	served := &servedViews{log: rs.log, stores: s, state: rs.state}
+	check.cfg, check.log, check.stores, check.state = rs.cfg, rs.log, s, rs.state
+	parts.Views = append(served.all(), parts.Views...) // the latter are views as of moments
+	parts.Verify, parts.Comparison = check.verify, check.comparison
+	parts.Journal, parts.Mirror, parts.Letters, parts.Sinks = s.Journal, s.Mirror, s.Letters, s.Sinks.Statuses
+	parts.Claims = declaredClaims(rs.access, parts.Claims)
+	parts.Personal = func(table *row.Schema) []string { return s.Sealing.Rules.Columns(table, s.Registry) }
+	if served.api, err = httpapi.New(cfg, parts, rs.log); err != nil {
 		return nil, err
 	}
-	served.api, n.reconciler.runners.serving = api, served.serve
-	return api, nil
+	rs.serving = served.serve
+	return served.api, projectors.RegisterWithLag(registry, rs.state.heldProjectors, others, served.api.SourceLag)
+}
+
+// roleConfig returns the configuration of the API of a daemon or a follower.
+func roleConfig(c *config.Config, o Options, lineage capture.Lineage) httpapi.Config {
+	cfg := apiConfig(c, o.Version, o.access)
+	cfg.Epoch, cfg.Deployment, cfg.Embed = lineage.Epoch, lineage.Deployment, o.embedders.Query
+	return cfg
 }
 
 // apiConfig returns the configuration of the API.
@@ -109,7 +121,7 @@ func (n *Daemon) Projectors() []*projectors.Runner { return n.state.heldProjecto
 // heldProjectors returns the projectors that run on this node.
 func (s *stateStore) heldProjectors() (all []*projectors.Runner) {
 	for _, r := range s.get().projectors() {
-		if r.duty.held() {
+		if isHeld(r.duty) {
 			all = append(all, r.Runner)
 		}
 	}

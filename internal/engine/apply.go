@@ -141,7 +141,7 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 		if len(progress.plan.Waiting) > 0 {
 			delete(failures, stepCompile) // the plan has named the views that do not fit
 		}
-		filling = filling || r.placer.moving()
+		filling = filling || r.placer != nil && r.placer.Moving()
 		for _, failure := range failures {
 			filling = filling || errors.Is(failure, projectors.ErrBlocked)
 		}

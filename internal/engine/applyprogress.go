@@ -208,7 +208,7 @@ func (a *applyProgress) filling() (bool, error) {
 	for _, p := range a.state.get().projectors() {
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }
 		state := p.ownStatus().State
-		if p.duty.held() && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {
+		if isHeld(p.duty) && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {
 			return true, nil
 		}
 		if !p.filling() || failures[buildName(p.Name())] != nil {

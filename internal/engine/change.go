@@ -37,7 +37,7 @@ type target struct {
 	renewed []string             // settings whose new login needs no restart
 	config  *config.Config       // for state.config
 	objects []deployedObject
-	files   *nodeFiles // of the node that was asked; nil without a cluster
+	files   *NodeFiles // of the node that was asked; nil without a cluster
 	hash    string     // shared.FilesHash; in a cluster, of that node
 
 	awaited  []string // entries of source.tables that wait for a migration
@@ -116,7 +116,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}
 	leader := n.options.leader
 	if leader != nil {
-		file, p.Warnings = t.files.File, append(p.Warnings, leader.placer.describeMoves(t.files.Target.Placement)...)
+		file, p.Warnings = t.files.File, append(p.Warnings, leader.Placer.DescribeMoves(t.files.Target.Placement)...)
 	}
 	a := &begunApply{t, p, o, file}
 	change := n.changeOf(a)
@@ -153,11 +153,13 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	if leader == nil {
 		return nil
 	}
-	if err := leader.storeApplied(ctx, n.stores.Control, t, p.KeepData); err != nil {
+	stored := *t.files.Target
+	stored.KeepData, stored.StandIns = p.KeepData, t.standIns
+	if err := leader.Settings.Store(ctx, n.stores.Control, t.sinks, &stored); err != nil {
 		return err
 	}
 	n.options.access.SetOrigins(t.sinks.HTTP.CORS)
-	leader.spreadOrigins(ctx, p)
+	leader.Peers.SpreadOrigins(ctx, p)
 	n.logAccess(p)
 	return nil
 }
@@ -194,10 +196,10 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	merged.Edition = cfg.Edition // the views of the files may rely on it
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
-	var files *nodeFiles
+	var files *NodeFiles
 	if l := n.options.leader; l == nil {
 		defs, err = ParseViews(&merged)
-	} else if files, err = l.askedFiles(ctx, cfg); err != nil {
+	} else if files, err = l.Peers.AskedFiles(ctx, cfg); err != nil {
 		add(err)
 		return nil, problems
 	} else {

@@ -109,7 +109,7 @@ func checkBuilt(p *runner) error {
 	case known:
 		return errors.New("it has not been built yet")
 	case p.duty != nil:
-		if status, _ := p.duty.reported(p.Name()); status.Generation != 0 {
+		if status, _ := p.duty.Reported(p.Name()); status.Generation != 0 {
 			return nil
 		}
 	}

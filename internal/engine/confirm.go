@@ -29,7 +29,7 @@ func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
 	if p == nil {
 		return confirm.Projector{}, false
 	}
-	found := confirm.Projector{Paused: p.Paused(), PausedTenants: p.Stale().Paused, View: p.view(), Local: p.duty.held()}
+	found := confirm.Projector{Paused: p.Paused(), PausedTenants: p.Stale().Paused, View: p.view(), Local: isHeld(p.duty)}
 	v := now.view(found.View.Name())
 	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) {
 		found.Next = v.wanted

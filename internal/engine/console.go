@@ -26,7 +26,6 @@ func consoleKind() kindEntry {
 	return kindEntry{open: func(_ context.Context, h *host) (kind.Service, error) {
 		return kind.Service{Expose: func(parts *httpapi.Parts) error {
 			parts.Designer, parts.Events = &designer{host: h}, h.pump.Events
-			parts.Personal = func(s *row.Schema) []string { return h.Sealing.Rules.Columns(s, h.Registry) }
 			return nil
 		}}, nil
 	}}
@@ -35,8 +34,8 @@ func consoleKind() kindEntry {
 // foreignKeysTimeout bounds the query for foreign keys, including the wait for other such queries.
 const foreignKeysTimeout = 10 * time.Second
 
-// draftFile is used instead of a file name in messages about a definition that is not saved.
-const draftFile = "definition"
+// DraftFile is used instead of a file name in messages about a definition that is not saved.
+const DraftFile = "definition"
 
 // designer implements httpapi.Designer.
 type designer struct {
@@ -81,9 +80,9 @@ func (d *designer) Compile(text string) (*views.View, error) {
 
 // CompileContext is like Compile, but returns the error of ctx when that ends.
 func (d *designer) CompileContext(ctx context.Context, text string) (*views.View, error) {
-	defs, parsing := views.Parse(draftFile, []byte(text))
+	defs, parsing := views.Parse(DraftFile, []byte(text))
 	if len(defs) > 1 {
-		return nil, views.Problems{{File: draftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
+		return nil, views.Problems{{File: DraftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
 	}
 	inForce := cmp.Or(d.host.state.get().config, d.host.Config)
 	useSettings(inForce, defs)
@@ -99,7 +98,7 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 		if some, ok := errors.AsType[views.Problems](err); ok {
 			problems = append(problems, some...)
 		} else if err != nil {
-			problems = append(problems, views.Problem{File: draftFile, Line: 1, Text: err.Error()})
+			problems = append(problems, views.Problem{File: DraftFile, Line: 1, Text: err.Error()})
 		}
 	}
 	if len(problems) > 0 {
@@ -145,17 +144,17 @@ func (d *designer) SaveContext(ctx context.Context, view, text string, replace b
 		return "", viewfile.Refuse("%v", err)
 	}
 	if l := d.host.leader; l != nil && front.Origin(ctx) != "" {
-		return l.peers.saveView(ctx, front.Origin(ctx), viewDraft{view, text, replace})
+		return l.Peers.SaveView(ctx, view, text, replace)
 	}
 	cfg, err := config.Load(d.host.Config.File) // views.files may have changed since the start
 	if err != nil {
 		return "", viewfile.Refuse("%v", err)
 	}
-	return saveView(cfg, view, text, replace)
+	return SaveView(cfg, view, text, replace)
 }
 
-// saveView writes the file of a view, whose name is valid. See httpapi.Designer.
-func saveView(cfg *config.Config, view, text string, replace bool) (string, error) {
+// SaveView writes the file of a view, whose name is valid. See httpapi.Designer.
+func SaveView(cfg *config.Config, view, text string, replace bool) (string, error) {
 	defs, err := ParseViews(cfg)
 	if err != nil {
 		return "", viewfile.Refuse("correct the existing views first: %v", err)

@@ -90,8 +90,7 @@ func (d *definitions) compileFor(of placement) func(context.Context, projectors.
 		if err != nil {
 			return def, err
 		}
-		d.indexes.Add(v)
-		return def, d.indexes.Ensure(ctx, d.stores.Mirror)
+		return def, d.index(ctx, v)
 	}
 }
 
@@ -106,9 +105,14 @@ func (d *definitions) ofText(ctx context.Context, c *compiler, p *runner, source
 	if err != nil {
 		return def, err
 	}
-	d.indexes.Add(list...)
 	def, err = d.redefined(p.sink, p.Definition().Store, list[0])
-	return def, errors.Join(err, d.indexes.Ensure(ctx, d.stores.Mirror))
+	return def, errors.Join(err, d.index(ctx, list...))
+}
+
+// index gives the mirror the indexes of some views.
+func (d *definitions) index(ctx context.Context, list ...*views.View) error {
+	d.indexes.Add(list...)
+	return d.indexes.Ensure(ctx, d.stores.Mirror)
 }
 
 // redefined returns the store of the same documents for another definition of the view.

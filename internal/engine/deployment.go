@@ -74,7 +74,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	// The journal is opened later, because an accepted gap may replace its log.
 	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log, LockWait: o.lockWait}
 	if l := o.leader; l != nil {
-		open.Backend, open.Fence = l.backend, l.lease.Duty
+		open.Backend, open.Fence = l.Backend, l.Lease.Duty
 	}
 	if d.Stores, err = stores.Open(ctx, cfg, open); err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 	}
 	var confirm func(context.Context) error
 	if l := d.options.leader; l != nil {
-		confirm = l.lease.Confirm
+		confirm = l.Lease.Confirm
 	}
 	return d.source.SetUp(ctx, capture.SetUpOptions{
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
@@ -153,7 +153,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
 	d.reconciler, r.host = r, d.host
 	if l := d.options.leader; l != nil {
-		l.attach(d)
+		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm
+		r.placer, r.runners.dutyOf = l.Placer, l.Placer.Duty
+		l.Placer.Attach(&LeaderViews{Stores: d.Stores, Steps: r.steps, reconciler: r})
 	}
 	if err := r.loadCatalog(ctx); err != nil {
 		return err

@@ -6,5 +6,7 @@
 //
 // What is deployed is in a state. A changed configuration or table sets the target in it, and reconcile runs the steps
 // that reach this target. Kinds open the objects other than views. Those in the packages events, processes and past see
-// only a kind.Host. Package callers has the keys and rules in force. No package below this one imports it.
+// only a kind.Host. Package callers has the keys and rules in force.
+//
+// Package node runs the engine in a cluster; cluster.go has the border. No other package below this one imports it.
 package engine

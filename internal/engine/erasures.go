@@ -37,9 +37,12 @@ func openErasures(ctx context.Context, h *host) (kind.Service, error) {
 		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
 		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h), Definitions: h.Registry,
 	}
-	jobs, err := h.erasures.lead(ctx, h.vectors(), &steps)
-	if err != nil {
-		return kind.Service{}, err
+	var jobs []func(context.Context) error
+	if h.leader != nil {
+		var err error
+		if jobs, err = h.leader.Erasures(ctx, PersonalData{h.Stores, h.vectors()}, &steps); err != nil {
+			return kind.Service{}, err
+		}
 	}
 	erasures := erasure.New(steps, h.Logger)
 	return kind.Service{Jobs: append(jobs, erasures.Run), Expose: func(parts *httpapi.Parts) error {
@@ -48,8 +51,8 @@ func openErasures(ctx context.Context, h *host) (kind.Service, error) {
 	}}, nil
 }
 
-// lettersStore names the dead letters in the report of an erasure.
-const lettersStore = "dead letters"
+// LettersStore names the dead letters in the report of an erasure.
+const LettersStore = "dead letters"
 
 // erasedStores returns the stores that may have personal data, in the order in which an erasure visits them.
 func erasedStores(h *host) []erasure.Store {
@@ -59,7 +62,7 @@ func erasedStores(h *host) []erasure.Store {
 	if h.past.Keeper != nil {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.Keeper, Rules: h.Sealing.Rules}})
 	}
-	letters := erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: personalLetters(h.Stores)}
+	letters := erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: PersonalData{Stores: h.Stores}.InLetters()}
 	if h.Config.Journal.InPostgres() {
 		letters.Unpurged = "Postgres keeps deleted data in its files, its WAL and its backups for a while"
 	}
@@ -67,7 +70,7 @@ func erasedStores(h *host) []erasure.Store {
 		all = append(all, erasure.Store{Name: "keys", Eraser: sharedKeys{h.Stores}})
 	}
 	all = append(all,
-		erasure.Store{Name: lettersStore, Eraser: letters},
+		erasure.Store{Name: LettersStore, Eraser: letters},
 		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.Views, state: h.state, mirror: h.Mirror}})
 	if h.audit != nil {
 		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit})
@@ -75,9 +78,20 @@ func erasedStores(h *host) []erasure.Store {
 	return all
 }
 
-// personalLetters returns a function that reports whether a dead letter may repeat personal data.
-func personalLetters(s *stores.Stores) func(*deadletter.Letter) bool {
-	return erasure.FromTables(s.Registry, mayBePersonal(s))
+// PersonalData is where a node keeps personal data, in either role.
+type PersonalData struct {
+	Stores  *stores.Stores
+	Vectors erasure.Eraser
+}
+
+// InTable reports whether a table has ever had personal columns.
+func (d PersonalData) InTable(oid uint32) bool {
+	return slices.ContainsFunc(d.Stores.Registry.Versions(oid), personalTables(d.Stores))
+}
+
+// InLetters returns a function that reports whether a dead letter may repeat personal data.
+func (d PersonalData) InLetters() func(*deadletter.Letter) bool {
+	return erasure.FromTables(d.Stores.Registry, mayBePersonal(d.Stores))
 }
 
 // mayBePersonal is personalTables, and also true for folds. A fold may repeat personal data of its events without being

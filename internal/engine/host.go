@@ -24,10 +24,7 @@ type host struct {
 	version   string // of the program
 	state     *stateStore
 	embedders *embedder.Set
-
-	// These are nil without a cluster.
-	leader   *leadership
-	erasures *nodeErasures
+	leader    *Cluster // nil without a cluster
 
 	// These are set when a daemon is created.
 	pump       *ingest.Pump

@@ -47,7 +47,7 @@ type joinRepairRecord struct {
 // repairJoins repairs the live generations. A kept one is repaired when a rollback has made it live.
 func (r *reconciler) repairJoins(now *state) (due []schedule.Step) {
 	j := r.joinRepair
-	if _, mixed := r.placer.otherVersion(); mixed {
+	if _, mixed := r.otherVersion(); mixed {
 		return nil // that node may still write through a stale index
 	}
 	if j.record.Load() == nil {
@@ -55,12 +55,12 @@ func (r *reconciler) repairJoins(now *state) (due []schedule.Step) {
 	}
 	for _, p := range now.projectors() {
 		generation := j.due(p)
-		if generation == "" || !p.duty.held() || p.Runner.Status().State != projectors.StateRunning {
+		if generation == "" || !isHeld(p.duty) || p.Runner.Status().State != projectors.StateRunning {
 			continue
 		}
 		due = append(due, schedule.Step{
 			Name: "repair joins of " + p.Name(), Locks: []string{lockJoinRepair}, Pause: buildPause, Background: true,
-			Obsolete: func() bool { return p.removed.Load() || !p.duty.held() || j.due(p) != generation },
+			Obsolete: func() bool { return p.removed.Load() || !isHeld(p.duty) || j.due(p) != generation },
 			Run:      func(ctx context.Context) error { return j.repair(ctx, p, generation) },
 		})
 	}

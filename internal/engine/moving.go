@@ -25,8 +25,7 @@ func (rs *runners) resumeMoves(ctx context.Context) error {
 			rs.log.Warn("view is not served from its old sink: its tables have changed", "projector", left.Name, "error", err)
 			continue
 		}
-		rs.definitions.indexes.Add(old)
-		if err := rs.definitions.indexes.Ensure(ctx, rs.stores.Mirror); err != nil {
+		if err := rs.definitions.index(ctx, old); err != nil {
 			return err
 		}
 		p, err := rs.makeRunner(rs.definitions.place(old, left.Sink), false)

@@ -40,13 +40,13 @@ type storedIntent struct {
 	objectIntent
 }
 
-// intentFormat is the present format of storedIntent.
-const intentFormat = 1
+// IntentFormat is the present format of storedIntent.
+const IntentFormat = 1
 
 // readIntents returns the stored intents by the names of their objects.
 func readIntents(ctx context.Context, store control.Store) (map[string]objectIntent, error) {
 	all := map[string]objectIntent{}
-	err := jsonrecord.Each(ctx, store, objectIntents, intentFormat, func(name string, stored *storedIntent) error {
+	err := jsonrecord.Each(ctx, store, objectIntents, IntentFormat, func(name string, stored *storedIntent) error {
 		all[name] = stored.objectIntent
 		return nil
 	})
@@ -253,7 +253,7 @@ const storeIntentsTimeout = time.Minute
 func (s *objectSet) storeIntents(ctx context.Context, objects ...deployedObject) error {
 	var ops []control.Op
 	for _, o := range objects {
-		value, err := json.Marshal(storedIntent{intentFormat, o.intent})
+		value, err := json.Marshal(storedIntent{IntentFormat, o.intent})
 		if err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func (r *reconciler) placeViews(now *state) []schedule.Step {
 	if r.placer == nil {
 		return nil
 	}
-	return r.placer.due(now)
+	return r.placer.Due(Snapshot{r, now})
 }
 
 // updateRecord regularly stores what is deployed, because projectors also create generations by themselves.

@@ -34,10 +34,13 @@ func (r *reconciler) addProjectors(now *state) []schedule.Step {
 // runProjectors runs each projector until it is removed. One with a fatal error stops alone and waits for a rebuild.
 func (r *reconciler) runProjectors(now *state) (due []schedule.Step) {
 	for _, p := range now.projectors() {
-		if awaitsReplaced(p) || !p.duty.held() {
+		if awaitsReplaced(p) || !isHeld(p.duty) {
 			continue
 		}
-		lock, ended := runLock(p.Name()), p.duty.tenure()
+		lock, ended := runLock(p.Name()), func() bool { return false }
+		if p.duty != nil {
+			ended = p.duty.Tenure()
+		}
 		obsolete := func() bool { return p.removed.Load() || ended() }
 		due = append(due, schedule.Step{Name: lock, Locks: []string{lock}, Background: true, Obsolete: obsolete, Run: p.Serve})
 	}
@@ -81,7 +84,7 @@ func (r *reconciler) retireRemoved(now *state) (due []schedule.Step) {
 		if slices.Contains(now.view(p.View).sinks, p.Sink) {
 			continue // it is being added again
 		}
-		if !r.runners.duties.of(p.View).held() {
+		if !isHeld(r.runners.dutyOf(p.View)) {
 			continue
 		}
 		due = append(due, schedule.Step{

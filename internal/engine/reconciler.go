@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -26,7 +27,8 @@ type reconciler struct {
 	host    *host          // of the objects other than views; set before reconcile runs
 
 	joinRepair *joinRepair
-	placer     *placer // nil without a cluster
+	placer     Placer      // nil without a cluster
+	deferred   atomic.Bool // a build that waits for an upgrade was logged
 }
 
 // newReconciler returns the reconciler of a state. It does no I/O.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -111,12 +112,12 @@ func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 	for _, v := range now.views {
 		for _, p := range v.projectors {
 			switch {
-			case !v.wants(p) || !p.duty.held():
+			case !v.wants(p) || !isHeld(p.duty):
 			case v.switching != nil && v.indexed && v.needsBuild(p):
 				due = append(due, r.buildStep(v, p, v.wanted))
 			case v.isRejected(p.view()) || v.isRejected(p.Configured().View): // a person has chosen the live generation
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
-				!r.placer.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
+				!r.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
 				s := r.buildStep(v, p, p.Configured().View)
 				s.Name, s.Background = "automatic "+s.Name, true // its result must not hide that of a switch
 				due = append(due, s)
@@ -124,6 +125,27 @@ func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 		}
 	}
 	return due
+}
+
+// awaitsUpgrade reports whether the automatic build of a projector must wait until all nodes have the same version. Two
+// versions may compile one definition to different hashes, and would rebuild it in turn.
+func (r *reconciler) awaitsUpgrade(p *runner) bool {
+	other, found := r.otherVersion()
+	if !found || p.view().Source() != p.Configured().View.Source() {
+		return false
+	}
+	if !r.deferred.Swap(true) {
+		r.log.Warn("view is built again when all nodes have the same version", "projector", p.Name(), "other", other.Name, "version", other.Version)
+	}
+	return true
+}
+
+// otherVersion is Placer.OtherVersion. It finds no node without a cluster.
+func (r *reconciler) otherVersion() (_ cluster.Node, found bool) {
+	if r.placer == nil {
+		return cluster.Node{}, false
+	}
+	return r.placer.OtherVersion()
 }
 
 // buildName returns the name of the step that builds a generation of a projector.

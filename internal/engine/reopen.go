@@ -49,7 +49,7 @@ func (n *Daemon) resumeApply(ctx context.Context) error {
 		return nil
 	}
 	n.options.carried.Store(nil)
-	if l := n.options.leader; l != nil && (len(l.settings.get().stored.Target.Differences(a.target.files.Target)) > 0 ||
+	if l := n.options.leader; l != nil && (len(l.Settings.Target().Differences(a.target.files.Target)) > 0 ||
 		!capture.SameExclusions(n.cfg, a.target.sinks)) {
 		return nil // another leader has applied other files since
 	}

@@ -24,7 +24,7 @@ func (v deployedView) servedInstead(now *state) *views.View {
 		return nil
 	}
 	served := v.projectors[0].view()
-	differs := func(p *runner) bool { return !p.duty.held() || p.view().Source() != served.Source() }
+	differs := func(p *runner) bool { return !isHeld(p.duty) || p.view().Source() != served.Source() }
 	if served.Source() == v.wanted.Source() || slices.ContainsFunc(v.projectors, differs) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (rs *runners) wantServed(view string) schedule.Step {
 		if served == nil {
 			return nil
 		}
-		a := acceptance{Source: served.Source(), Tables: definitionIDs(served), Aliases: served.Aliases(), Seen: v.accepted.Seen, Rejected: v.rejected}
+		a := acceptance{Source: served.Source(), Tables: DefinitionIDs(served), Aliases: served.Aliases(), Seen: v.accepted.Seen, Rejected: v.rejected}
 		if v.isRejected(served) {
 			a.Rejected = shared.Rejected{}
 		} else if a.Rejected.Source == "" {

@@ -32,9 +32,9 @@ const (
 	stopFull       = time.Second     // for ingest while a disk is full: it only waits, and loses nothing
 )
 
-// errStuck is wrapped by the error of a stage that did not stop in time. The stores that it uses are then not closed.
+// ErrStuck is wrapped by the error of a stage that did not stop in time. The stores that it uses are then not closed.
 // This loses no durable data.
-var errStuck = errors.New("did not stop in time")
+var ErrStuck = errors.New("did not stop in time")
 
 // Daemon is a running deployment.
 type Daemon struct {
@@ -102,7 +102,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	defer hangUps.Wait()
 	leader := n.options.leader
 	if leader != nil {
-		defer leader.begin(listening, n)()
+		defer leader.Role.Begin(listening, n.api, n.capture)()
 	}
 
 	var cause error
@@ -128,7 +128,7 @@ func (n *Daemon) run(ctx context.Context) error {
 		return err // nothing can be drained; a goroutine may wait for the disk for ever
 	}
 	if leader != nil {
-		return errors.Join(cause, leader.resign(n, cmp.Or(cause, context.Cause(ctx)), ingesting, projecting, api))
+		return errors.Join(cause, n.resign(leader.Role, cmp.Or(cause, context.Cause(ctx)), ingesting, projecting, api))
 	}
 	patience := stopIngest
 	if len(n.disks.Waiting()) > 0 {
@@ -147,9 +147,14 @@ func (n *Daemon) run(ctx context.Context) error {
 		n.saveConsumers()
 	}
 	if err == nil {
-		n.log.Info("stopped", "slot", n.cfg.Source.Slot, "note", "until the next start Postgres retains WAL for this slot; "+removeHint(n.cfg))
+		LogLastStop(n.cfg, n.log)
 	}
 	return err
+}
+
+// LogLastStop logs that no daemon reads the slot any more.
+func LogLastStop(cfg *config.Config, log *slog.Logger) {
+	log.Info("stopped", "slot", cfg.Source.Slot, "note", "until the next start Postgres retains WAL for this slot; "+removeHint(cfg))
 }
 
 // removeHint returns what to run if there is no next start.
@@ -170,7 +175,7 @@ func (n *Daemon) saveConsumers() {
 func (n *Daemon) stopped(name string, s *stage, limit time.Duration) error {
 	began := time.Now()
 	err := s.stop(name, limit)
-	if took := time.Since(began).Round(time.Millisecond); errors.Is(err, errStuck) {
+	if took := time.Since(began).Round(time.Millisecond); errors.Is(err, ErrStuck) {
 		n.log.Error(name+" not stopped", "after", took)
 	} else {
 		n.log.Info(name+" stopped", "took", took)
@@ -215,7 +220,7 @@ func (s *stage) stop(name string, limit time.Duration) error {
 	case err := <-s.done:
 		return err
 	case <-time.After(limit):
-		return fmt.Errorf("%s %w (%v)", name, errStuck, limit)
+		return fmt.Errorf("%s %w (%v)", name, ErrStuck, limit)
 	}
 }
 
@@ -229,7 +234,7 @@ func (n *Daemon) drain(limit time.Duration) {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue
 		}
-		if s := r.Status(); s.State == projectors.StateRunning && r.duty.held() {
+		if s := r.Status(); s.State == projectors.StateRunning && isHeld(r.duty) {
 			if _, err := r.Wait(ctx, head.LSN); err != nil {
 				n.log.Warn("projector is behind while stopping", "projector", r.Name(), "until", head.LSN.String())
 			}
@@ -262,7 +267,7 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 	hooks := capture.Hooks{OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load}
 	hooks.Adopter = adopter{n.cfg, n.stores.Registry, n.state}
 	if l := n.options.leader; l != nil {
-		hooks.Roster = l.member.Roster
+		hooks.Roster = l.Roster
 	}
 	if lease := n.stores.Alone(); lease != nil {
 		hooks.Jobs = append(hooks.Jobs, func(ctx context.Context) error {

@@ -22,7 +22,7 @@ type runner struct {
 	sink  string
 	owner *runners
 	state *stateStore
-	duty  *viewDuty // nil without a cluster
+	duty  Duty // nil without a cluster
 
 	access   *callers.Control // nil: no view has rules
 	registry *schemas.Registry
@@ -59,10 +59,10 @@ func (p *runner) ownStatus() projectors.Status {
 	if p.duty == nil || p.opened.Load() {
 		return s
 	}
-	if reported, ok := p.duty.reported(p.Name()); ok {
+	if reported, ok := p.duty.Reported(p.Name()); ok {
 		s = reported
 	}
-	if p.duty.held() || s.State == projectors.StateStopped && s.Error == "" {
+	if isHeld(p.duty) || s.State == projectors.StateStopped && s.Error == "" {
 		s.State = projectors.StateStarting
 	}
 	return s

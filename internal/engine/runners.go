@@ -32,7 +32,7 @@ type runners struct {
 	compiler    *compiler
 	pauses      *pauser
 	recorder    *recorder
-	duties      *viewDuties // nil without a cluster
+	dutyOf      func(view string) Duty // returns nil without a cluster
 	dispatcher  projectors.Dispatcher
 
 	// These are set before the first projector is created.
@@ -99,14 +99,14 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 // makeRunner returns a projector that does not run yet.
 func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) {
 	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, owner: rs, state: rs.state, duty: rs.duties.of(name), added: added, access: rs.access, registry: rs.stores.Registry}
+	p = &runner{sink: sink, owner: rs, state: rs.state, duty: rs.dutyOf(name), added: added, access: rs.access, registry: rs.stores.Registry}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
 		InPlace: rs.cfg.Source.Follows(), Repair: rs.cfg.Source.Waits(),
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
-		Lease:        p.duty.asLease(),
+		Lease:        p.duty,
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },
 		Replaces: func() (list []*projectors.Runner) {
@@ -185,7 +185,7 @@ func (rs *runners) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) 
 			"view", view, "sink", s.Name, "deployment", live.Deployment)
 		return nil
 	}
-	return s.DropUnder(ctx, view, rs.duties.of(view).asLease())
+	return s.DropUnder(ctx, view, rs.dutyOf(view))
 }
 
 // recordRules stores the rules in force. At a start, it first reads the earlier ones.

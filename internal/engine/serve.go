@@ -34,44 +34,49 @@ type Options struct {
 
 	slot *cdc.TemporarySlot // set by ServeTemporary
 
-	leader    *leadership      // set for the leader of a cluster
+	leader    *Cluster         // set for the leader of a cluster
 	access    *callers.Control // of the process; if it is nil, a deployment makes its own
 	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
 	lockWait  time.Duration    // see stores.Options
-	serving   bool             // set by Serve; commands do not wait for the source
+	serving   bool             // set by prepare; commands do not wait for the source
 	again     bool             // see capture.Source.AllowOutage
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
 
-	carried *atomic.Pointer[begunApply] // from one daemon of the process to the next; set by Serve
+	carried *atomic.Pointer[begunApply] // from one daemon of the process to the next; set by prepare
 }
 
-// Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion, an upgrade or an
-// outage of the source it opens everything again, with the changes that were applied meanwhile.
-func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
+// prepare sets what all daemons of a process share, and the limits of the process.
+func (o *Options) prepare(cfg *config.Config, log *slog.Logger) (err error) {
 	o.lockWait, o.serving, o.carried = stores.DaemonLockWait, true, &atomic.Pointer[begunApply]{}
 	resources.BoundMemory(cfg)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {
 		return badinput.Mark(err)
 	}
-	if err := stores.CheckStateExists(cfg); err != nil {
+	return stores.CheckStateExists(cfg)
+}
+
+// Serve runs a daemon without a cluster until ctx ends or a person must act. After a promotion, an upgrade or an
+// outage of the source it opens everything again, with the changes that were applied meanwhile.
+func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
+	if err := o.prepare(cfg, log); err != nil {
 		return err
 	}
 	switch {
 	case cfg.Cluster != nil:
-		return serveNode(ctx, cfg, log, o)
+		return errors.New(cfg.File + " has a cluster section, so package node must run it")
 	case o.Adopt:
 		return badinput.Mark(errors.New("--adopt is for a node of a cluster, and " + cfg.File + " has no cluster section; remove the flag"))
 	}
-	entrance, err := listenForStartup(ctx, cfg, log, o) // if that fails, nothing is created in the source
+	entrance, err := httpapi.Enter(ctx, startupConfig(cfg, o), log) // if that fails, nothing is created in the source
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, entrance.Close()) }()
 	for {
-		applied, err := serveOnce(ctx, cfg, entrance, o)
+		applied, err := serveOnce(ctx, cfg, log, entrance, o)
 		switch {
-		case ctx.Err() != nil || errors.Is(err, errStuck):
+		case ctx.Err() != nil || errors.Is(err, ErrStuck):
 			return err
 		case errors.Is(err, capture.ErrResumable):
 			log.Info("starting again", "why", err)
@@ -87,11 +92,10 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 }
 
 // serveOnce is Serve until everything is opened again. applied is the configuration of the last apply, or nil.
-func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o Options) (applied *config.Config, err error) {
-	log := entrance.log
+func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entrance *httpapi.Entrance, o Options) (applied *config.Config, err error) {
 	disks := stores.NewDisks(cfg, log)
 	entrance.Disks().Set(disks.Waiting)
-	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, disks, o)
+	d, err := openUnlessStuck(reportWaits(ctx, entrance.Report, log), cfg, log, disks, o)
 	if err != nil {
 		if ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk) {
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
@@ -116,7 +120,7 @@ func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o 
 // runAndClose runs the daemon of a deployment, and then closes the deployment unless a part still uses it.
 func (d *Deployment) runAndClose(ctx context.Context, n *Daemon) error {
 	err := n.run(ctx)
-	if errors.Is(err, errStuck) {
+	if errors.Is(err, ErrStuck) {
 		return errors.Join(err, n.disks.Stuck())
 	}
 	return errors.Join(d.resumable(ctx, stores.ExplainDamage(d.cfg, err)), d.closeUnlessStuck())

@@ -54,7 +54,7 @@ func (s *servedViews) all() (list []*httpapi.View) {
 func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 	readable := slices.ContainsFunc(v.projectors, (*runner).hasDocuments)
 	for _, p := range v.projectors {
-		if readable && p.added && !p.hasDocuments() || !p.duty.held() {
+		if readable && p.added && !p.hasDocuments() || !isHeld(p.duty) {
 			continue
 		}
 		now := p.Definition()

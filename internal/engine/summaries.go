@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -19,10 +18,7 @@ const summarySweepInterval = time.Minute
 func summaryKind() kindEntry { return kindEntry{open: openSummaries} }
 
 func openSummaries(_ context.Context, h *host) (kind.Service, error) {
-	return kind.Service{
-		Jobs:   []func(context.Context) error{h.Mirror.RunSummaries, h.sweepSummaries},
-		Expose: func(parts *httpapi.Parts) error { return RegisterSummaries(parts.Metrics, h.Mirror) },
-	}, nil
+	return kind.Service{Jobs: []func(context.Context) error{h.Mirror.RunSummaries, h.sweepSummaries}}, nil
 }
 
 // sweepSummaries deletes unused summaries until ctx ends.

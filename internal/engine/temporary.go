@@ -19,7 +19,7 @@ func ServeTemporary(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 	if err != nil {
 		return err
 	}
-	if err = d.While(ctx, do); errors.Is(err, errStuck) {
+	if err = d.While(ctx, do); errors.Is(err, ErrStuck) {
 		return err
 	}
 	return errors.Join(err, d.closeUnlessStuck())

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// maxMethods is how many methods a type of the engine may have, including promoted ones.
+// maxMethods is how many methods a type of the engine or a package below it may have, including promoted ones.
 const maxMethods = 40
 
 // declaredType has the methods that a type declares, and the types that it embeds.
@@ -161,5 +161,8 @@ func TestNoTypeHasTooManyMethods(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if len(x.packages["node"]) == 0 {
+		t.Error("the types of package node were not checked")
 	}
 }

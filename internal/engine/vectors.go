@@ -85,7 +85,7 @@ func needsVectors(v deployedView, deployed bool, hash string) bool {
 	}
 	return hasEmbedding(v.wanted, hash) || slices.ContainsFunc(v.projectors, func(p *runner) bool {
 		hashes, known := p.EmbeddingHashes()
-		return !known || !p.duty.held() || slices.Contains(hashes, hash)
+		return !known || !isHeld(p.duty) || slices.Contains(hashes, hash)
 	})
 }
 

@@ -9,6 +9,11 @@ import (
 	"github.com/lanternist/lanternist/config"
 )
 
+const (
+	viewWithoutRules = "view: orders\nfrom: public.orders\nfields: {id: , note: }\ncache: {}\n"
+	viewWithRules    = viewWithoutRules + "access: [{rule: owner, rows: {id: user.id}, fields: all}]\n"
+)
+
 func TestSaveViewKeepsOtherViews(t *testing.T) {
 	const rest = "\nfrom: public.orders\nfields: {id: }\nsearch: {}\n"
 	const both = "view: a" + rest + "---\nview: b" + rest
@@ -23,7 +28,7 @@ func TestSaveViewKeepsOtherViews(t *testing.T) {
 		if err := os.WriteFile(existing, []byte(both), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := saveView(cfg, c.view, "view: "+c.view+rest, true)
+		got, err := SaveView(cfg, c.view, "view: "+c.view+rest, true)
 		if err != nil {
 			got = err.Error()
 		}
@@ -38,10 +43,10 @@ func TestSaveViewKeepsRules(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(cfg.Dir, "orders.yaml"), []byte(viewWithRules), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := saveView(cfg, "orders", viewWithoutRules, true); err == nil || !strings.Contains(err.Error(), "would be lost") {
+	if _, err := SaveView(cfg, "orders", viewWithoutRules, true); err == nil || !strings.Contains(err.Error(), "would be lost") {
 		t.Errorf("a text without rules: %v", err)
 	}
-	if _, err := saveView(cfg, "orders", viewWithRules+"search: {}\n", true); err != nil {
+	if _, err := SaveView(cfg, "orders", viewWithRules+"search: {}\n", true); err != nil {
 		t.Errorf("a text with rules: %v", err)
 	}
 }

@@ -31,7 +31,7 @@ func newViewParts(cfg *config.Config, open *stores.Stores, now *stateStore, log 
 		recorder:    &recorder{stores: open, state: now, clustered: cfg.Cluster != nil},
 	}
 	p.runners = &runners{
-		cfg: cfg, log: log, stores: open, state: now, steps: p.steps,
+		cfg: cfg, log: log, stores: open, state: now, steps: p.steps, dutyOf: func(string) Duty { return nil },
 		definitions: p.definitions, compiler: p.compiler, pauses: p.pauses, recorder: p.recorder,
 	}
 	return p

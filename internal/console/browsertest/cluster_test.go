@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/node"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 )
@@ -37,7 +38,7 @@ views: [notes.yaml]
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
-	go func() { ended <- engine.Serve(ctx, cfg, log, engine.Options{Version: "1.0"}) }()
+	go func() { ended <- node.Serve(ctx, cfg, log, engine.Options{Version: "1.0"}) }()
 	stop = sync.OnceFunc(func() {
 		cancel()
 		must(t, <-ended)

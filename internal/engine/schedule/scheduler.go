@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 )
 
 // Step is one piece of work on a deployment. It runs in a goroutine of its own.
@@ -51,6 +53,7 @@ var (
 // need its locks. It is safe for concurrent use.
 type Scheduler struct {
 	woken chan struct{}
+	freed broadcast.Signal // a step has freed its locks
 
 	mu        sync.Mutex
 	submitted []*Request // since the due steps were last asked for
@@ -204,6 +207,7 @@ func (s *Scheduler) collect() {
 	defer s.mu.Unlock()
 	for _, r := range s.ended {
 		delete(s.running, r.Name)
+		s.freed.Notify()
 		for _, lock := range r.Locks {
 			delete(s.held, lock)
 		}
@@ -271,4 +275,13 @@ func (s *Scheduler) IsRunning(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.running[name] != nil
+}
+
+// AwaitEnd blocks until no step of this name holds its locks, or returns the cause of ctx.
+func (s *Scheduler) AwaitEnd(ctx context.Context, name string) error {
+	_, err := broadcast.Await(ctx, func() (bool, <-chan struct{}) {
+		next := s.freed.Next()
+		return s.IsRunning(name), next
+	}, func(running bool) bool { return !running })
+	return err
 }

@@ -112,3 +112,22 @@ func TestFailingStepsDelayNothingForEver(t *testing.T) {
 		}
 	})
 }
+
+func TestAwaitEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, stop := schedule(t, func() []Step { return nil })
+		defer stop()
+		end, awaited := make(chan struct{}), make(chan error, 1)
+		s.Submit(Request{Step: Step{Name: "slow", Run: func(context.Context) error { <-end; return nil }}})
+		synctest.Wait()
+		go func() { awaited <- s.AwaitEnd(t.Context(), "slow") }()
+		s.Submit(Request{Step: Step{Name: "other", Run: func(context.Context) error { return nil }}})
+		if synctest.Wait(); len(awaited) > 0 {
+			t.Error("the wait has ended before the step")
+		}
+		close(end)
+		if err := <-awaited; err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -15,9 +15,8 @@ import (
 // originsTimeout is how long an apply waits for the other nodes to read their http.cors.
 const originsTimeout = 5 * time.Second
 
-// spreadOrigins lets the node that was asked to apply read its http.cors again. If the leader's has changed, all nodes
-// do. Nodes may differ in this setting, so it is not stored.
-func (l *leadership) spreadOrigins(ctx context.Context, p *plan.Plan) {
+// SpreadOrigins implements engine.Peers. Nodes may differ in http.cors, so it is not stored.
+func (l *leadership) SpreadOrigins(ctx context.Context, p *plan.Plan) {
 	changed := slices.ContainsFunc(p.Access, func(c plan.ObjectChange) bool { return c.Name == callers.OriginsObject })
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), originsTimeout)
 	defer cancel()
@@ -39,7 +38,7 @@ func (l *leadership) spreadOrigins(ctx context.Context, p *plan.Plan) {
 func (n *node) reloadOrigins(context.Context, struct{}) (struct{}, error) {
 	cfg, err := config.Reload(n.settings.get().cfg.File)
 	if err == nil {
-		n.options.access.SetOrigins(cfg.HTTP.CORS)
+		n.engine.Access().SetOrigins(cfg.HTTP.CORS)
 	}
 	return struct{}{}, err
 }

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
@@ -40,13 +41,13 @@ func TestNodeFollowsAccessOfCluster(t *testing.T) {
 				Digest: shared.Digest{shared.SectionAccess: shared.AccessDigest(cfg.Access)},
 			}
 		}
-		control, err := callers.NewControl(own, Quiet)
+		control, err := callers.NewControl(own, engine.Quiet)
 		if err != nil {
 			t.Fatal(err)
 		}
 		s := &nodeSettings{}
 		s.now.Store(&settingsState{cfg: own})
-		s.access = newNodeAccess(control, s.get, Quiet)
+		s.access = newNodeAccess(control, s.get, engine.Quiet)
 		defer s.access.close()
 		want := func(when, key string, refusal error, hasRules bool) {
 			t.Helper()

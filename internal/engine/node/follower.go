@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"cmp"
@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/resources"
@@ -31,7 +32,6 @@ import (
 // After an error it opens its stores again. It is safe for concurrent use.
 type follower struct {
 	*nodeParts
-	version string
 
 	problem atomic.Pointer[string]  // why it is not open
 	open    atomic.Pointer[standby] // nil unless it is open
@@ -40,9 +40,9 @@ type follower struct {
 // standby has the open parts of a follower.
 type standby struct {
 	*stores.Stores
-	cfg       *config.Config
 	contracts *contracts.Registry
 	capture   *capture.Follower
+	local     *engine.FollowerViews
 	indexes   *standbyIndexes
 	views     *viewHost
 }
@@ -53,7 +53,7 @@ var errSettingsChanged = errors.New("the settings have changed")
 // follow runs the follower until the node holds the leader's duty. It returns no lease if ctx has ended, or a person
 // must act.
 func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease, error) {
-	f := &follower{nodeParts: n.nodeParts, version: n.options.Version}
+	f := &follower{nodeParts: n.nodeParts}
 	f.wait("it opens its stores")
 	n.following.Store(f)
 	defer n.following.Store(nil)
@@ -68,7 +68,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 		// A signal waits for a leader, which may be this node.
 		for !n.hasLeader() && delay.For(role, watchEvery) == nil {
 		}
-		n.options.HangUps.serve(role, n.options.access.AuditHangUp(n.hangUp))
+		n.engine.ServeHangUps(role, n.hangUp)
 	})
 	lease, err := n.campaign(role, notBefore)
 	if role.Err() != nil {
@@ -104,7 +104,7 @@ func (f *follower) run(ctx context.Context) error {
 		began, mismatch := time.Now(), f.settings.get().mismatch()
 		err := f.runOnce(ctx)
 		switch {
-		case errors.Is(err, errStuck), errors.Is(err, stores.ErrDisk):
+		case errors.Is(err, engine.ErrStuck), errors.Is(err, stores.ErrDisk):
 			return err
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the end of the role has caused the error
@@ -156,7 +156,7 @@ func (f *follower) runOnce(ctx context.Context) error {
 	f.front.Disks().Set(disks.Waiting)
 	done := make(chan error, 1)
 	go func() { done <- f.openAndRun(ctx, now.cfg, disks) }()
-	for tick := time.Tick(stuckEvery); ; {
+	for tick := time.Tick(watchEvery); ; {
 		select {
 		case err := <-done:
 			if cause := context.Cause(ctx); errors.Is(cause, errSettingsChanged) {
@@ -173,14 +173,14 @@ func (f *follower) runOnce(ctx context.Context) error {
 		}
 		if ctx.Err() != nil {
 			if err := disks.Stuck(); err != nil {
-				return fmt.Errorf("follower %w: %w", errStuck, err)
+				return fmt.Errorf("follower %w: %w", engine.ErrStuck, err)
 			}
 		}
 	}
 }
 
 func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks stores.Disks) (err error) {
-	s := &standby{cfg: cfg}
+	s := &standby{}
 	if s.contracts, err = events.LoadContracts(cfg); err != nil {
 		return err
 	}
@@ -206,19 +206,16 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	if f.settings.get().stored.Target == nil {
 		f.wait("no leader has started yet")
 	}
-	parts := newViewParts(cfg, s.Stores, &stateStore{}, f.log)
-	s.indexes = newStandbyIndexes(s, parts.definitions, f.settings, f.log)
-	s.views = newViewHost(f, s, parts)
+	s.indexes, s.views = &standbyIndexes{standby: s, settings: f.settings}, newViewHost(f.nodeParts, s)
+	s.local = f.engine.NewFollowerViews(cfg, s.Stores, func(view string) engine.Duty { return s.views.duties.of(view) })
 	s.capture, err = capture.OpenFollower(ctx, cfg, s.Stores, capture.FollowOptions{
 		Leader: f.leaderAddress, Client: f.peers.client, Folds: func() []*domain.Fold { return declared }, OnDefinition: s.views.onDefinition,
 	}, f.log)
 	if err != nil {
 		return err
 	}
-	vectors := localVectors{cfg: cfg, stores: s.Stores, state: s.views.state, embedders: f.embedders, log: f.log}
-	s.views.runners.vectors = vectors.forProjectors()
-	tidy := func(ctx context.Context) error { return vectors.tidy(ctx, f.settings.deploys) }
-	erase, err := f.erasures.openFollower(ctx, vectors)
+	tidy := func(ctx context.Context) error { return s.local.TidyVectors(ctx, f.settings.deploys) }
+	erase, err := f.erasures.openFollower(ctx, s.local.PersonalData())
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -41,8 +42,8 @@ func (l link) works(timeout time.Duration) bool {
 }
 
 // view returns the follower's report of the wanted version of a view.
-func (l link) view(v deployedView, now *state) (viewReport, bool) {
-	if report, ok := l.report.Views[v.name]; ok && report.Key == versionOf(v, now.tables).key() {
+func (l link) view(v engine.PlacedView) (viewReport, bool) {
+	if report, ok := l.report.Views[v.Name]; ok && report.Key == versionOf(v).key() {
 		return report, true
 	}
 	return viewReport{}, false
@@ -105,7 +106,7 @@ func (s *links) instruct(ctx context.Context, other cluster.Node) error {
 	}
 	var err error
 	for _, view := range s.store(other.Name, began, report, asking) {
-		err = errors.Join(err, p.r.stores.Letters.Recount(ctx, view))
+		err = errors.Join(err, p.views.Stores.Letters.Recount(ctx, view))
 	}
 	for view, now := range report.Views {
 		if now.Refusal != "" && now.Refusal != was.report.Views[view].Refusal {
@@ -118,18 +119,18 @@ func (s *links) instruct(ctx context.Context, other cluster.Node) error {
 // assignments returns the views of a follower.
 func (s *links) assignments(other cluster.Node) assignments {
 	p := s.placer
-	now, roster := p.r.state.get(), p.member.Roster()
+	now, roster := p.views.Snapshot(), p.member.Roster()
 	a := assignments{
 		Format: assignmentFormat, Term: p.lease.Term(), Number: s.sent.Add(1),
-		Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset, Newest: now.tables.newest, Claims: p.claimsAssignments(now),
+		Epoch: p.views.Epoch(), Head: p.views.Stores.Journal.Head().Offset, Newest: now.NewestDefinition(), Claims: p.claimsAssignments(now),
 	}
-	for _, v := range now.views {
-		if p.candidate(v, now) != other.Name || !p.canHost(other) {
+	for _, v := range now.Views() {
+		if p.candidate(v) != other.Name || !p.canHost(other) {
 			continue
 		}
-		duty := roster.Duty(cluster.ViewDuty(v.name))
-		run := p.destination(v, now, roster) == other.Name && p.isWith(duty, v.name, other.Name)
-		a.Views = append(a.Views, assignment{viewVersion: versionOf(v, now.tables), Run: run, Term: duty.Term})
+		duty := roster.Duty(cluster.ViewDuty(v.Name))
+		run := p.destination(v, roster) == other.Name && p.isWith(duty, v.Name, other.Name)
+		a.Views = append(a.Views, assignment{viewVersion: versionOf(v), Run: run, Term: duty.Term})
 	}
 	return a
 }
@@ -147,15 +148,15 @@ func (s *links) store(node string, began time.Time, report hostReport, err error
 	s.all[node] = l
 	for name, view := range report.Views {
 		d := p.duties.of(name)
-		if d.held() || len(view.Statuses) == 0 {
+		if d.Held() || len(view.Statuses) == 0 {
 			continue
 		}
 		d.statuses.Store(&view.Statuses)
 		// Only a projector that follows its generation has claimed the journal from its checkpoint.
 		if !slices.ContainsFunc(view.Statuses, func(s projectors.Status) bool { return s.State != projectors.StateRunning }) {
-			p.retain(p.r.state.get().view(name), report.Needs)
+			p.retain(p.views.Snapshot().View(name), report.Needs)
 		}
-		if slices.ContainsFunc(view.Statuses, func(s projectors.Status) bool { return s.Parked != p.r.stores.Letters.Count(s.Projector) }) {
+		if slices.ContainsFunc(view.Statuses, func(s projectors.Status) bool { return s.Parked != p.views.Stores.Letters.Count(s.Projector) }) {
 			stale = append(stale, name)
 		}
 	}

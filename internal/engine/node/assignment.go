@@ -1,9 +1,10 @@
-package engine
+package node
 
 import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -45,18 +46,12 @@ type viewVersion struct {
 }
 
 // versionOf returns the wanted definition of a view.
-func versionOf(v deployedView, tables tableSet) viewVersion {
-	def := v.wanted
-	version := viewVersion{
-		Name: v.name, Source: def.Stored(), Sinks: v.sinks, Hash: def.Hash(), Binding: def.Binding(),
-		Tables: definitionIDs(def), Latest: definitionIDs(def),
+func versionOf(v engine.PlacedView) viewVersion {
+	def := v.Wanted
+	return viewVersion{
+		Name: v.Name, Source: def.Stored(), Sinks: v.Sinks, Hash: def.Hash(), Binding: def.Binding(),
+		Tables: engine.DefinitionIDs(def), Latest: v.LatestIDs(),
 	}
-	for oid := range version.Tables {
-		if now := tables.latest[oid]; now != nil {
-			version.Latest[oid] = now.ID
-		}
-	}
-	return version
 }
 
 // key identifies the version.

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
 const (
@@ -31,7 +33,8 @@ const (
 // leaderWatch makes a leader step down if another node would do better.
 type leaderWatch struct {
 	*leadership
-	daemon *Daemon
+	views  *engine.LeaderViews
+	source *capture.Capture
 
 	last       ingestProgress
 	progressed time.Time
@@ -54,9 +57,9 @@ func (w *leaderWatch) run(ctx context.Context) {
 			return
 		}
 		roster := w.member.Roster()
-		w.needs.Store(uint64(w.daemon.stores.Mirror.DurableOffset()))
+		w.needs.Store(uint64(w.views.Stores.Mirror.DurableOffset()))
 		if !slices.Equal(roster.Duties, known.Duties) || !slices.EqualFunc(roster.Nodes, known.Nodes, sameAvailability) {
-			w.daemon.reconciler.steps.Wake()
+			w.views.Steps.Wake()
 		}
 		known = roster
 		// Without heartbeats, or after the process was stopped, neither the roster nor the times are reliable.
@@ -80,12 +83,7 @@ func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver 
 	if len(unreachable) == 0 {
 		return nil
 	}
-	var used []string
-	for _, p := range w.daemon.state.get().projectors() {
-		if p.duty.held() && !slices.Contains(used, p.sink) {
-			used = append(used, p.sink)
-		}
-	}
+	used := w.views.Snapshot().UsedSinks()
 	for _, service := range unreachable {
 		to, limit := "", w.timeout
 		if service == cluster.Source {
@@ -121,11 +119,11 @@ func (w *leaderWatch) nextReader(roster cluster.Roster, limit time.Duration) (st
 
 // checkProgress returns a handOver if ingest has stalled although it waits for nothing, and another node can take over.
 func (w *leaderWatch) checkProgress(roster cluster.Roster, trusted bool) *handOver {
-	reader := w.daemon.capture.Reader
+	reader := w.source.Reader
 	stats := reader.Stats()
-	now := ingestProgress{w.daemon.stores.Mirror.Position(), stats.Received, stats.Keepalive.Time}
+	now := ingestProgress{w.views.Stores.Mirror.Position(), stats.Received, stats.Keepalive.Time}
 	_, sourceDown := w.reach.failingSince(cluster.Source)
-	if now != w.last || !trusted || sourceDown || w.daemon.capture.Outage() != nil || len(w.daemon.disks.Waiting()) > 0 {
+	if now != w.last || !trusted || sourceDown || w.source.Outage() != nil || len(w.front.Disks().Waiting()) > 0 {
 		w.last, w.progressed = now, time.Now()
 	}
 	idle := time.Since(w.progressed)

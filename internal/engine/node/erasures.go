@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/erasing"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/past"
-	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
 )
 
@@ -43,7 +43,7 @@ func (e *nodeErasures) holdsBack() bool { return e != nil && e.node.HoldsBack() 
 
 // openFollower returns the job that repeats erasures on a follower. It blocks until its context ends. The stores must
 // keep their journal and their mirror until then.
-func (e *nodeErasures) openFollower(ctx context.Context, local localVectors) (job func(context.Context) error, err error) {
+func (e *nodeErasures) openFollower(ctx context.Context, local engine.PersonalData) (job func(context.Context) error, err error) {
 	if e == nil {
 		return func(ctx context.Context) error {
 			<-ctx.Done()
@@ -63,16 +63,16 @@ func (e *nodeErasures) openFollower(ctx context.Context, local localVectors) (jo
 	return role.Run, nil
 }
 
-func (e *nodeErasures) open(ctx context.Context, local localVectors) (*erasing.Role, error) {
-	s := local.stores
+func (e *nodeErasures) open(ctx context.Context, local engine.PersonalData) (*erasing.Role, error) {
+	s := local.Stores
 	return e.node.Open(ctx, erasing.Parts{
 		Control: s.Control, Journal: s.Journal, Mirror: s.Mirror, MirrorDir: e.cfg.Path(e.cfg.Mirror.Dir),
-		Personal: func(oid uint32) bool { return slices.ContainsFunc(s.Registry.Versions(oid), personalTables(s)) },
+		Personal: local.InTable,
 		Forget: func(ctx context.Context) error {
-			if err := e.forget(ctx, s); err != nil {
+			if err := e.forget(ctx, local); err != nil {
 				return err
 			}
-			_, err := local.Erase(ctx, privacy.Subject{})
+			_, err := local.Vectors.Erase(ctx, privacy.Subject{})
 			return err
 		},
 	})
@@ -80,7 +80,8 @@ func (e *nodeErasures) open(ctx context.Context, local localVectors) (*erasing.R
 
 // forget drops the node's copies of keys, and strips the dead letters of the views that it holds. The leader strips all
 // others afterwards, so that it rarely changes a letter at the same time as its holder.
-func (e *nodeErasures) forget(ctx context.Context, s *stores.Stores) error {
+func (e *nodeErasures) forget(ctx context.Context, local engine.PersonalData) error {
+	s := local.Stores
 	if err := s.EraseOldKeys(ctx); err != nil {
 		return err
 	}
@@ -88,13 +89,13 @@ func (e *nodeErasures) forget(ctx context.Context, s *stores.Stores) error {
 	if s.Letters == nil {
 		return nil
 	}
-	personal := personalLetters(s)
+	personal := local.InLetters()
 	_, err := s.Letters.StripIf(ctx, func(l *deadletter.Letter) bool { return e.node.Holds(l.View) && personal(l) })
 	return err
 }
 
 // lead adds the steps of a cluster to the parts of the leader's erasures, and returns the jobs that they need.
-func (e *nodeErasures) lead(ctx context.Context, local localVectors, parts *erasure.Parts) (jobs []func(context.Context) error, err error) {
+func (e *nodeErasures) lead(ctx context.Context, local engine.PersonalData, parts *erasure.Parts) (jobs []func(context.Context) error, err error) {
 	if e == nil {
 		return nil, nil
 	}
@@ -114,7 +115,7 @@ func (e *nodeErasures) lead(ctx context.Context, local localVectors, parts *eras
 			return leader.Announce(ctx)
 		})
 	}
-	letters := slices.IndexFunc(parts.Stores, func(s erasure.Store) bool { return s.Name == lettersStore })
+	letters := slices.IndexFunc(parts.Stores, func(s erasure.Store) bool { return s.Name == engine.LettersStore })
 	parts.Stores = slices.Insert(parts.Stores, letters, erasure.Store{Name: erasing.StoreName, Eraser: leader})
 	return []func(context.Context) error{leader.Run, leader.RecordNodes}, nil
 }

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -6,30 +6,21 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cluster/feed"
 	"github.com/lanternist/lanternist/internal/cluster/front"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/views"
 )
 
-// nodeFiles is the shared configuration as the files of a node have it now.
-type nodeFiles struct {
-	shared.Config
-	File string `json:"file"` // the absolute path of the configuration
-	Hash string `json:"hash"` // shared.FilesHash; empty from earlier releases
-}
-
-func readNodeFiles(cfg *config.Config) (*nodeFiles, error) {
+func readNodeFiles(cfg *config.Config) (*engine.NodeFiles, error) {
 	var errs [3]error
-	f := &nodeFiles{}
+	f := &engine.NodeFiles{}
 	f.Target, errs[0] = shared.TargetOf(cfg)
 	f.Digest, errs[1] = shared.DigestOf(cfg)
 	f.File, errs[2] = filepath.Abs(cfg.File)
@@ -44,7 +35,7 @@ func readNodeFiles(cfg *config.Config) (*nodeFiles, error) {
 // handlePeers registers the routes between nodes.
 func (n *node) handlePeers() {
 	file := n.settings.get().cfg.File
-	n.front.Handle("POST "+routeFiles, peerHandler(func(context.Context, struct{}) (*nodeFiles, error) {
+	n.front.Handle("POST "+routeFiles, peerHandler(func(context.Context, struct{}) (*engine.NodeFiles, error) {
 		cfg, err := config.Reload(file)
 		if err != nil {
 			return nil, err
@@ -80,7 +71,7 @@ func (n *node) saveDraft(_ context.Context, draft viewDraft) (saved savedView, e
 	if !running.Views.Editable {
 		return saved, errors.New("views.editable is not set")
 	}
-	defs, err := views.Parse(draftFile, []byte(draft.Text))
+	defs, err := views.Parse(engine.DraftFile, []byte(draft.Text))
 	if err != nil {
 		return saved, err
 	}
@@ -91,7 +82,7 @@ func (n *node) saveDraft(_ context.Context, draft viewDraft) (saved savedView, e
 	if err != nil {
 		return saved, err
 	}
-	saved.File, err = saveView(cfg, draft.View, draft.Text, draft.Replace)
+	saved.File, err = engine.SaveView(cfg, draft.View, draft.Text, draft.Replace)
 	if errors.Is(err, fs.ErrExist) {
 		return savedView{Exists: true}, nil
 	}
@@ -120,8 +111,8 @@ func (n *node) hangUp(ctx context.Context) error {
 	return errors.Join(errors.New("the leader has answered "+response.Status), err)
 }
 
-// askedFiles returns the files of the node that was asked to apply them. cfg is the leader's file as it is now.
-func (l *leadership) askedFiles(ctx context.Context, cfg *config.Config) (*nodeFiles, error) {
+// AskedFiles implements engine.Peers.
+func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*engine.NodeFiles, error) {
 	origin := front.Origin(ctx)
 	if origin == "" || origin == l.name {
 		return readNodeFiles(cfg)
@@ -130,7 +121,7 @@ func (l *leadership) askedFiles(ctx context.Context, cfg *config.Config) (*nodeF
 	if err != nil {
 		return nil, err
 	}
-	files := &nodeFiles{}
+	files := &engine.NodeFiles{}
 	if err := l.peers.call(ctx, origin, routeFiles, struct{}{}, files); err != nil {
 		return nil, err
 	}
@@ -142,38 +133,4 @@ func (l *leadership) askedFiles(ctx context.Context, cfg *config.Config) (*nodeF
 			origin, l.name, strings.Join(sections, ", "))
 	}
 	return files, nil
-}
-
-// storeApplied stores the shared configuration that an apply puts in force.
-func (l *leadership) storeApplied(ctx context.Context, store control.Store, t *target, keepData bool) error {
-	digest, err := shared.DigestOf(t.sinks)
-	if err != nil {
-		return err
-	}
-	was := l.settings.get().stored.Digest
-	startOnly := []string{"events.rules", "events.contracts.dir"} // changed files are not in force
-	maps.DeleteFunc(digest, func(section, _ string) bool { return slices.Contains(startOnly, section) })
-	for _, section := range startOnly {
-		if hash, ok := was[section]; ok {
-			digest[section] = hash
-		}
-	}
-	next := shared.Config{Target: new(*t.files.Target), Digest: digest}
-	next.Target.KeepData, next.Target.StandIns = keepData, t.standIns
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeIntentsTimeout)
-	defer cancel()
-	if err := next.Write(ctx, store); err != nil {
-		// The objects have changed already. The next leader begins with what is stored.
-		l.end(fmt.Errorf("apply: %w", err))
-		return err
-	}
-	l.useShared(t.sinks, next)
-	return nil
-}
-
-// useShared makes a configuration, which is stored, that of the leader.
-func (l *leadership) useShared(cfg *config.Config, c shared.Config) {
-	l.settings.update(func(next *settingsState) {
-		next.cfg, next.stored, next.digest, next.opened, next.invalid = cfg, c, c.Digest, c.Digest, nil
-	})
 }

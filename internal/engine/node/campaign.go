@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -20,7 +21,7 @@ import (
 
 // campaign blocks until the node holds the duty of the leader. It does not take it before a time.
 func (n *node) campaign(ctx context.Context, notBefore time.Time) (*cluster.Lease, error) {
-	if n.options.Adopt {
+	if n.adopt {
 		if err := n.awaitNoLeader(ctx); err != nil {
 			return nil, err
 		}
@@ -42,7 +43,7 @@ func (n *node) campaign(ctx context.Context, notBefore time.Time) (*cluster.Leas
 // mayLead reports whether the node can run as the leader.
 func (n *node) mayLead() bool {
 	now := n.settings.get()
-	if n.erasures.holdsBack() || now.mismatch() != nil && !now.adopting() && !n.options.Adopt {
+	if n.erasures.holdsBack() || now.mismatch() != nil && !now.adopting() && !n.adopt {
 		return false
 	}
 	// The first start of a cluster tries it anyway, to report what is wrong with the source.
@@ -52,7 +53,7 @@ func (n *node) mayLead() bool {
 
 // leadDelay returns how much longer than others the node waits for a vacant duty. A ready node comes first.
 func (n *node) leadDelay(r cluster.Roster) time.Duration {
-	if n.member.Self().Ready || n.options.Adopt || n.successor(r, nil) == "" {
+	if n.member.Self().Ready || n.adopt || n.successor(r, nil) == "" {
 		return 0
 	}
 	return 2 * n.timeout
@@ -133,7 +134,7 @@ const adoptWithin = 30 * time.Second
 // digest. It refuses settings with which the stored views cannot run.
 func (n *node) prepareAdoption(ctx context.Context) error {
 	now := n.settings.get()
-	cfg, digest, err := reloadNode(now.cfg, n.options.access)
+	cfg, digest, err := reloadNode(now.cfg, n.engine.Access())
 	if err != nil {
 		return err
 	}
@@ -157,7 +158,7 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := compileTarget(ctx, cfg, open, now.stored.Target, append(tables, folds.Definitions(declared)...)); err != nil {
+	if err := engine.CheckTarget(ctx, cfg, open, now.stored.Target, append(tables, folds.Definitions(declared)...)); err != nil {
 		return errors.Join(err, errors.New("the stored views do not fit these settings; apply views that fit both first, "+
 			"or stop all nodes and start this one with: lanternist run --adopt"))
 	}
@@ -169,7 +170,7 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 
 // recordedTables returns the last definitions of the captured tables.
 func recordedTables(ctx context.Context, open *stores.Stores) (tables []*row.Schema, err error) {
-	record, err := ReadRecord(ctx, open.Control)
+	record, err := engine.ReadRecord(ctx, open.Control)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -28,14 +30,14 @@ type hostedView struct {
 	// These are guarded by host.mu.
 	prepared   bool
 	refusal    string
-	projectors []*runner // while they run
+	projectors []engine.HostedProjector // while they run
 }
 
 // report returns the state of the view. The caller holds host.mu.
 func (v *hostedView) report() viewReport {
 	r := viewReport{Key: v.key(), Prepared: v.prepared && v.obstacle() == nil, Refusal: v.refusal}
 	for _, p := range v.projectors {
-		r.Statuses = append(r.Statuses, p.Status())
+		r.Statuses = append(r.Statuses, p.Report())
 	}
 	return r
 }
@@ -84,7 +86,7 @@ func (v *hostedView) prepare(ctx context.Context) (*views.View, error) {
 	if !slices.Equal(v.host.standby.Sinks.Names().Of(compiled), v.Sinks) {
 		return nil, errors.New("this node has other sinks than the leader")
 	}
-	return compiled, v.host.buildIndexes(ctx, compiled)
+	return compiled, v.host.standby.local.Index(ctx, compiled)
 }
 
 // compileStored compiles the stored text of a view. ids has the ID of each table's definition.
@@ -97,7 +99,7 @@ func (h *viewHost) compileStored(source string, ids map[uint32]uint32) (*views.V
 		}
 		tables = append(tables, table)
 	}
-	defs, err := views.ParseStored(storedFile, source)
+	defs, err := views.ParseStored(follow.StoredFile, source)
 	if err != nil {
 		return nil, err
 	}
@@ -109,13 +111,6 @@ func (h *viewHost) compileStored(source string, ids map[uint32]uint32) (*views.V
 		return nil, fmt.Errorf("the leader has sent %d views in place of one", len(compiled))
 	}
 	return compiled[0], nil
-}
-
-// buildIndexes gives the mirror the indexes of a view.
-func (h *viewHost) buildIndexes(ctx context.Context, v *views.View) error {
-	indexes := &h.runners.definitions.indexes
-	indexes.Add(v)
-	return indexes.Ensure(ctx, h.standby.Mirror)
 }
 
 // mayTake reports whether the leader has released the duty for this node, and the mirror has reached the checkpoints.
@@ -137,7 +132,7 @@ var errTableChanged = errors.New("a table has changed")
 func (v *hostedView) obstacle() error {
 	h := v.host
 	_, all, assigned := h.assignment(v.viewVersion)
-	if all.Epoch != h.runners.lineage.Epoch {
+	if all.Epoch != h.standby.local.Epoch() {
 		return errors.New("the source has another epoch")
 	}
 	if !assigned {
@@ -185,9 +180,8 @@ func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.
 	if err != nil {
 		return err
 	}
-	duty := h.runners.duties.of(v.Name)
-	h.runners.duties.hold(duty, lease)
-	var list []*runner
+	h.duties.hold(h.duties.of(v.Name), lease)
+	var list []engine.HostedProjector
 	defer func() {
 		v.set(func() { v.projectors = nil })
 		h.letters.Delete(v.Name)
@@ -197,7 +191,7 @@ func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.
 		err = errors.Join(err, letters.Close())
 	}()
 	for _, sink := range v.Sinks {
-		p, err := h.runners.makeRunner(h.runners.definitions.place(def, sink), false)
+		p, err := h.standby.local.NewProjector(def, sink)
 		if err != nil {
 			return err
 		}
@@ -212,29 +206,16 @@ func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
-	v.publish(list)
-	defer v.publish(nil)
+	h.standby.local.Publish(v.Name, list)
+	defer h.standby.local.Publish(v.Name, nil)
 	for _, p := range list {
 		running.Go(func() { _ = p.Serve(ctx) }) // it ends only with ctx or with the lease
 	}
 	return v.watch(ctx, list, lease)
 }
 
-// publish puts the projectors of the view into the state and the API.
-func (v *hostedView) publish(list []*runner) {
-	var was []*runner
-	v.host.state.update(func(next *state) {
-		next.changeView(v.Name, func(now *deployedView) { was, now.projectors = now.projectors, list })
-	})
-	v.host.runners.serving(v.Name)
-	for _, p := range was {
-		p.removed.Store(true) // this cancels a rebuild
-	}
-	v.host.runners.steps.Wake()
-}
-
 // watch returns when the view must return to the leader.
-func (v *hostedView) watch(ctx context.Context, list []*runner, lease *cluster.Lease) (why error) {
+func (v *hostedView) watch(ctx context.Context, list []engine.HostedProjector, lease *cluster.Lease) (why error) {
 	for same := time.Now(); why == nil; {
 		if delay.For(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
@@ -247,14 +228,14 @@ func (v *hostedView) watch(ctx context.Context, list []*runner, lease *cluster.L
 		}
 		different := false
 		for _, p := range list {
-			s := p.Runner.Status()
+			s := p.Status()
 			if s.State == projectors.StateStopped && s.Error != "" {
 				return errors.New(s.Error)
 			}
 			if len(s.Paused) > 0 {
 				return errTableChanged
 			}
-			different = different || s.Build == nil && (p.Outdated() || p.view().Hash() != v.Hash)
+			different = different || s.Build == nil && (p.Outdated() || p.Definition().View.Hash() != v.Hash)
 		}
 		if !different {
 			same = time.Now()

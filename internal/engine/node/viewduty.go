@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// viewDuty is the duty of a view as one node sees it. It implements projectors.Lease with the lease that the node has at
+// viewDuty is the duty of a view as one node sees it. It implements engine.Duty with the lease that the node has at
 // the moment. It is safe for concurrent use.
 type viewDuty struct {
 	view    string
@@ -21,11 +21,8 @@ type viewDuty struct {
 	statuses atomic.Pointer[[]projectors.Status] // the last ones of another holder; may be nil
 }
 
-// held reports whether this node is to run the view's projectors. Without a cluster d is nil, and the result is true.
-func (d *viewDuty) held() bool {
-	if d == nil {
-		return true
-	}
+// Held implements engine.Duty.
+func (d *viewDuty) Held() bool {
 	lease := d.lease.Load()
 	return lease != nil && !d.leaving.Load() && !isLost(lease)
 }
@@ -39,21 +36,10 @@ func isLost(lease *cluster.Lease) bool {
 	}
 }
 
-// tenure returns a function that reports whether the present lease has ended.
-func (d *viewDuty) tenure() (ended func() bool) {
-	if d == nil {
-		return func() bool { return false }
-	}
+// Tenure implements engine.Duty.
+func (d *viewDuty) Tenure() (ended func() bool) {
 	lease := d.lease.Load()
-	return func() bool { return !d.held() || d.lease.Load() != lease }
-}
-
-// asLease returns the duty for the functions of package projectors. It is nil without a cluster.
-func (d *viewDuty) asLease() projectors.Lease {
-	if d == nil {
-		return nil
-	}
-	return d
+	return func() bool { return !d.Held() || d.lease.Load() != lease }
 }
 
 // Term implements projectors.Lease.
@@ -80,8 +66,8 @@ func (d *viewDuty) Raise(ctx context.Context, above uint64) error {
 	return d.Confirm(ctx)
 }
 
-// reported returns the last status of a projector on another node.
-func (d *viewDuty) reported(projector string) (projectors.Status, bool) {
+// Reported implements engine.Duty.
+func (d *viewDuty) Reported(projector string) (projectors.Status, bool) {
 	if list := d.statuses.Load(); list != nil {
 		if i := slices.IndexFunc(*list, func(s projectors.Status) bool { return s.Projector == projector }); i >= 0 {
 			return (*list)[i], true
@@ -97,11 +83,8 @@ type viewDuties struct {
 	closed bool
 }
 
-// of returns the duty of a view. It returns nil if s is nil.
+// of returns the duty of a view.
 func (s *viewDuties) of(view string) *viewDuty {
-	if s == nil {
-		return nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all[view] == nil {

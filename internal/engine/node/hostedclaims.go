@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -27,20 +28,16 @@ type claimsAssignment struct {
 }
 
 // claimsAssignments returns the views that claims_from names, without those whose state is pending.
-func (p *placer) claimsAssignments(now *state) (all []claimsAssignment) {
+func (p *placer) claimsAssignments(now engine.Snapshot) (all []claimsAssignment) {
 	for _, name := range p.settings.access.ClaimViews() {
-		source, err := p.r.state.claimsSource(name)
-		if one := now.projector(source.Projector); one != nil { // the state has a new definition of a table a moment before the projector pauses
-			reasons, _ := p.r.pauses.pauseOf(source.View, now)
-			err = pausedClaims(one, reasons)
-		}
+		source, err := now.Claims(name)
 		switch v := source.View; {
 		case errors.Is(err, viewclaims.ErrPending):
 		case err != nil:
 			all = append(all, claimsAssignment{Name: name, Refusal: err.Error()})
 		default:
 			a := claimsAssignment{
-				Name: name, Version: viewclaims.VersionOf(v), Source: v.Stored(), Tables: definitionIDs(v),
+				Name: name, Version: viewclaims.VersionOf(v), Source: v.Stored(), Tables: engine.DefinitionIDs(v),
 				Projector: source.Projector, Withheld: source.Withheld,
 			}
 			a.Key = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, a.Version, a.Source, a.Tables)))
@@ -72,7 +69,7 @@ func (c *hostedClaims) run(ctx context.Context) error {
 			}
 			view, err := c.host.compileStored(a.Source, a.Tables)
 			if err == nil {
-				err = c.host.buildIndexes(ctx, view)
+				err = c.host.standby.local.Index(ctx, view)
 			}
 			if err != nil {
 				err = fmt.Errorf("%w: %w", viewclaims.ErrPending, err)
@@ -98,7 +95,7 @@ func (c *hostedClaims) source(view string) (viewclaims.Source, error) {
 	h := c.host
 	all := h.assigned.Load()
 	i := slices.IndexFunc(all.Claims, func(a claimsAssignment) bool { return a.Name == view })
-	if i < 0 || all.Epoch != h.runners.lineage.Epoch {
+	if i < 0 || all.Epoch != h.standby.local.Epoch() {
 		return viewclaims.Source{}, viewclaims.ErrPending
 	}
 	a := &all.Claims[i]

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -13,16 +13,17 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinkreader"
 	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -30,10 +31,12 @@ import (
 // nodeParts are the parts that a node of a cluster has in both of its roles.
 type nodeParts struct {
 	name    string
+	version string          // of the program
 	timeout time.Duration   // cluster.timeout
 	process context.Context // ends when the node is asked to stop
 	log     *slog.Logger
 
+	engine   *engine.Process
 	backend  cluster.Backend
 	member   *cluster.Member
 	front    *front.Front
@@ -43,8 +46,6 @@ type nodeParts struct {
 	evictor  *evictor
 	erasures *nodeErasures // nil without a privacy section
 
-	embedders *embedder.Set
-
 	sinkReader atomic.Pointer[sinkreader.Reader] // nil if none is open
 	started    atomic.Bool                       // a reader has tried all views once
 }
@@ -53,7 +54,7 @@ type nodeParts struct {
 // loses or releases that. Each role opens its own stores.
 type node struct {
 	*nodeParts
-	options Options
+	adopt   bool           // engine.Options.Adopt, until the node has led
 	closers []func() error // in order of opening
 
 	following   atomic.Pointer[follower]   // nil unless it follows
@@ -68,9 +69,12 @@ type node struct {
 // leaveTimeout limits each last write of a node that stops.
 const leaveTimeout = 2 * time.Second
 
-// serveNode is Serve for a node of a cluster.
-func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
-	n := &node{nodeParts: &nodeParts{name: cfg.Cluster.Node, timeout: cfg.Cluster.Timeout.D(), process: ctx, log: log}, options: o}
+// Serve is engine.Serve for a configuration that has a cluster section.
+func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o engine.Options) (err error) {
+	n := &node{nodeParts: &nodeParts{name: cfg.Cluster.Node, version: o.Version, timeout: cfg.Cluster.Timeout.D(), process: ctx, log: log}, adopt: o.Adopt}
+	if n.engine, err = engine.NewProcess(cfg, func() *config.Config { return n.settings.get().cfg }, log, o); err != nil {
+		return err
+	}
 	defer func() {
 		for _, closer := range slices.Backward(n.closers) {
 			err = errors.Join(err, closer())
@@ -87,7 +91,7 @@ func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 	life, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	var parts sync.WaitGroup
 	defer parts.Wait()
-	defer end(ErrStop)
+	defer end(engine.ErrStop)
 	defer func() { err = errors.Join(err, n.front.Close()) }()
 	defer n.leave()
 	roles, fail := context.WithCancelCause(ctx)
@@ -108,21 +112,19 @@ func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 
 // open opens the parts. It listens on the API's port first, so a second daemon with the same files does not join.
 func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
-	if n.settings, err = newNodeSettings(cfg, n.options.access, n.log); err != nil {
+	if n.settings, err = newNodeSettings(cfg, n.engine.Access(), n.log); err != nil {
 		return badinput.Mark(err)
 	}
 	n.onClose(n.settings.access.close)
-	n.embedders = newEmbedders(func() *config.Config { return n.settings.get().cfg })
-	n.options.embedders = n.embedders
-	n.settings.replacing = n.options.Adopt
-	entrance, err := listenForStartup(ctx, cfg, n.log, n.options)
+	n.settings.replacing = n.adopt
+	entrance, err := httpapi.Enter(ctx, n.engine.APIConfig(cfg), n.log)
 	if err != nil {
 		return err
 	}
 	if err := n.join(ctx, cfg); err != nil {
 		return errors.Join(err, entrance.Close())
 	}
-	api := startupConfig(cfg, n.options.Version, n.options.access)
+	api := n.engine.APIConfig(cfg)
 	if api.Listener, err = entrance.Leave(); err != nil {
 		return err
 	}
@@ -167,7 +169,7 @@ func (n *node) join(ctx context.Context, cfg *config.Config) (err error) {
 		return n.member.Roster()
 	}, n.log)
 	n.member, err = cluster.Join(ctx, n.backend, cluster.Config{
-		Node: n.name, Address: cfg.Cluster.Address, Version: n.options.Version, Timeout: n.timeout, Report: n.report, Evict: n.evictor.node,
+		Node: n.name, Address: cfg.Cluster.Address, Version: n.version, Timeout: n.timeout, Report: n.report, Evict: n.evictor.node,
 	}, n.log)
 	if err != nil {
 		return err
@@ -243,26 +245,25 @@ func (n *node) logStop() {
 		n.log.Info("stopped")
 		return
 	}
-	cfg := n.settings.get().cfg
-	n.log.Info("stopped", "slot", cfg.Source.Slot, "note", "until the next start Postgres retains WAL for this slot; "+removeHint(cfg))
+	engine.LogLastStop(n.settings.get().cfg, n.log)
 }
 
 // needsPerson reports whether the error of a role ends the node. After any other, a new role may succeed.
 func needsPerson(err error) bool {
-	if errors.Is(err, errOtherSettings) {
+	if errors.Is(err, engine.ErrOtherSettings) {
 		return false
 	}
 	_, bad := errors.AsType[*badinput.Error](err)
 	_, newer := errors.AsType[*shared.FormatError](err)
 	return bad || newer || slices.ContainsFunc([]error{
-		errStuck, stores.ErrDisk, stores.ErrWaits, journal.ErrNewer, journal.ErrCorrupt, control.ErrDamaged, mirror.ErrDamaged,
+		engine.ErrStuck, stores.ErrDisk, stores.ErrWaits, journal.ErrNewer, journal.ErrCorrupt, control.ErrDamaged, mirror.ErrDamaged,
 		ingest.ErrJournalBehind, loads.ErrUnreadable,
 	}, func(fatal error) bool { return errors.Is(err, fatal) })
 }
 
 // maintain keeps the settings and the reader of the sinks up to date until ctx ends.
 func (n *node) maintain(ctx context.Context) error {
-	reader := nodeReader{nodeParts: n.nodeParts, version: n.options.Version}
+	reader := nodeReader{nodeParts: n.nodeParts}
 	defer reader.close()
 	failed := ""
 	for {

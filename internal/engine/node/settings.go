@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
@@ -82,9 +83,9 @@ func (s *nodeSettings) update(change func(next *settingsState)) {
 // mismatch returns why the node's settings are not the cluster's, or nil.
 func (s *settingsState) mismatch() error {
 	if s.invalid != nil {
-		return fmt.Errorf("%w: %w", errOtherSettings, s.invalid)
+		return fmt.Errorf("%w: %w", engine.ErrOtherSettings, s.invalid)
 	}
-	return otherSettings(s.digest, s.stored.Digest)
+	return engine.CompareSettings(s.digest, s.stored.Digest)
 }
 
 func (s *settingsState) adopting() bool { return s.invalid == nil && time.Now().Before(s.adopt) }
@@ -121,7 +122,7 @@ func (s *settingsState) readFiles(a *callers.Control) {
 	s.hashed = time.Now()
 	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
 		cfg, digest, err := reloadNode(s.cfg, a)
-		if err != nil || otherSettings(digest, s.stored.Digest) != nil {
+		if err != nil || engine.CompareSettings(digest, s.stored.Digest) != nil {
 			return
 		}
 		s.cfg, s.digest, s.invalid = cfg, digest, nil
@@ -142,17 +143,7 @@ func (s *nodeSettings) logChange(was, now *settingsState) {
 	}
 	if !was.known && now.stored.Target != nil {
 		files, err := shared.TargetOf(now.cfg)
-		warnOfFiles(s.log, now.stored.Target, files, err)
-	}
-}
-
-// warnOfFiles logs how the files of a node differ from the stored target. err is the error of reading them.
-func warnOfFiles(log *slog.Logger, stored, files *shared.Target, err error) {
-	if err != nil {
-		log.Warn("view files not read; the cluster uses the stored views", "error", err)
-	} else if names := stored.Differences(files); len(names) > 0 {
-		log.Warn("files differ from the stored tables and views, which the cluster uses", "differences", strings.Join(names, ", "),
-			"fix", "update the files, or put them in force on this node: lanternist apply")
+		engine.WarnOfFiles(s.log, now.stored.Target, files, err)
 	}
 }
 

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"bytes"
@@ -14,13 +14,15 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/front"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
 // The routes between nodes. Each takes and returns JSON.
 const (
-	routeFiles   = "/v1/cluster/internal/files" // returns nodeFiles
+	routeFiles   = "/v1/cluster/internal/files" // returns engine.NodeFiles
 	routeSave    = "/v1/cluster/internal/save"  // takes a viewDraft, returns a savedView
 	routeAdopt   = "/v1/cluster/internal/adopt"
 	routeOrigins = "/v1/cluster/internal/origins"
@@ -39,7 +41,7 @@ const (
 )
 
 // nodeFormats has the newest number that this version reads of each format that nodes exchange.
-var nodeFormats = map[string]int{formatConfig: shared.Format, formatViews: assignmentFormat, "objects": intentFormat}
+var nodeFormats = map[string]int{formatConfig: shared.Format, formatViews: assignmentFormat, "objects": engine.IntentFormat}
 
 // peers calls the routes of other nodes. It is safe for concurrent use.
 type peers struct {
@@ -135,10 +137,10 @@ type savedView struct {
 	Exists bool   `json:"exists"` // nothing was saved, because the view exists
 }
 
-// saveView is the function saveView on another node.
-func (p *peers) saveView(ctx context.Context, node string, draft viewDraft) (string, error) {
+// SaveView implements engine.Peers.
+func (l *leadership) SaveView(ctx context.Context, view, text string, replace bool) (string, error) {
 	var saved savedView
-	if err := p.call(ctx, node, routeSave, draft, &saved); err != nil {
+	if err := l.peers.call(ctx, front.Origin(ctx), routeSave, viewDraft{view, text, replace}, &saved); err != nil {
 		return "", err
 	}
 	if saved.Exists {

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -8,17 +8,16 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
 )
 
 const (
@@ -34,13 +33,14 @@ const (
 // definition, to handle a changed table, or to remove it. So the leader is the only writer of the record and of the
 // acceptances. It keeps the projectors of all views in its state, and runs those whose duty it holds.
 type placer struct {
-	*leadership
-	r     *reconciler
-	links links
+	*nodeParts
+	lease  *cluster.Lease      // of the leader
+	views  *engine.LeaderViews // set by Attach
+	duties viewDuties
+	links  links
 
-	mu       sync.Mutex
-	moves    map[string]move // by view
-	deferred atomic.Bool     // a build that waits for an upgrade was logged
+	mu    sync.Mutex
+	moves map[string]move // by view
 }
 
 // move is the last move of a view to its preferred node.
@@ -51,33 +51,41 @@ type move struct {
 	pause time.Time // the view stays on the leader until then
 }
 
-func newPlacer(l *leadership, r *reconciler) *placer {
-	p := &placer{leadership: l, r: r, moves: map[string]move{}}
+func newPlacer(n *nodeParts, lease *cluster.Lease) *placer {
+	p := &placer{nodeParts: n, lease: lease, moves: map[string]move{}}
 	p.links.placer = p
 	return p
 }
+
+// Attach implements engine.Placer.
+func (p *placer) Attach(views *engine.LeaderViews) {
+	p.views = views
+	views.Stores.Letters.Share(func(view string) control.Store {
+		if holder := p.member.Roster().Duty(cluster.ViewDuty(view)).Node; holder != "" && holder != p.name {
+			return nil
+		}
+		return views.Stores.Control // only the leader's successor takes a view from it, so its own fence is enough
+	})
+}
+
+// Duty implements engine.Placer.
+func (p *placer) Duty(view string) engine.Duty { return p.duties.of(view) }
 
 // dutyLock returns the lock that is held while the duty of a view moves.
 func dutyLock(view string) string { return "duty " + view }
 
 func (p *placer) placement() map[string]string { return p.settings.get().stored.Target.Placement }
 
-// due returns the steps that move the duties of views, and those that instruct other nodes.
-func (p *placer) due(now *state) (due []schedule.Step) {
+// Due implements engine.Placer.
+func (p *placer) Due(now engine.Snapshot) (due []schedule.Step) {
 	roster, needed := p.member.Roster(), map[string]bool{}
-	for _, left := range now.removed {
-		needed[left.View] = true
-	}
-	for _, v := range now.views {
-		needed[v.name] = needed[v.name] || v.wanted != nil || len(v.projectors) > 0
-	}
-	for _, name := range slices.Sorted(maps.Keys(needed)) {
-		v := now.view(name)
-		switch to := p.destination(v, now, roster); {
-		case !needed[name]:
-		case p.duties.of(name).held():
-			if to != "" && p.mayGive(v, now, roster, to) {
-				due = append(due, p.giveStep(v, versionOf(v, now.tables).key(), to))
+	for _, v := range now.Views() {
+		name := v.Name
+		needed[name] = true
+		switch to := p.destination(v, roster); {
+		case p.duties.of(name).Held():
+			if to != "" && p.mayGive(v, roster, to) {
+				due = append(due, p.giveStep(v, versionOf(v).key(), to))
 			}
 		case to == "" || !p.isWith(roster.Duty(cluster.ViewDuty(name)), name, to):
 			due = append(due, schedule.Step{Name: "take view " + name, Locks: []string{dutyLock(name)}, Run: func(ctx context.Context) error {
@@ -96,30 +104,26 @@ func (p *placer) due(now *state) (due []schedule.Step) {
 }
 
 // candidate returns the preferred node of a view if nothing about the view is to change, or "".
-func (p *placer) candidate(v deployedView, now *state) string {
-	to := p.placement()[v.name]
-	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() || v.rejected.Source != "" ||
-		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 || p.r.joinRepair.due(r) != "" }) ||
-		now.tables.follows && slices.ContainsFunc(v.projectors, func(r *runner) bool { return len(r.Stale().Paused) > 0 }) ||
-		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
-		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !p.r.stores.Mirror.Loaded(s.OID) }) {
+func (p *placer) candidate(v engine.PlacedView) string {
+	to := p.placement()[v.Name]
+	if to == "" || to == p.name || v.NeedsLeader() {
 		return ""
 	}
 	return to
 }
 
 // destination returns the other node on which a view is to run, or "".
-func (p *placer) destination(v deployedView, now *state, roster cluster.Roster) string {
-	to := p.candidate(v, now)
+func (p *placer) destination(v engine.PlacedView, roster cluster.Roster) string {
+	to := p.candidate(v)
 	other, found := roster.Node(to)
-	if !found || !p.canHost(other) || time.Now().Before(p.lastMove(v.name).pause) {
+	if !found || !p.canHost(other) || time.Now().Before(p.lastMove(v.Name).pause) {
 		return ""
 	}
 	link := p.links.of(other)
-	if p.reach.misses(other, v.sinks) && (p.duties.of(v.name).held() || time.Since(link.complete) >= p.timeout) {
+	if p.reach.misses(other, v.Sinks) && (p.duties.of(v.Name).Held() || time.Since(link.complete) >= p.timeout) {
 		return ""
 	}
-	if report, ok := link.view(v, now); !link.works(p.timeout) || time.Since(link.ready) > unreadyLimit || ok && report.Refusal != "" {
+	if report, ok := link.view(v); !link.works(p.timeout) || time.Since(link.ready) > unreadyLimit || ok && report.Refusal != "" {
 		return ""
 	}
 	return to
@@ -135,36 +139,25 @@ func (p *placer) isWith(d cluster.Duty, view, node string) bool {
 	return d.Node == node || d.Next == node && time.Since(p.lastMove(view).given) < 2*p.timeout
 }
 
-// isSteady reports whether the projectors of a view only follow the journal.
-func isSteady(v deployedView) bool {
-	return v.switching == nil && !slices.ContainsFunc(v.projectors, func(r *runner) bool {
-		s := r.Runner.Status()
-		return s.State != projectors.StateRunning || s.Build != nil || r.Outdated() || r.RolledBack()
-	})
-}
-
 // mayGive reports whether a view that the leader runs can move to a node now.
-func (p *placer) mayGive(v deployedView, now *state, roster cluster.Roster, to string) bool {
+func (p *placer) mayGive(v engine.PlacedView, roster cluster.Roster, to string) bool {
 	other, _ := roster.Node(to)
-	report, _ := p.links.of(other).view(v, now)
-	return other.Ready && report.Prepared && isSteady(v)
+	report, _ := p.links.of(other).view(v)
+	return other.Ready && report.Prepared && v.IsSteady()
 }
 
-// moving reports whether a view is on its way to a node that is ready. p may be nil.
-func (p *placer) moving() bool {
-	if p == nil {
-		return false
-	}
-	now, roster := p.r.state.get(), p.member.Roster()
-	return slices.ContainsFunc(now.views, func(v deployedView) bool {
-		other, found := roster.Node(p.destination(v, now, roster))
+// Moving implements engine.Placer.
+func (p *placer) Moving() bool {
+	now, roster := p.views.Snapshot(), p.member.Roster()
+	return slices.ContainsFunc(now.Views(), func(v engine.PlacedView) bool {
+		other, found := roster.Node(p.destination(v, roster))
 		if !found || !other.Ready {
 			return false
 		}
-		if p.duties.of(v.name).held() {
-			return isSteady(v)
+		if p.duties.of(v.Name).Held() {
+			return v.IsSteady()
 		}
-		report, _ := p.links.of(other).view(v, now)
+		report, _ := p.links.of(other).view(v)
 		return len(report.Statuses) == 0
 	})
 }
@@ -182,49 +175,40 @@ func (p *placer) setMove(view string, m move) {
 }
 
 // giveStep returns the step that stops the projectors of a view, which save their checkpoints, and releases its duty.
-func (p *placer) giveStep(v deployedView, key, to string) schedule.Step {
-	locks := []string{dutyLock(v.name)}
-	for _, r := range v.projectors {
-		locks = append(locks, generationsLock(r.Name()))
-	}
-	return schedule.Step{Name: "give view " + v.name, Locks: locks, Run: func(ctx context.Context) error {
-		d := p.duties.of(v.name)
+func (p *placer) giveStep(v engine.PlacedView, key, to string) schedule.Step {
+	locks := append(v.Locks(), dutyLock(v.Name))
+	return schedule.Step{Name: "give view " + v.Name, Locks: locks, Run: func(ctx context.Context) error {
+		d := p.duties.of(v.Name)
 		p.retain(v, 0) // until the node reports what it needs
 		var statuses []projectors.Status
-		for _, r := range v.projectors {
-			statuses = append(statuses, r.Runner.Status())
+		for _, r := range v.Projectors {
+			statuses = append(statuses, r.Status())
 		}
 		d.statuses.Store(&statuses)
 		d.leaving.Store(true)
-		p.r.runners.serving(v.name)
-		p.r.steps.Wake()
-		for _, r := range v.projectors {
-			for p.r.steps.IsRunning(runLock(r.Name())) {
-				if delay.For(ctx, 5*time.Millisecond) != nil {
-					return context.Cause(ctx)
-				}
-			}
-			r.opened.Store(false)
+		p.views.DutyChanged(v.Name)
+		if err := v.AwaitStop(ctx); err != nil {
+			return err
 		}
-		p.setMove(v.name, move{to: to, key: key, given: time.Now()})
+		p.setMove(v.Name, move{to: to, key: key, given: time.Now()})
 		p.releaseLease(d.lease.Load(), to)
-		p.r.steps.EndPause(instructName(to))
-		p.log.Info("view moves to its preferred node", "view", v.name, "to", to)
+		p.views.Steps.EndPause(instructName(to))
+		p.log.Info("view moves to its preferred node", "view", v.Name, "to", to)
 		return nil
 	}}
 }
 
 // retain makes the journal keep what the stopped projectors of a view need.
-func (p *placer) retain(v deployedView, after event.Offset) {
-	for _, r := range v.projectors {
-		p.r.stores.Journal.Retain(r.Name(), after)
+func (p *placer) retain(v engine.PlacedView, after event.Offset) {
+	for _, r := range v.Projectors {
+		p.views.Stores.Journal.Retain(r.Name(), after)
 	}
 }
 
 // take takes the duty of a view. destination is the other node on which the view is to run, or "".
 func (p *placer) take(ctx context.Context, view, destination string) error {
-	now, m := p.r.state.get(), p.lastMove(view)
-	if v := now.view(view); !m.given.IsZero() && m.to == destination && m.key == versionOf(v, now.tables).key() {
+	v, m := p.views.Snapshot().View(view), p.lastMove(view)
+	if !m.given.IsZero() && m.to == destination && m.key == versionOf(v).key() {
 		m.pause = time.Now().Add(returnPause)
 		p.log.Warn("view runs on the leader for a while: its preferred node has not kept it", "view", view, "for", returnPause)
 	}
@@ -241,7 +225,7 @@ func (p *placer) take(ctx context.Context, view, destination string) error {
 		p.releaseLease(lease, "")
 		return schedule.ErrStopping
 	}
-	p.r.runners.serving(view)
+	p.views.DutyChanged(view)
 	return nil
 }
 
@@ -272,7 +256,7 @@ func (p *placer) campaign(ctx context.Context, duty string) (*cluster.Lease, err
 // free releases the duty of a view that no longer exists.
 func (p *placer) free(ctx context.Context, view string) error {
 	d := p.duties.of(view)
-	if !d.held() {
+	if !d.Held() {
 		if err := p.take(ctx, view, ""); err != nil {
 			return err
 		}
@@ -281,24 +265,8 @@ func (p *placer) free(ctx context.Context, view string) error {
 	return nil
 }
 
-// awaitsUpgrade reports whether the automatic build of a projector must wait until all nodes have the same version. Two
-// versions may compile one definition to different hashes, and would rebuild it in turn. p may be nil.
-func (p *placer) awaitsUpgrade(r *runner) bool {
-	other, found := p.otherVersion()
-	if !found || r.view().Source() != r.Configured().View.Source() {
-		return false
-	}
-	if !p.deferred.Swap(true) {
-		p.log.Warn("view is built again when all nodes have the same version", "projector", r.Name(), "other", other.Name, "version", other.Version)
-	}
-	return true
-}
-
-// otherVersion returns a running node that has another version than this one. p may be nil.
-func (p *placer) otherVersion() (_ cluster.Node, found bool) {
-	if p == nil {
-		return cluster.Node{}, false
-	}
+// OtherVersion implements engine.Placer.
+func (p *placer) OtherVersion() (_ cluster.Node, found bool) {
 	for _, other := range p.member.Roster().Nodes {
 		if other.Alive && other.Version != p.member.Self().Version {
 			return other, true
@@ -307,8 +275,8 @@ func (p *placer) otherVersion() (_ cluster.Node, found bool) {
 	return cluster.Node{}, false
 }
 
-// describeMoves returns a line for each view that a placement moves.
-func (p *placer) describeMoves(next map[string]string) (lines []string) {
+// DescribeMoves implements engine.Placer.
+func (p *placer) DescribeMoves(next map[string]string) (lines []string) {
 	now, roster := p.placement(), p.member.Roster()
 	for _, view := range slices.Sorted(maps.Keys(next)) {
 		if other, _ := roster.Node(next[view]); !other.Alive {

@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
@@ -34,7 +35,7 @@ type reach struct {
 }
 
 // open opens the configured sinks that are not open. Only one goroutine may call it.
-func (r *reach) open() error { return r.sinks.Open(r.settings.get().cfg, Quiet) }
+func (r *reach) open() error { return r.sinks.Open(r.settings.get().cfg, engine.Quiet) }
 
 // run probes until ctx ends.
 func (r *reach) run(ctx context.Context) error {

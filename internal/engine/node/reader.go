@@ -1,4 +1,4 @@
-package engine
+package node
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 // concurrent use.
 type nodeReader struct {
 	*nodeParts
-	version string
 
 	named  *shared.Target // whose views the front knows
 	opened shared.Digest  // of the open reader's settings
@@ -34,8 +33,8 @@ func (r *nodeReader) update(ctx context.Context) error {
 	if r.stop != nil && !affectsReader(r.opened, now.digest) {
 		return nil
 	}
-	api := startupConfig(now.cfg, r.version, r.settings.access.Control)
-	api.Embed = r.embedders.Query
+	api := r.engine.APIConfig(now.cfg)
+	api.Embed = r.engine.Embedders().Query
 	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions, Reports: r.front.Reports}, r.log)
 	if err != nil {
 		return err

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/shared"
+)
+
+// storeTimeout bounds the write of an apply. The caller's context does not end it, because its result must be known.
+const storeTimeout = time.Minute
+
+// Target implements engine.Settings.
+func (l *leadership) Target() *shared.Target { return l.settings.get().stored.Target }
+
+// SetStored implements engine.Settings.
+func (l *leadership) SetStored(c shared.Config) {
+	l.settings.update(func(next *settingsState) { next.stored = c })
+}
+
+// Store implements engine.Settings.
+func (l *leadership) Store(ctx context.Context, store control.Store, cfg *config.Config, target *shared.Target) error {
+	digest, err := shared.DigestOf(cfg)
+	if err != nil {
+		return err
+	}
+	was := l.settings.get().stored.Digest
+	startOnly := []string{"events.rules", "events.contracts.dir"} // changed files are not in force
+	maps.DeleteFunc(digest, func(section, _ string) bool { return slices.Contains(startOnly, section) })
+	for _, section := range startOnly {
+		if hash, ok := was[section]; ok {
+			digest[section] = hash
+		}
+	}
+	next := shared.Config{Target: target, Digest: digest}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
+	defer cancel()
+	if err := next.Write(ctx, store); err != nil {
+		// The objects have changed already. The next leader begins with what is stored.
+		l.end(fmt.Errorf("apply: %w", err))
+		return err
+	}
+	l.Use(cfg, next)
+	return nil
+}
+
+// Use implements engine.Settings.
+func (l *leadership) Use(cfg *config.Config, c shared.Config) {
+	l.settings.update(func(next *settingsState) {
+		next.cfg, next.stored, next.digest, next.opened, next.invalid = cfg, c, c.Digest, c.Digest, nil
+	})
+}
