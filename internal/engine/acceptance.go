@@ -3,14 +3,13 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -39,8 +38,8 @@ func (a acceptance) equal(b acceptance) bool {
 		maps.Equal(a.Tables, b.Tables) && maps.Equal(a.Seen, b.Seen) && maps.Equal(a.Next, b.Next)
 }
 
-// definitionIDs returns the IDs of a view's tables as they were when it was compiled, by OID.
-func definitionIDs(v *views.View) map[uint32]uint32 {
+// DefinitionIDs returns the IDs of a view's tables as they were when it was compiled, by OID.
+func DefinitionIDs(v *views.View) map[uint32]uint32 {
 	ids := map[uint32]uint32{}
 	for _, s := range v.Schemas() {
 		ids[s.OID] = s.ID
@@ -57,7 +56,7 @@ type compiler struct {
 
 // acceptDefinitions stores that a view, as it was compiled, is correct for the tables.
 func (c *compiler) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
-	a := acceptance{Source: v.Source(), Tables: definitionIDs(v), Aliases: v.Aliases(), Rejected: c.state.get().view(v.Name()).rejected}
+	a := acceptance{Source: v.Source(), Tables: DefinitionIDs(v), Aliases: v.Aliases(), Rejected: c.state.get().view(v.Name()).rejected}
 	for _, s := range v.Schemas() {
 		if now := tables.latest[s.OID]; now != nil && now.ID != s.ID {
 			if a.Seen == nil {
@@ -76,18 +75,14 @@ func (c *compiler) acceptNext(ctx context.Context, v *views.View) error {
 	if a.Source != v.Source() {
 		return nil
 	}
-	a.Next = definitionIDs(v)
+	a.Next = DefinitionIDs(v)
 	return c.storeAcceptance(ctx, v.Name(), a)
 }
 
 // storeAcceptance stores the definitions that a view is composed with. In a running daemon, the caller holds lockViews.
 func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptance) error {
 	if !c.state.get().view(view).accepted.equal(a) {
-		text, err := json.Marshal(a)
-		if err == nil {
-			err = c.stores.Control.Put(ctx, keyAccepted+view, text)
-		}
-		if err != nil {
+		if err := jsonrecord.Write(ctx, c.stores.Control, keyAccepted+view, a); err != nil {
 			return fmt.Errorf("write which tables view %s is made of: %w", view, err)
 		}
 	}
@@ -100,14 +95,10 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 // readAcceptances returns what is stored, by name of view.
 func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
 	accepted := map[string]acceptance{}
-	err := c.stores.Control.List(ctx, keyAccepted, func(key string, value []byte) error {
-		var a acceptance
-		if err := json.Unmarshal(value, &a); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
+	err := jsonrecord.Each(ctx, c.stores.Control, keyAccepted, jsonrecord.First, func(view string, a *acceptance) error {
 		a.Source = views.RepairSource(a.Source)
 		a.Rejected.Names = follow.WithoutReusedOIDs(a.Rejected.Names, c.stores.Registry)
-		accepted[strings.TrimPrefix(key, keyAccepted)] = a
+		accepted[view] = *a
 		return nil
 	})
 	return accepted, err

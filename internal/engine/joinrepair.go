@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -44,23 +45,23 @@ type joinRepairRecord struct {
 }
 
 // repairJoins repairs the live generations. A kept one is repaired when a rollback has made it live.
-func (r *reconciler) repairJoins(now *state) (due []step) {
+func (r *reconciler) repairJoins(now *state) (due []schedule.Step) {
 	j := r.joinRepair
-	if _, mixed := r.placer.otherVersion(); mixed {
+	if _, mixed := r.otherVersion(); mixed {
 		return nil // that node may still write through a stale index
 	}
 	if j.record.Load() == nil {
-		return []step{{name: "begin join repair", locks: []string{lockJoinRepair}, background: true, run: j.begin}}
+		return []schedule.Step{{Name: "begin join repair", Locks: []string{lockJoinRepair}, Background: true, Run: j.begin}}
 	}
 	for _, p := range now.projectors() {
 		generation := j.due(p)
-		if generation == "" || !p.duty.held() || p.Runner.Status().State != projectors.StateRunning {
+		if generation == "" || !isHeld(p.duty) || p.Runner.Status().State != projectors.StateRunning {
 			continue
 		}
-		due = append(due, step{
-			name: "repair joins of " + p.Name(), locks: []string{lockJoinRepair}, pause: buildPause, background: true,
-			obsolete: func() bool { return p.removed.Load() || !p.duty.held() || j.due(p) != generation },
-			run:      func(ctx context.Context) error { return j.repair(ctx, p, generation) },
+		due = append(due, schedule.Step{
+			Name: "repair joins of " + p.Name(), Locks: []string{lockJoinRepair}, Pause: buildPause, Background: true,
+			Obsolete: func() bool { return p.removed.Load() || !isHeld(p.duty) || j.due(p) != generation },
+			Run:      func(ctx context.Context) error { return j.repair(ctx, p, generation) },
 		})
 	}
 	return due
@@ -68,31 +69,21 @@ func (r *reconciler) repairJoins(now *state) (due []step) {
 
 // begin reads the record, or stores the first one.
 func (j *joinRepair) begin(ctx context.Context) error {
-	text, found, err := j.stores.Control.Get(ctx, keyJoinRepair)
-	if err == nil && !found {
-		return j.store(ctx, joinRepairRecord{Format: joinRepairFormat, Since: time.Now().UTC()})
-	}
 	var record joinRepairRecord
-	if err == nil {
-		err = json.Unmarshal(text, &record)
-	}
+	found, err := jsonrecord.Read(ctx, j.stores.Control, keyJoinRepair, joinRepairFormat, &record)
 	if err != nil {
-		return fmt.Errorf("read %s: %w", keyJoinRepair, err)
+		return err
 	}
-	if record.Format != joinRepairFormat {
-		return fmt.Errorf("read %s: it has format %d, and this version reads %d", keyJoinRepair, record.Format, joinRepairFormat)
+	if !found {
+		return j.store(ctx, joinRepairRecord{Format: joinRepairFormat, Since: time.Now().UTC()})
 	}
 	j.record.Store(&record)
 	return nil
 }
 
 func (j *joinRepair) store(ctx context.Context, record joinRepairRecord) error {
-	text, err := json.Marshal(record)
-	if err == nil {
-		err = j.stores.Control.Put(ctx, keyJoinRepair, text)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", keyJoinRepair, err)
+	if err := jsonrecord.Write(ctx, j.stores.Control, keyJoinRepair, record); err != nil {
+		return err
 	}
 	j.record.Store(&record)
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
@@ -39,22 +40,14 @@ type storedIntent struct {
 	objectIntent
 }
 
-// intentFormat is the present format of storedIntent.
-const intentFormat = 1
+// IntentFormat is the present format of storedIntent.
+const IntentFormat = 1
 
 // readIntents returns the stored intents by the names of their objects.
 func readIntents(ctx context.Context, store control.Store) (map[string]objectIntent, error) {
 	all := map[string]objectIntent{}
-	err := store.List(ctx, objectIntents, func(key string, value []byte) error {
-		var stored storedIntent
-		err := json.Unmarshal(value, &stored)
-		if stored.Format > intentFormat {
-			return fmt.Errorf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one", key, stored.Format, intentFormat)
-		}
-		if err != nil {
-			return fmt.Errorf("read %s: %w", key, err)
-		}
-		all[strings.TrimPrefix(key, objectIntents)] = stored.objectIntent
+	err := jsonrecord.Each(ctx, store, objectIntents, IntentFormat, func(name string, stored *storedIntent) error {
+		all[name] = stored.objectIntent
 		return nil
 	})
 	return all, err
@@ -260,7 +253,7 @@ const storeIntentsTimeout = time.Minute
 func (s *objectSet) storeIntents(ctx context.Context, objects ...deployedObject) error {
 	var ops []control.Op
 	for _, o := range objects {
-		value, err := json.Marshal(storedIntent{intentFormat, o.intent})
+		value, err := json.Marshal(storedIntent{IntentFormat, o.intent})
 		if err != nil {
 			return err
 		}
