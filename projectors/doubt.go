@@ -3,8 +3,11 @@ package projectors
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/trust"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -34,15 +37,24 @@ func isAnnouncement(ev *event.Event) bool {
 	return (ev.Op == event.Gap || ev.Op == event.Truncate) && ev.Transaction.Recovered
 }
 
+// trusted returns how far the live generation can be trusted. Status, readiness and metrics show this answer.
+func (r *Runner) trusted() trust.Answer {
+	return trust.Of(trust.Projector{
+		Watermark: func() (mirror.Progress, <-chan struct{}) { return r.projector.watermark.current(), nil },
+		Pause:     func() ([]string, time.Time) { return r.Paused(), r.PausedSince() },
+		Tenants:   func() trust.Tenants { return trust.Tenants{Stale: r.Stale().Branches} },
+		View:      func() *views.View { return r.Definition().View },
+	}, trust.Tables{Doubts: r.projector.mirror}, nil)
+}
+
 // showWaits adds to a status why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
-func (p *projector) showWaits(s *Status, v *views.View, stale Stale) {
-	at := p.mirror.Position()
+func (p *projector) showWaits(s *Status, trusted trust.Answer, stale Stale) {
 	s.Warnings = append(slices.Clip(s.Warnings), stale.warnings()...)
-	if table := p.doubted(v, at); table != nil {
+	if doubt, ok := trusted.Reason(trust.InDoubt); ok {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("reads with a token wait until %s is compared with the source: %s",
-			table.QualifiedName(), p.mirror.Doubt(table.OID).Why))
+			doubt.Table.QualifiedName(), doubt.Why))
 	}
-	if s.State == StateRunning && p.stale.Load().has("") {
+	if first, ok := trusted.Reason(trust.Stale); ok && first.Tenant == "" && s.State == StateRunning {
 		s.State = StateWaiting
 	}
 }

@@ -91,10 +91,10 @@ type BuildProgress struct {
 // Status returns the runner's state now. It does no I/O.
 func (r *Runner) Status() Status {
 	p := r.projector
-	mark, served := p.watermark.current(), r.generations.served.Load()
+	trusted, served := r.trusted(), r.generations.served.Load()
 	s := Status{
 		Projector: p.cfg.Name, View: r.generations.wanted.Load().View.Name(), Sink: p.cfg.Sink, Generation: int(p.status.live.Load()),
-		Offset: mark.Offset, LSN: mark.LSN, Parked: p.letters.Count(p.cfg.Name), Build: p.status.change.progress(),
+		Offset: trusted.Position.Offset, LSN: trusted.Position.LSN, Parked: p.letters.Count(p.cfg.Name), Build: p.status.change.progress(),
 		Generations: r.generations.generationStatuses(),
 	}
 	s.Pending, s.Refused = r.generations.pending(), r.generations.refused.Load()
@@ -106,14 +106,14 @@ func (r *Runner) Status() Status {
 	p.counters.fill(&s)
 	state, err := p.status.get()
 	s.State = state
-	p.showWaits(&s, served.View, r.Stale())
+	p.showWaits(&s, trusted, r.Stale())
 	if since, reason := p.repetitions.state(); reason != nil && state != StateStopped {
 		s.State, s.RetryingSince, err = StateRetrying, since, reason
 	}
 	if err != nil {
 		s.Error, s.Hint = err.Error(), Hint(err)
 	}
-	if s.Paused = r.Paused(); len(s.Paused) > 0 && s.State != StateStopped {
+	if s.Paused = trusted.Pauses; len(s.Paused) > 0 && s.State != StateStopped {
 		s.Error, s.Hint = strings.Join(s.Paused, "; "), p.pauses.advice()
 		if s.State == StateRunning || s.State == StateWaiting {
 			s.State = StatePaused
