@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
@@ -105,7 +106,7 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 // compileWithSource compiles views with the tables that the source has now, and with those of folds.
 func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.Definition) ([]*views.View, error) {
 	var memory follow.Memory
-	if cfg.Source.Follows() {
+	if healing.Of(cfg).FollowsNames {
 		memory = check.Memory(ctx, cfg)
 	}
 	tables, err := sourceTables(ctx, cfg, memory.Tables)
@@ -125,7 +126,7 @@ func compileWithTables(ctx context.Context, cfg *config.Config, memory follow.Me
 	if err != nil {
 		return nil, badInput(err)
 	}
-	compiled, err := views.CompileContext(ctx, memory.Apply(defs, cfg.Source.Follows()), slices.Concat(tables, folds.Definitions(declared)))
+	compiled, err := views.CompileContext(ctx, memory.Apply(defs, healing.Of(cfg).FollowsNames), slices.Concat(tables, folds.Definitions(declared)))
 	if err != nil {
 		return nil, badInput(err)
 	}

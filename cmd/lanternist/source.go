@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 type sourceCmd struct {
@@ -90,7 +91,7 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	if cfg.Source.Waits() {
+	if healing.Of(cfg).OutlastsSource {
 		if err := acceptInDaemon(a, cfg); !errors.Is(err, remote.ErrNoDaemon) {
 			return err
 		}
@@ -113,7 +114,7 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 		return nil
 	}
 	views := "built from them"
-	if cfg.Source.Waits() {
+	if healing.Of(cfg).RepairsSinks {
 		views = "repaired"
 	}
 	fmt.Fprintf(a.stdout, ".\nAll tables are loaded at the next start, and the views are %s; until then readers see the old documents.\nNext: lanternist run\n", views)

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -150,7 +151,7 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 // a migration has no wanted definition.
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
-	p := follow.PrecedentOf(earlier, c.cfg.Source.Follows(), c.stores.Registry)
+	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).FollowsNames, c.stores.Registry)
 	v = deployedView{name: def.Name, accepted: was, startNames: p.Names}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
@@ -163,7 +164,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 			return v, nil
 		}
 	}
-	if earlier != nil && was.Source == def.Source() && (c.cfg.Source.Follows() || len(was.Aliases) > 0) {
+	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).FollowsNames || len(was.Aliases) > 0) {
 		v.wanted = follow.Completed(earlier, def.After(p), catalog) // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
@@ -171,7 +172,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		v.unfit = v.wanted.Unfit()
 		return v, nil
 	}
-	if was.Source == "" && follow.Awaits(c.cfg) && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
+	if was.Source == "" && healing.Of(c.cfg).AwaitsMigrations && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
 		v.ahead = &follow.Ahead{File: def, Problem: err.Error()}
 		return v, nil
 	}

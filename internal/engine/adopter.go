@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 )
@@ -19,7 +20,7 @@ type adopter struct {
 
 // Select also adds the present names of renamed tables to the state.
 func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string) {
-	if !a.cfg.Source.Follows() {
+	if !healing.Of(a.cfg).AdoptsTables {
 		return nil, nil
 	}
 	former := follow.TablesOf(a.registry)

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
@@ -110,7 +111,7 @@ func (d *Deployment) restoreStandIns(ctx context.Context, defs []*views.Definiti
 	for _, v := range d.state.get().filter(deployedView.standsIn) {
 		served = append(served, v.wanted.Declared())
 	}
-	if len(served) == 0 || d.options.leader != nil || !follow.Awaits(d.cfg) {
+	if len(served) == 0 || d.options.leader != nil || !healing.Of(d.cfg).AwaitsMigrations {
 		return nil
 	}
 	grants, err := callers.ReadGrants(ctx, d.Control)

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -263,7 +264,9 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 }
 
 // awaits is follow.Awaits for an apply. `lanternist dev` shows mistakes at once instead.
-func (n *Daemon) awaits(t *target) bool { return follow.Awaits(t.sinks) && n.options.slot == nil }
+func (n *Daemon) awaits(t *target) bool {
+	return healing.Of(t.sinks).AwaitsMigrations && n.options.slot == nil
+}
 
 // readTables sets the names and the tables of a target, and returns their problems.
 func (n *Daemon) readTables(ctx context.Context, t *target) (problems []string, err error) {

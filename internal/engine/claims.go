@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 var errNotDeployed = errors.New("it is not deployed")
@@ -96,7 +97,7 @@ func pausedClaims(p *runner, reasons []string) error {
 // compose its documents from their last rows. No removal reaches such claims, so they always have a bound.
 func hasLastRows(p *runner, now *state) bool {
 	intact, v := p.intact.Load(), p.view()
-	return intact != nil && p.access != nil && follow.Awaits(p.owner.cfg) &&
+	return intact != nil && p.access != nil && healing.Of(p.owner.cfg).AwaitsMigrations &&
 		time.Since(*intact) < cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness) &&
 		now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
 }

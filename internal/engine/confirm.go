@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/engine/confirm"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 // newConfirmer creates the part that confirms tokens. The API runs it.
 func newConfirmer(n *Daemon) *confirm.Confirmer {
 	return confirm.New(confirm.Config{
 		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
-		AddsTenants: n.cfg.Source.Follows(), Outage: n.capture.Outage, Stream: n.capture, MayGoBack: n.cfg.Source.Waits(),
+		AddsTenants: healing.Of(n.cfg).AdoptsTables, Outage: n.capture.Outage, Stream: n.capture, MayGoBack: healing.Of(n.cfg).OutlastsSource,
 	}, n.log)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/engine/shared"
@@ -118,7 +119,7 @@ func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition)
 // setUpSource compares the source with the stores, and creates the publication and the slot.
 func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) (err error) {
 	d.state.update(func(next *state) {
-		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, d.cfg.Source.Follows()
+		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, healing.Of(d.cfg).FollowsNames
 	})
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err

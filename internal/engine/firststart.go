@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
@@ -25,7 +26,7 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	usable := slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, cfg.Source.Follows()), usable)
+	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, healing.Of(cfg).FollowsNames), usable)
 	if err != nil {
 		return err
 	}

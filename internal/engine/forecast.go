@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -67,7 +68,7 @@ func (f *Forecast) start(ctx context.Context) (err error) {
 	if f.stores.Registry, err = schemas.Open(ctx, f.stores.Control); err != nil {
 		return err
 	}
-	f.state.update(func(next *state) { next.tables.follows = f.cfg.Source.Follows() })
+	f.state.update(func(next *state) { next.tables.follows = healing.Of(f.cfg).FollowsNames })
 	tables, err := f.capture(ctx, f.baseline.Names, f.baseline.Tables)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -143,7 +144,7 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint str
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
 		return []string{"its migration has run; the view continues when its new generation is built"}, ""
-	case deployed.lacksCorrection(v) && (follow.Awaits(ps.cfg) || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
+	case deployed.lacksCorrection(v) && (healing.Of(ps.cfg).AwaitsMigrations || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
 		return []string{"its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}, ""
 	}

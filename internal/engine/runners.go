@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -104,7 +105,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
-		InPlace: rs.cfg.Source.Follows(), Repair: rs.cfg.Source.Waits(),
+		InPlace: healing.Of(rs.cfg).ContinuesInPlace, Repair: healing.Of(rs.cfg).RepairsSinks,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
 		Lease:        p.duty,
 		Compile:      rs.definitions.compileFor(def),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/edition"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/views"
 )
@@ -60,7 +61,7 @@ func changedBehavior(now, then *config.Config) (changes []string) {
 	if then.Edition < edition.Of2027 {
 		return changes
 	}
-	if then.Source.Follows() {
+	if healing.Of(then).AwaitsMigrations {
 		changes = append(changes, "apply lets files wait that name missing tables or columns, and claims outlast a dropped table for access.max_staleness")
 	}
 	changes = append(changes, "a search for typed text corrects more typos of rare, long words")

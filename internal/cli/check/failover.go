@@ -10,12 +10,13 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // gapNotes recommends recover to a deployment that exits at a gap.
 func gapNotes(cfg *config.Config) []kind.Problem {
-	if cfg.Source.Waits() {
+	if healing.Of(cfg).OutlastsSource {
 		return nil
 	}
 	return []kind.Problem{{Where: "source", Code: "on-gap",

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/row"
@@ -62,7 +63,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	}
 	memory := daemon.memory(ctx, cfg)
 	f.usable = slices.Concat(catalog, folds.Definitions(declared))
-	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, cfg.Source.Follows()), f.usable)
+	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).FollowsNames), f.usable)
 	f.problems = slices.Concat(f.problems,
 		problemsOf("privacy", engine.CheckPrivacy(cfg, f.usable, memory.Personal)),
 		engine.SensitiveColumns(cfg, catalog, memory.Personal),

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -51,7 +52,7 @@ func (q *daemonQuery) readMemory(ctx context.Context, cfg *config.Config) (m fol
 
 // currentTables returns the names of the tables that the daemon captures, and where source.tables differs from them.
 func currentTables(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config) (names []string, warnings []kind.Problem) {
-	if !cfg.Source.Follows() || len(daemon.memory(ctx, cfg).Tables) == 0 {
+	if !healing.Of(cfg).FollowsNames || len(daemon.memory(ctx, cfg).Tables) == 0 {
 		return source.Tables, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)

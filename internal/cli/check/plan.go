@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -94,7 +95,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 		return nil, "", err
 	}
 	memory, usable := daemon.memory(ctx, cfg), slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := engine.CompileViews(cfg, memory.Apply(defs, cfg.Source.Follows()), usable)
+	compiled, err := engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).FollowsNames), usable)
 	if err != nil {
 		return nil, "", err
 	}

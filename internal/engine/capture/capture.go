@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -50,7 +51,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
 	c.Pump = ingest.NewPump(ingest.PumpConfig{
 		Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch(),
-		SendTenants: s.cfg.Source.Follows(),
+		SendTenants: healing.Of(s.cfg).AdoptsTables,
 	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
@@ -65,7 +66,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 func (s *Source) roleOf(table *row.Schema) ingest.Role {
 	name := table.QualifiedName()
 	isNamed := func(o config.Outbox) bool {
-		return o.Table == name || s.cfg.Source.Follows() && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
+		return o.Table == name || healing.Of(s.cfg).FollowsNames && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
 	}
 	switch {
 	case domain.IsEventStore(table):

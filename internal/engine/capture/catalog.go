@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 )
@@ -57,12 +58,12 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 	if len(s.stores.Registry.Tables()) == 0 {
 		return configured, nil
 	}
-	if s.cfg.Source.Follows() {
+	if healing.Of(s.cfg).FollowsNames {
 		names, differences, err := follow.TablesOf(s.stores.Registry, lost...).Read(ctx, s.Config(), configured)
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
-		if err != nil || !follow.Awaits(s.cfg) {
+		if err != nil || !healing.Of(s.cfg).AwaitsMigrations {
 			return names, err
 		}
 		names, awaited, err := s.WithoutAwaited(ctx, names)

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
@@ -20,7 +21,7 @@ const detachAfter = 10 * time.Second
 // detached: it uses what is stored, and reads nothing from the source. again reports that this process has used the
 // right source before, so that another database or a refused login is an outage, too.
 func (s *Source) AllowOutage(ctx context.Context, again bool) error {
-	if s.waits = s.cfg.Source.Waits(); !s.waits {
+	if s.waits = healing.Of(s.cfg).OutlastsSource; !s.waits {
 		return nil
 	}
 	if err := s.renewForeignMirror(ctx); err != nil {

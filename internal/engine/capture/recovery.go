@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 // maxPadding is how far the source's log may have gone back if the journal is to continue. The daemon writes that much
@@ -117,7 +118,7 @@ func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) 
 // mayRecover returns "" if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
 func (w *outageWatch) mayRecover(ctx context.Context, e examination) (next string, err error) {
 	for _, f := range e.findings {
-		if !f.Heals && (!w.source.cfg.Source.Recovers() || !onlyLostChanges(identity.Findings{f})) {
+		if !f.Heals && (!healing.Of(w.source.cfg).AcceptsGaps || !onlyLostChanges(identity.Findings{f})) {
 			return f.Next, nil
 		}
 	}

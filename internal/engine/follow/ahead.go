@@ -11,13 +11,9 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
-
-// Awaits reports whether files may name tables and columns that a later migration adds.
-func Awaits(cfg *config.Config) bool { return cfg.Edition >= edition.Of2027 && cfg.Source.Follows() }
 
 // Ahead is the file of a view that cannot be compiled yet, probably because its migration has not run.
 type Ahead struct {

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -56,7 +57,7 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 		}
 		return nil
 	})
-	return Remember(deployed, cfg.Source.Follows(), registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+	return Remember(deployed, healing.Of(cfg).FollowsNames, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
 }
 
 // WithOutboxes adds what commands need to read events.outbox.

@@ -25,6 +25,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
@@ -65,7 +66,7 @@ func Open(cfg *config.Config, o Options, log *slog.Logger) (*Reader, error) {
 	if o.Interval == 0 {
 		o.Interval = time.Second
 	}
-	r := &Reader{options: o, log: log, lenient: cfg.Source.Waits(), tables: tableCache{store: o.Control, maxAge: o.Interval}}
+	r := &Reader{options: o, log: log, lenient: healing.Of(cfg).RepairsSinks, tables: tableCache{store: o.Control, maxAge: o.Interval}}
 	r.positions.Store(&map[string]httpapi.Position{})
 	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.
 	unnamed := *cfg

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -82,7 +83,7 @@ const readProbePause = 200 * time.Millisecond
 
 func newCircuit(c *config.Config) *projectors.Circuit {
 	cfg := projectors.CircuitConfig{Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}}
-	if c.Source.Waits() {
+	if healing.Of(c).RepairsSinks {
 		cfg.ReadPauses = backoff.Config{Min: readProbePause / 2, Max: readProbePause}
 	}
 	return projectors.NewCircuit(cfg)

@@ -12,11 +12,12 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 // CheckStateExists keeps a daemon that has a mirror from creating a second state in the wrong database.
 func CheckStateExists(cfg *config.Config) error {
-	if !cfg.Source.Waits() || !cfg.Journal.InPostgres() || folderExists(cfg, cfg.Control.Dir) {
+	if !healing.Of(cfg).OutlastsState || !cfg.Journal.InPostgres() || folderExists(cfg, cfg.Control.Dir) {
 		return nil
 	}
 	dir := cfg.Path(cfg.Mirror.Dir)
