@@ -263,7 +263,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	return t, problems
 }
 
-// awaits is follow.Awaits for an apply. `lanternist dev` shows mistakes at once instead.
+// awaits is Policy.AwaitsMigrations for an apply. `lanternist dev` shows mistakes at once instead.
 func (n *Daemon) awaits(t *target) bool {
 	return healing.Of(t.sinks).AwaitsMigrations && n.options.slot == nil
 }

@@ -97,7 +97,7 @@ func pausedClaims(p *runner, reasons []string) error {
 // compose its documents from their last rows. No removal reaches such claims, so they always have a bound.
 func hasLastRows(p *runner, now *state) bool {
 	intact, v := p.intact.Load(), p.view()
-	return intact != nil && p.access != nil && healing.Of(p.owner.cfg).AwaitsMigrations &&
+	return intact != nil && p.access != nil && healing.Of(p.owner.cfg).KeepsClaims &&
 		time.Since(*intact) < cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness) &&
 		now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
 }

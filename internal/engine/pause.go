@@ -144,7 +144,7 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint str
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
 		return []string{"its migration has run; the view continues when its new generation is built"}, ""
-	case deployed.lacksCorrection(v) && (healing.Of(ps.cfg).AwaitsMigrations || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
+	case deployed.lacksCorrection(v) && (healing.Of(ps.cfg).PausesUncorrected || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
 		return []string{"its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}, ""
 	}
