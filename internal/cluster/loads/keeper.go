@@ -114,8 +114,8 @@ func (k *Keeper) change(edit func(*Record) bool) error {
 	return k.failed
 }
 
-// forsakenCheck is how often Run looks for tables that the mirror has stopped following.
-const forsakenCheck = 250 * time.Millisecond
+// failedCheck is how often Run looks for tables that the mirror has stopped following.
+const failedCheck = 250 * time.Millisecond
 
 // Run gives new numbers to complete tables that the mirror has stopped following. Such a table is dropped only when it
 // can be loaded again, and followers must not try that before. Run returns when ctx ends or a write has failed.
@@ -123,7 +123,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	k.mu.Lock()
 	k.ctx = ctx
 	k.mu.Unlock()
-	tick := time.NewTicker(forsakenCheck)
+	tick := time.NewTicker(failedCheck)
 	defer tick.Stop()
 	for {
 		select {
@@ -131,17 +131,17 @@ func (k *Keeper) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-tick.C:
 		}
-		if err := k.renumberForsaken(); err != nil {
+		if err := k.renumberFailed(); err != nil {
 			return err
 		}
 	}
 }
 
-func (k *Keeper) renumberForsaken() error {
+func (k *Keeper) renumberFailed() error {
 	revision := k.Revision()
-	forsaken := k.mirror.Forsaken() // it waits for the locks of tables, so k.mu must not be held
+	failed := k.mirror.Forsaken() // it waits for the locks of tables, so k.mu must not be held
 	return k.change(func(r *Record) (changed bool) {
-		for oid := range forsaken {
+		for oid := range failed {
 			if r.Revision == revision && r.Tables[oid].Complete() {
 				r.renumber(oid)
 				changed = true

@@ -205,7 +205,7 @@ func (f *Follower) settle(ctx context.Context, all bool) error {
 		f.accepted.Store(l.loads.Number)
 	}
 	if all {
-		if err := f.dropForsaken(l); err != nil {
+		if err := f.dropFailed(l); err != nil {
 			return err
 		}
 	}
@@ -214,8 +214,8 @@ func (f *Follower) settle(ctx context.Context, all bool) error {
 	return nil
 }
 
-// dropForsaken drops the tables that the mirror has stopped following, if they can be loaded again or have loaded rows.
-func (f *Follower) dropForsaken(l *leaderState) error {
+// dropFailed drops the tables that the mirror has stopped following, if they can be loaded again or have loaded rows.
+func (f *Follower) dropFailed(l *leaderState) error {
 	m := f.stores.Mirror
 	oids := slices.Collect(maps.Keys(m.Forsaken()))
 	for oid := range l.complete() { // a load that began just before a change of the key can never end
