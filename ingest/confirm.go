@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Check is a check of the catalog that Watch has completed. The mirror and WatchConfig.Changed know of every change
@@ -54,7 +53,7 @@ func (t *Tables) LastCheck() (Check, <-chan struct{}) {
 func (t *Tables) CheckNow(ctx context.Context) error {
 	before := t.checks.begun.Load()
 	t.Look()
-	return delay.Until(ctx, t.LastCheck, func(c Check) bool { return c.number > before })
+	return broadcast.Until(ctx, t.LastCheck, func(c Check) bool { return c.number > before })
 }
 
 // publishCheck makes a check the result of LastCheck.

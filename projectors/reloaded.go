@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -79,5 +79,5 @@ func (gs *generationSet) awaitMirror(ctx context.Context, cp Checkpoint) error {
 			return err
 		}
 	}
-	return delay.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset && at.LSN >= lsn })
+	return broadcast.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset && at.LSN >= lsn })
 }

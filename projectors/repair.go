@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -85,7 +85,7 @@ func (r *repair) stale() *Stale {
 func (r *repair) begin(ctx context.Context) error {
 	gs, least := r.set, max(r.set.cfg.Gap, r.cp.Offset, r.cp.Round)
 	// Before the gap, the mirror has the former rows.
-	if err := delay.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= least }); err != nil {
+	if err := broadcast.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= least }); err != nil {
 		return err
 	}
 	if err := r.relabel(ctx, r.info.Epoch); err != nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -183,7 +183,7 @@ func (p *replay) run(ctx context.Context) error {
 // waitForMirror waits until the mirror has every event of the range. Without them, the affected documents cannot be
 // found.
 func (p *replay) waitForMirror(ctx context.Context) error {
-	return delay.Until(ctx, p.set.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= p.result.To })
+	return broadcast.Until(ctx, p.set.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= p.result.To })
 }
 
 // read reads the rest of the range.

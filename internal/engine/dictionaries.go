@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
@@ -30,7 +30,7 @@ func (k keptViews) fillDictionaries(ctx context.Context) (left []string, err err
 		} else if !yes {
 			continue
 		}
-		current := delay.Until(waiting, r.Watermark, func(at mirror.Progress) bool { return at.Offset >= now.Offset }) == nil
+		current := broadcast.Until(waiting, r.Watermark, func(at mirror.Progress) bool { return at.Offset >= now.Offset }) == nil
 		const later = "; it is filled again within a day after the view has followed the source"
 		switch n, err := store.FillDictionaries(ctx); {
 		case err != nil:

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
@@ -125,7 +125,7 @@ func (s *Sender) chunk(r *run, i int, c cursor, at event.Offset, rows []event.Ev
 func (s *Sender) snapshot(ctx context.Context, atLeast event.Offset) (*mirror.Snapshot, bool) {
 	ctx, cancel := context.WithTimeout(ctx, snapshotWait)
 	defer cancel()
-	if delay.Until(ctx, s.parts.Mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= atLeast }) != nil {
+	if broadcast.Until(ctx, s.parts.Mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= atLeast }) != nil {
 		return nil, false
 	}
 	snapshot, err := s.parts.Mirror.Snapshot(ctx)

@@ -46,3 +46,9 @@ func Await[T any](ctx context.Context, read func() (T, <-chan struct{}), wanted 
 		}
 	}
 }
+
+// Until is Await for a caller that does not need the value.
+func Until[T any](ctx context.Context, read func() (T, <-chan struct{}), wanted func(T) bool) error {
+	_, err := Await(ctx, read, wanted)
+	return err
+}

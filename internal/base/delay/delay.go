@@ -18,19 +18,3 @@ func For(ctx context.Context, d time.Duration) error {
 	}
 	return context.Cause(ctx)
 }
-
-// Until waits until a value meets a condition, or returns the cause of ctx. watch returns the present value, and a
-// channel that is closed at its next change.
-func Until[T any](ctx context.Context, watch func() (T, <-chan struct{}), met func(T) bool) error {
-	for {
-		value, changed := watch()
-		if met(value) {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}

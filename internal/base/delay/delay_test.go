@@ -22,28 +22,3 @@ func TestFor(t *testing.T) {
 		}
 	}
 }
-
-func TestUntil(t *testing.T) {
-	stopped := errors.New("stopped")
-	ctx, cancel := context.WithCancelCause(t.Context())
-	value := 0
-	growsToThree := func() (int, <-chan struct{}) {
-		changed, now := make(chan struct{}), value
-		if value < 3 {
-			value++
-			close(changed)
-		}
-		return now, changed
-	}
-	isThree := func(n int) bool { return n == 3 }
-	if err := Until(ctx, growsToThree, isThree); err != nil || value != 3 {
-		t.Errorf("got %v at %d, want no error at 3", err, value)
-	}
-	cancel(stopped)
-	if err := Until(ctx, growsToThree, isThree); err != nil {
-		t.Errorf("a condition that is met, with an ended context: %v", err)
-	}
-	if err := Until(ctx, growsToThree, func(n int) bool { return n == 4 }); !errors.Is(err, stopped) {
-		t.Errorf("a condition that is never met: %v", err)
-	}
-}

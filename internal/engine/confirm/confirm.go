@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -151,7 +151,7 @@ func (c *Confirmer) confirmByLook(ctx context.Context, q httpapi.ConfirmRequest,
 	if streamed, _ := c.cfg.Mirror.Progress(); s.needsStream(check, streamed) {
 		ctx, cancel := context.WithTimeout(ctx, streamWait)
 		defer cancel()
-		_ = delay.Until(ctx, c.cfg.Mirror.Progress, func(at mirror.Progress) bool { return at.LSN >= q.LSN }) // conclude checks it
+		_ = broadcast.Until(ctx, c.cfg.Mirror.Progress, func(at mirror.Progress) bool { return at.LSN >= q.LSN }) // conclude checks it
 	}
 	return c.conclude(q, s, check, seen.Moment)
 }

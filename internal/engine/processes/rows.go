@@ -10,7 +10,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/process"
@@ -63,7 +63,7 @@ func (r processRows) read(ctx context.Context, values []process.RowValue) (colum
 
 // await blocks until the mirror has reached an offset.
 func (r processRows) await(ctx context.Context, offset event.Offset) error {
-	return delay.Until(ctx, r.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset })
+	return broadcast.Until(ctx, r.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset })
 }
 
 // readColumn returns the JSON of a column. An erased value is null.
