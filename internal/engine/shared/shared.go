@@ -8,9 +8,11 @@ package shared
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // Format is the newest stored form of Config. Only a target with an edition needs it, and all else has firstFormat.
@@ -85,30 +87,14 @@ func put[T *Target | Digest](key string, value T) control.Op {
 }
 
 // FormatError means that a newer version has stored the configuration.
-type FormatError struct {
-	Key    string
-	Format int
-}
-
-func (e *FormatError) Error() string {
-	return fmt.Sprintf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one", e.Key, e.Format, Format)
-}
+type FormatError struct{ error }
 
 func read[T any](ctx context.Context, store control.Store, key string) (none T, err error) {
-	text, found, err := store.Get(ctx, key)
-	if err != nil {
-		return none, fmt.Errorf("read %s: %w", key, err)
-	}
-	if !found {
-		return none, nil
-	}
 	var s stored[T]
-	err = json.Unmarshal(text, &s)
-	if s.Format > Format {
-		return none, &FormatError{key, s.Format}
-	}
-	if err != nil {
-		return none, fmt.Errorf("read %s: %w", key, err)
+	if _, err = jsonrecord.Read(ctx, store, key, Format, &s); errors.Is(err, jsonrecord.ErrNewer) {
+		return none, &FormatError{err}
+	} else if err != nil {
+		return none, err
 	}
 	return s.Value, nil
 }
