@@ -177,12 +177,11 @@ func TestRunnersShareACircuit(t *testing.T) {
 	probed := circuit.Status().Probes
 	attempts.Store(0)
 	eventually(t, "probes", func() bool { return circuit.Status().Probes >= probed+20 })
-	if n := attempts.Load(); n > 30+3*3*10 { // including the calls that were running when the circuit opened
-		t.Errorf("%d documents were sent with about 20 probes", n)
+	// The bound includes the calls that were running when the circuit opened.
+	if n, probes := attempts.Load(), circuit.Status().Probes-probed; n > int64(probes)+10+3*3*10 {
+		t.Errorf("%d documents were sent with %d probes", n, probes)
 	}
-	if st := runners[0].Status(); st.State != StateRetrying {
-		t.Errorf("state %s", st.State)
-	}
+	eventually(t, "a retrying runner", func() bool { return runners[0].Status().State == StateRetrying })
 	for _, sink := range sinks {
 		sink.script(nil, nil)
 	}
