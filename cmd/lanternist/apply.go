@@ -164,7 +164,9 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 		case <-time.After(pollEvery):
 		}
 		var next applyAnswer
-		if err := client.Get(ctx, "/v1/apply", nil, &next); err != nil {
+		if err := client.Get(ctx, "/v1/apply", nil, &next); isReopening(answer.Plan, err) {
+			continue
+		} else if err != nil {
 			return answer, err
 		}
 		if next.Replaces.Equal(answer.Started) {
@@ -174,6 +176,12 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 		answer = next
 	}
 	return answer, nil
+}
+
+// isReopening reports whether a request has timed out in a daemon that opens its stores again for a plan.
+func isReopening(p *plan.Plan, err error) bool {
+	refused, ok := errors.AsType[*remote.AnswerError](err)
+	return ok && p != nil && len(p.Exclusions) > 0 && (refused.Status == http.StatusServiceUnavailable || refused.Status == http.StatusGatewayTimeout)
 }
 
 // whatIsLeft returns who completes a failed apply. The daemon repeats the steps of objects by itself.
