@@ -171,7 +171,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         views:
           files:
-            - '${config-path}/{projectors,views,internal/access/rules,plan}/**'
+            - '${config-path}/{projectors,views,internal/access/rules,internal/trust,internal/sinkdiff,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -236,8 +236,10 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
@@ -288,8 +290,10 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see internal/README.md}

@@ -23,7 +23,7 @@ TESTRUN = TMPDIR=$(TEST_TMPDIR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_E
 
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
 RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
-RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./internal/engine/,callers capture confirm kind sinkreader sinks)
+RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./internal/engine/,callers capture confirm kind node schedule sinkreader sinks)
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 
