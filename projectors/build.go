@@ -258,7 +258,7 @@ func (gs *generationSet) promote(ctx context.Context, u *updater, request switch
 	u.withdrawn.Store(false) // the projector's name may have more letters of this generation
 	gs.status.live.Store(int64(number))
 	gs.inventory.promoted(number)
-	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true) // says that readers have seen it
+	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true) // marks the generation as served
 	gs.log.Info("generation promoted", "generation", number, "offset", u.position)
 	gs.status.change.enter(StepAdoptingLetters)
 	// From here on the generation is live, whatever fails. The next start adopts the letters, and the next promotion

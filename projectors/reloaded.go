@@ -16,7 +16,7 @@ var errReloaded = fmt.Errorf("%w", errCannotFollow)
 var errLoading = fmt.Errorf("a table is being loaded again: %w", errReloaded)
 
 // stillLoaded returns an error if a table of the generation is being loaded again, or was loaded again after the
-// updater's last whole round. No event says what a load changed, and a load can be over before it is noticed. For a
+// updater's last whole round. A load sends no events, and can be over before it is noticed. For a
 // live generation, it also returns errPaused during a pause. With Config.InPlace, a load suspends tenants instead.
 //
 // Call it after reading the mirror's progress and before moving the watermark there. Then no checkpoint claims changes

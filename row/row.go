@@ -1,5 +1,5 @@
 // Package row (part of the daemon) holds table rows the way Postgres sends them: column values in text form, in one
-// contiguous slice, beside a Schema that says what the columns are.
+// contiguous slice, beside a Schema that describes the columns.
 //
 // A Row is the TupleData of the pgoutput protocol, byte for byte. So a row passes from the wire through the journal and
 // the mirror without being decoded, and without an allocation per column. The JSON that a sink needs is written once,

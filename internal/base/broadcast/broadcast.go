@@ -7,7 +7,7 @@ import (
 )
 
 // Signal announces changes. It is safe for concurrent use, and the zero value is ready. It allocates nothing while
-// nobody waits.
+// no goroutine waits.
 //
 // A reader calls Next before it reads the value, or under the value's lock. A writer calls Notify after its change.
 type Signal struct{ next atomic.Pointer[chan struct{}] }
@@ -24,7 +24,7 @@ func (s *Signal) Next() <-chan struct{} {
 	}
 }
 
-// Notify wakes all who wait.
+// Notify wakes all waiting goroutines.
 func (s *Signal) Notify() {
 	if c := s.next.Swap(nil); c != nil {
 		close(*c)

@@ -1,4 +1,4 @@
-// Package healing says what a daemon does by itself after a migration or a gap.
+// Package healing derives from the configuration which repairs a daemon makes after a migration or a gap.
 package healing
 
 import (
