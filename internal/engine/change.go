@@ -38,8 +38,8 @@ type target struct {
 	renewed []string             // settings whose new login needs no restart
 	config  *config.Config       // for state.config
 	objects []deployedObject
-	files   *NodeFiles // of the node that was asked; nil without a cluster
-	hash    string     // shared.FilesHash; in a cluster, of that node
+	files   *shared.NodeFiles // of the node that was asked; nil without a cluster
+	hash    string            // shared.FilesHash; in a cluster, of that node
 
 	awaited  []string // entries of source.tables that wait for a migration
 	waiting  waitingFiles
@@ -197,7 +197,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	merged.Edition = cfg.Edition // the views of the files may rely on it
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
-	var files *NodeFiles
+	var files *shared.NodeFiles
 	if l := n.options.leader; l == nil {
 		defs, err = ParseViews(&merged)
 	} else if files, err = l.Peers.AskedFiles(ctx, cfg); err != nil {

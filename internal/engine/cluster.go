@@ -59,18 +59,11 @@ type Settings interface {
 // Peers reaches the files of other nodes. Each context is that of a request, and names the node that was asked.
 type Peers interface {
 	// AskedFiles returns the files of that node. own is the leader's file as it is now.
-	AskedFiles(ctx context.Context, own *config.Config) (*NodeFiles, error)
+	AskedFiles(ctx context.Context, own *config.Config) (*shared.NodeFiles, error)
 	// SaveView calls the function SaveView on that node.
 	SaveView(ctx context.Context, view, text string, replace bool) (file string, err error)
 	// SpreadOrigins lets that node read its http.cors again. If the plan changes the leader's, all nodes do.
 	SpreadOrigins(context.Context, *plan.Plan)
-}
-
-// NodeFiles is the shared configuration as the files of a node have it now.
-type NodeFiles struct {
-	shared.Config
-	File string `json:"file"` // the absolute path of the configuration
-	Hash string `json:"hash"` // shared.FilesHash; empty from earlier releases
 }
 
 // Placer decides on which node each view runs. Its methods do no I/O.

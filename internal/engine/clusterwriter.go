@@ -4,26 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/shared"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
-
-// ErrOtherSettings means that the digest of a node's settings is not the stored one.
-var ErrOtherSettings = errors.New("settings differ from those of the cluster")
-
-// CompareSettings returns an error that names the sections in which a node differs from the cluster, or nil.
-func CompareSettings(own, stored shared.Digest) error {
-	sections := stored.Differences(own)
-	if stored == nil || len(sections) == 0 || sabotage.Off(sabotage.DigestCheck) {
-		return nil
-	}
-	return fmt.Errorf("%w in %s", ErrOtherSettings, strings.Join(sections, ", "))
-}
 
 // becomeClusterWriter is becomeWriter with the stored tables and views of a cluster. The first start of a cluster uses
 // those of the files, and stores them when they have proved valid.
@@ -64,23 +49,13 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 		l.Settings.SetStored(stored)
 	}
 	if digestErr != nil {
-		return badinput.Mark(fmt.Errorf("%w: %w", ErrOtherSettings, digestErr))
+		return badinput.Mark(fmt.Errorf("%w: %w", shared.ErrOtherSettings, digestErr))
 	}
-	if err := CompareSettings(digest, stored.Digest); err != nil {
+	if err := shared.CompareSettings(digest, stored.Digest); err != nil {
 		return badinput.Mark(fmt.Errorf("%w; use the files of the leader", err))
 	}
-	WarnOfFiles(d.log, stored.Target, files, filesErr)
+	shared.WarnOfFiles(d.log, stored.Target, files, filesErr)
 	return nil
-}
-
-// WarnOfFiles logs how the files of a node differ from the stored target. err is the error of reading them.
-func WarnOfFiles(log *slog.Logger, stored, files *shared.Target, err error) {
-	if err != nil {
-		log.Warn("view files not read; the cluster uses the stored views", "error", err)
-	} else if names := stored.Differences(files); len(names) > 0 {
-		log.Warn("files differ from the stored tables and views, which the cluster uses", "differences", strings.Join(names, ", "),
-			"fix", "update the files, or put them in force on this node: lanternist apply")
-	}
 }
 
 // withTarget returns a copy of a node's configuration with the tables and the placement of a target.

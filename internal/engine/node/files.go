@@ -18,9 +18,9 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-func readNodeFiles(cfg *config.Config) (*engine.NodeFiles, error) {
+func readNodeFiles(cfg *config.Config) (*shared.NodeFiles, error) {
 	var errs [3]error
-	f := &engine.NodeFiles{}
+	f := &shared.NodeFiles{}
 	f.Target, errs[0] = shared.TargetOf(cfg)
 	f.Digest, errs[1] = shared.DigestOf(cfg)
 	f.File, errs[2] = filepath.Abs(cfg.File)
@@ -35,7 +35,7 @@ func readNodeFiles(cfg *config.Config) (*engine.NodeFiles, error) {
 // handlePeers registers the routes between nodes.
 func (n *node) handlePeers() {
 	file := n.settings.get().cfg.File
-	n.front.Handle("POST "+routeFiles, peerHandler(func(context.Context, struct{}) (*engine.NodeFiles, error) {
+	n.front.Handle("POST "+routeFiles, peerHandler(func(context.Context, struct{}) (*shared.NodeFiles, error) {
 		cfg, err := config.Reload(file)
 		if err != nil {
 			return nil, err
@@ -112,7 +112,7 @@ func (n *node) hangUp(ctx context.Context) error {
 }
 
 // AskedFiles implements engine.Peers.
-func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*engine.NodeFiles, error) {
+func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*shared.NodeFiles, error) {
 	origin := front.Origin(ctx)
 	if origin == "" || origin == l.name {
 		return readNodeFiles(cfg)
@@ -121,7 +121,7 @@ func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*engin
 	if err != nil {
 		return nil, err
 	}
-	files := &engine.NodeFiles{}
+	files := &shared.NodeFiles{}
 	if err := l.peers.call(ctx, origin, routeFiles, struct{}{}, files); err != nil {
 		return nil, err
 	}

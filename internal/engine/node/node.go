@@ -250,7 +250,7 @@ func (n *node) logStop() {
 
 // needsPerson reports whether the error of a role ends the node. After any other, a new role may succeed.
 func needsPerson(err error) bool {
-	if errors.Is(err, engine.ErrOtherSettings) {
+	if errors.Is(err, shared.ErrOtherSettings) {
 		return false
 	}
 	_, bad := errors.AsType[*badinput.Error](err)

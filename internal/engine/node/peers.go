@@ -22,7 +22,7 @@ import (
 
 // The routes between nodes. Each takes and returns JSON.
 const (
-	routeFiles   = "/v1/cluster/internal/files" // returns engine.NodeFiles
+	routeFiles   = "/v1/cluster/internal/files" // returns shared.NodeFiles
 	routeSave    = "/v1/cluster/internal/save"  // takes a viewDraft, returns a savedView
 	routeAdopt   = "/v1/cluster/internal/adopt"
 	routeOrigins = "/v1/cluster/internal/origins"

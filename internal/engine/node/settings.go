@@ -12,7 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
@@ -83,9 +82,9 @@ func (s *nodeSettings) update(change func(next *settingsState)) {
 // mismatch returns why the node's settings are not the cluster's, or nil.
 func (s *settingsState) mismatch() error {
 	if s.invalid != nil {
-		return fmt.Errorf("%w: %w", engine.ErrOtherSettings, s.invalid)
+		return fmt.Errorf("%w: %w", shared.ErrOtherSettings, s.invalid)
 	}
-	return engine.CompareSettings(s.digest, s.stored.Digest)
+	return shared.CompareSettings(s.digest, s.stored.Digest)
 }
 
 func (s *settingsState) adopting() bool { return s.invalid == nil && time.Now().Before(s.adopt) }
@@ -122,7 +121,7 @@ func (s *settingsState) readFiles(a *callers.Control) {
 	s.hashed = time.Now()
 	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
 		cfg, digest, err := reloadNode(s.cfg, a)
-		if err != nil || engine.CompareSettings(digest, s.stored.Digest) != nil {
+		if err != nil || shared.CompareSettings(digest, s.stored.Digest) != nil {
 			return
 		}
 		s.cfg, s.digest, s.invalid = cfg, digest, nil
@@ -143,7 +142,7 @@ func (s *nodeSettings) logChange(was, now *settingsState) {
 	}
 	if !was.known && now.stored.Target != nil {
 		files, err := shared.TargetOf(now.cfg)
-		engine.WarnOfFiles(s.log, now.stored.Target, files, err)
+		shared.WarnOfFiles(s.log, now.stored.Target, files, err)
 	}
 }
 
