@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
 // recordFormat is the newest format of records.
@@ -28,19 +30,15 @@ func (r *Record) format() int {
 
 // noteFormat remembers the format of a record if this release cannot read it. The rest of the data may have any form.
 func (i *Instance) noteFormat(data json.RawMessage) {
-	var r struct {
-		Format int `json:"format"`
-	}
-	if json.Unmarshal(data, &r) == nil && r.Format > recordFormat {
-		i.Newer = max(i.Newer, r.Format)
+	if format := jsonrecord.Format(data); format > recordFormat {
+		i.Newer = max(i.Newer, format)
 	}
 }
 
 // checkFormat returns an error if a newer release has decided about the instance, so that its state may be wrong.
 func (i *Instance) checkFormat() error {
-	if i.Newer <= recordFormat {
-		return nil
+	if err := jsonrecord.Check(i.Newer, recordFormat); err != nil {
+		return fmt.Errorf("read an event of the instance: %w, and resume the instance", err)
 	}
-	return fmt.Errorf("the instance has events of format %d, and this release reads formats 1 to %d; run the newer release again, and resume the instance",
-		i.Newer, recordFormat)
+	return nil
 }

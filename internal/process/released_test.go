@@ -89,7 +89,7 @@ func TestNewerFormatIsRefused(t *testing.T) {
 		}
 		made := p.Decide("1", at, process.Input{ID: "next", Type: "withdrawn"})
 		if after := made.After; len(made.Events) != 1 || after.Status != process.Stuck || len(after.Failed) != 1 ||
-			!strings.Contains(after.Reason, "events of format 4, and this release reads formats 1 to 3") {
+			!strings.Contains(after.Reason, "it has format 4, and this version reads up to 3") {
 			t.Errorf("%s: the next input results in %+v", data, after)
 		}
 		renamed := parsed(t, strings.Replace(approving, "- reserve:", "- hold:", 1)+"moved: {reserve: hold}")

@@ -2,11 +2,11 @@ package archive
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"hash/crc32"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 )
@@ -102,7 +102,7 @@ func readIndex(f *file, t tail, packed []byte) (*index, error) {
 	n := binary.BigEndian.Uint32(raw)
 	text, rest := raw[4:4+n], raw[4+n:]
 	x := &index{tail: t}
-	if err := json.Unmarshal(text, &x.description); err != nil {
+	if err := jsonrecord.Decode(text, jsonrecord.First, &x.description); err != nil {
 		return nil, fmt.Errorf("%w: description: %w", errFormat, err)
 	}
 	if x.first, err = journal.ReadEntryHeader(x.Header); err != nil {

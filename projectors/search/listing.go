@@ -9,6 +9,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -106,11 +107,14 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 		if !s.names.owns(name) {
 			continue
 		}
-		if m := state.Mappings.Meta.Lanternist; m == nil || m.View != s.view || m.Format < metaFormat || m.Format > secondTermsFormat {
+		about := state.Mappings.Meta.Lanternist
+		if about == nil || about.View != s.view || about.Format < metaFormat {
 			return nil, projectors.Fatalf(s.client.otherPrefix(),
 				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
 		}
-		about := state.Mappings.Meta.Lanternist
+		if err := jsonrecord.Check(about.Format, secondTermsFormat); err != nil { // only here, because views share a listing
+			return nil, projectors.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", projectors.ErrNameTaken, name, s.view, err)
+		}
 		s.saw(name, about.Hash)
 		if _, live := state.Aliases[s.names.alias]; live {
 			s.client.origins.Store(about.Hash, about.origin())

@@ -23,13 +23,30 @@ type Store interface {
 	List(ctx context.Context, prefix string, visit func(key string, value []byte) error) error
 }
 
-// Decode reads a record whose format is at most newest. After ErrNewer, into is unchanged.
-func Decode(text []byte, newest int, into any) error {
-	var head struct { // read alone, because other members may have new types
+// Format returns the member "format" of a record, or 0. Its other members may have any type.
+func Format(text []byte) int {
+	var head struct {
 		Format int `json:"format"`
 	}
-	if json.Unmarshal(text, &head) == nil && head.Format > newest {
-		return fmt.Errorf("it has format %d, and this version reads up to %d: %w", head.Format, newest, ErrNewer)
+	if json.Unmarshal(text, &head) != nil {
+		return 0
+	}
+	return head.Format
+}
+
+// Check refuses a format above newest. It is for records that are refused when they are used, not when they are read,
+// and for those whose member has another name.
+func Check(format, newest int) error {
+	if format > newest {
+		return fmt.Errorf("it has format %d, and this version reads up to %d: %w", format, newest, ErrNewer)
+	}
+	return nil
+}
+
+// Decode reads a record whose format is at most newest. After ErrNewer, into is unchanged.
+func Decode(text []byte, newest int, into any) error {
+	if err := Check(Format(text), newest); err != nil {
+		return err
 	}
 	return json.Unmarshal(text, into)
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -93,9 +94,10 @@ func readSaved(file string) (*savedSchema, error) {
 		return nil, fmt.Errorf("%s is larger than %d MiB", file, savedBytesMax>>20)
 	}
 	s := &savedSchema{}
-	switch err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), s); {
-	case s.Format > savedFormat:
-		return nil, fmt.Errorf("%s has format %d, and this release reads format %d", file, s.Format, savedFormat)
+	err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), s)
+	switch newer := jsonrecord.Check(s.Format, savedFormat); {
+	case newer != nil:
+		return nil, fmt.Errorf("read %s: %w", file, newer)
 	case err == nil && s.Format < 1:
 		err = errors.New("it has no format number")
 	case err == nil:
