@@ -12,6 +12,9 @@ type Consumer struct {
 	// Without a version, events come in the version that they have. In YAML, a list of types is enough. Default: all
 	// types, as they are.
 	Types map[string]int `yaml:"types"`
+	// View makes a relay or queue get the documents of this view instead of other events: first all, and then each one
+	// that changes. It excludes Types, From and Recovered. Default none.
+	View string `yaml:"view,omitempty"`
 	// Mode is notification (that something has happened), state (with all data) or sourcing (as it was written).
 	// Default state.
 	Mode string `yaml:"mode"`
@@ -42,7 +45,7 @@ func (p *parser) validateDelivery(at string, c *Consumer) {
 	case c.Queue != nil || named:
 		p.validateQueue(at+".queue", c.Queue)
 	default:
-		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != "", "recovered": c.Recovered} {
+		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != "", "recovered": c.Recovered, "view": c.View != ""} {
 			if set {
 				p.add(p.line(at+"."+name), "%s.%s is for consumers that events are sent to; add to: with an address, or queue: {}", at, name)
 			}
