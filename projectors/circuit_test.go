@@ -164,6 +164,12 @@ func TestRunnersShareACircuit(t *testing.T) {
 	var attempts atomic.Int64
 	for _, sink := range sinks {
 		sink.mu.Lock()
+		sink.before = func(operation string) error {
+			if operation == "save" { // a saved checkpoint would close the circuit
+				return Unanswered(errDead)
+			}
+			return nil
+		}
 		sink.refuse = func(views.Document) error { // called for each document, so it counts the size of a Write
 			attempts.Add(1)
 			return Unanswered(errDead)
