@@ -79,6 +79,9 @@ func (c *Client) DeleteGeneration(ctx context.Context, view string, number int) 
 		if left, err := s.records(ctx, tx); err != nil || len(left) > 0 {
 			return err
 		}
+		if err := c.dropLedger(ctx, tx, LedgerName(view)); err != nil {
+			return err
+		}
 		present, err := s.readSQLView(ctx, tx)
 		if err == nil && !present.foreign && len(present.dependents) == 0 {
 			_, err = tx.Exec(ctx, `DROP VIEW IF EXISTS `+c.table(view))

@@ -319,6 +319,9 @@ func (s *Store) Drop(ctx context.Context) error {
 				return err
 			}
 		}
+		if err := s.client.dropLedger(ctx, tx, LedgerName(s.view)); err != nil {
+			return err
+		}
 		return s.dropTables(ctx, tx, tables)
 	})
 	s.live.Store(nil)

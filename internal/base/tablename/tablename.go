@@ -1,4 +1,4 @@
-// Package tablename finds the table that a person most likely meant by a name that matches none.
+// Package tablename matches the names of tables, and finds the one that a person most likely meant.
 package tablename
 
 import (
