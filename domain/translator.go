@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -110,6 +111,9 @@ func (t *Translator) AppendWithRecovered(ctx context.Context, dst []event.Envelo
 	if ev.GivesContext() || ev.Derived { // the change of a fold's row only repeats the event
 		return dst, nil
 	}
+	if ev.Schema != nil && tablename.IsLedger(ev.Schema.Name) || tablename.IsLedger(ev.GapTable()) { // only for consumers with a view
+		return dst, nil
+	}
 	ev, err := t.seen(ev)
 	if err != nil {
 		return dst, err
@@ -157,7 +161,7 @@ func (t *Translator) ownEnvelope(ev *event.Event) (event.Envelope, bool) {
 		if m.outbox && (ev.Op == event.Delete || ev.Op == event.Truncate) {
 			return e, false
 		}
-		if m.written == nil || ev.Op != event.Insert {
+		if m.written == nil || ev.Op != event.Insert && ev.Op != event.Existing {
 			return ev.Envelope(t.source), true
 		}
 		what, err = "row of "+ev.Schema.QualifiedName(), m.broken

@@ -37,12 +37,19 @@ func (s *Sender) Wait(ctx context.Context) {
 	}
 }
 
-// Next implements stream.ExistingRows. It reads from the first unfinished table that the mirror has.
+// Next implements stream.ExistingRows. It blocks while the history of the event store is due, and cannot be read.
 func (s *Sender) Next(ctx context.Context, atLeast event.Offset) (*stream.Chunk, error) {
-	r := s.run.Load()
-	if !r.running() {
-		return nil, nil
+	for r := s.run.Load(); r.running() && ctx.Err() == nil; r = s.run.Load() {
+		if chunk, err := s.next(ctx, r, atLeast); chunk != nil || err != nil || !r.isHistory() {
+			return chunk, err
+		}
+		s.Wait(ctx)
 	}
+	return nil, context.Cause(ctx)
+}
+
+// next reads from the first unfinished table that the mirror has.
+func (s *Sender) next(ctx context.Context, r *run, atLeast event.Offset) (*stream.Chunk, error) {
 	captured := s.parts.Tables()
 	for i, c := range r.Tables {
 		if !c.unfinished() {
@@ -109,7 +116,10 @@ func (s *Sender) read(ctx context.Context, r *run, i int, c cursor, atLeast even
 		now, _ := s.parts.Journal.Forgotten()
 		return now != erasures || s.run.Load() != r
 	}
-	return chunk, nil
+	if r.isHistory() {
+		err = s.toHistory(ctx, chunk, c, atLeast)
+	}
+	return chunk, err
 }
 
 // chunk returns a chunk after whose delivery table i has the given cursor.

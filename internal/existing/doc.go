@@ -5,6 +5,8 @@
 // the snapshot at once. When the chunk is delivered, it stores the chunk's last key. Each chunk has its own snapshot:
 // a row that appears behind this key meanwhile has a change of its own in the journal.
 //
+// The history of the event store is sent in the same way, but before all events of the journal: see StartHistory.
+//
 // Invariants:
 //   - A chunk is never older than an event that the consumer has handled, and comes only from a completely loaded table.
 //   - The stored key never passes a row that is neither delivered nor a dead letter.

@@ -90,3 +90,15 @@ func Stored(ctx context.Context, store control.Store) (projectors []string, err 
 	})
 	return projectors, err
 }
+
+// Readers returns the projectors whose latest run has a table.
+func Readers(ctx context.Context, store control.Store, table string) (projectors []string, err error) {
+	err = jsonrecord.Each(ctx, store, runPrefix, runFormat, func(escaped string, r *run) error {
+		name, err := url.PathUnescape(escaped)
+		if slices.ContainsFunc(r.Tables, func(c cursor) bool { return c.Name == table }) {
+			projectors = append(projectors, name)
+		}
+		return err
+	})
+	return projectors, err
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
 )
 
 var (
@@ -93,10 +95,34 @@ func (s *Sender) Start(ctx context.Context, tables []string) error {
 	if err != nil {
 		return err
 	}
-	last := s.run.Load()
-	if last.running() {
+	if s.run.Load().running() {
 		return ErrRunning
 	}
+	return s.begin(ctx, chosen)
+}
+
+// Restart begins a run with all tables that the consumer reads, and ends the present one.
+func (s *Sender) Restart(ctx context.Context) error {
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	chosen, err := s.cfg.Selection.Choose(s.parts.Tables(), nil)
+	if err != nil {
+		return err
+	}
+	return s.begin(ctx, chosen)
+}
+
+// Covers reports whether the latest run was for a table, and not for an earlier one of the same name.
+func (s *Sender) Covers(table *row.Schema) bool {
+	r := s.run.Load()
+	return r != nil && slices.ContainsFunc(r.Tables, func(c cursor) bool {
+		return c.Name == table.QualifiedName() && c.State != Removed && (c.OID == table.OID || c.unfinished())
+	})
+}
+
+// begin stores a new run. The caller holds storing.
+func (s *Sender) begin(ctx context.Context, chosen []*row.Schema) error {
+	last := s.run.Load()
 	r := &run{Format: runFormat, State: Running, Started: time.Now().UTC().Truncate(time.Microsecond)}
 	if last != nil && !r.Started.After(last.Started) { // the clock was set back
 		r.Started = last.Started.Add(time.Microsecond)

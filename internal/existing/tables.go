@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -22,7 +23,8 @@ type Table struct {
 // Selection selects the tables whose existing rows a consumer can receive.
 type Selection struct {
 	Wants      func(eventType string) bool
-	OnlyOutbox bool // the consumer's form of messages exists only for the events of outboxes
+	OnlyOutbox bool   // the consumer's form of messages exists only for the events of outboxes
+	Ledger     string // the only table of a consumer with a view
 }
 
 // RefusedError lists why the requested rows cannot be sent.
@@ -79,6 +81,11 @@ func (s Selection) named(captured []Table, name string) (*row.Schema, error) {
 func (s Selection) check(t Table) error {
 	name, eventType := t.Schema.QualifiedName(), event.Type(event.Existing, t.Schema)
 	switch {
+	case name == s.Ledger:
+	case s.Ledger != "":
+		return errors.New("the consumer gets the documents of a view; name no table")
+	case tablename.IsLedger(name):
+		return fmt.Errorf("%s is only for consumers with a view", name)
 	case t.HasEvents:
 		return fmt.Errorf("the rows of %s are events; send stored events again with lanternist replay", name)
 	case !s.Wants(eventType):

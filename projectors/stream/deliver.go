@@ -240,7 +240,14 @@ func (p *Projector) resolve(ctx context.Context, events []event.Event) error {
 	return nil
 }
 
-func (p *Projector) eventID(ev *event.Event) string { return string(ev.AppendID(nil, p.cfg.Source)) }
+// eventID names an event in its dead letter.
+func (p *Projector) eventID(ev *event.Event) string {
+	id := ev.AppendID(nil, p.cfg.Source)
+	if isNumbered(ev) {
+		id = fmt.Appendf(id, "#%010d", ev.Ordinal)
+	}
+	return string(id)
+}
 
 // repeat calls do until it succeeds or returns an error that is not transient.
 func (p *Projector) repeat(ctx context.Context, do func() error) error {

@@ -1,12 +1,15 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
@@ -26,6 +29,9 @@ type ExistingRows interface {
 type Chunk struct {
 	At   event.Offset  // the end of a batch
 	Rows []event.Event // of the kind event.Existing, with the offset At
+	// Leads makes later events wait until Done has succeeded, and Next has returned. At may then be any offset. Such rows
+	// are numbered by their Ordinal, from 1, and their dead letters keep this order.
+	Leads bool
 	// Stale reports whether the rows must no longer be handed on. It is called before each attempt.
 	Stale func() bool
 	// Done is called when all rows are handled or parked. Until it has succeeded, Next must return these rows again.
@@ -75,6 +81,9 @@ func (f *rowFeed) prepare(ctx context.Context, pending []event.Event) (waiting c
 	case f.chunk != nil:
 		if err := f.p.repeat(ctx, func() error { return f.chunk.Done(ctx) }); err != nil {
 			return nil, err
+		}
+		if f.chunk.Leads {
+			f.resume()
 		}
 	case f.waiting != nil && f.waiting.Err() == nil:
 		return f.waiting, nil
@@ -127,17 +136,47 @@ func (f *rowFeed) take(ctx context.Context, bounds Bounds) (rows []event.Event, 
 		bytes += journal.EncodedEventSize(&f.rest[n])
 	}
 	rows, f.rest, f.r.since = f.rest[:n], f.rest[n:], time.Now()
-	if f.taken = len(f.rest) == 0; f.taken {
-		f.r.span.After, f.r.span.Last = f.r.At(), Forever
+	if f.taken = len(f.rest) == 0; f.taken && !f.chunk.Leads {
+		f.resume()
 	}
 	return rows, nil
+}
+
+// resume lets the reader pass the offset of the chunk.
+func (f *rowFeed) resume() { f.r.span.After, f.r.span.Last = f.r.At(), Forever }
+
+// holdsReader reports whether nothing is handed on until the pending rows are finished.
+func (f *rowFeed) holdsReader() bool { return f.chunk != nil && f.chunk.Leads && f.taken }
+
+// isNumbered reports whether an event is a row of a chunk that leads.
+func isNumbered(ev *event.Event) bool { return ev.Op == event.Existing && ev.Ordinal > 0 }
+
+// compareLetters orders letters as their events were handed on.
+func compareLetters(a, b deadletter.Letter) int {
+	_, first, _ := strings.Cut(a.DocumentID, "#") // see eventID
+	_, second, _ := strings.Cut(b.DocumentID, "#")
+	return cmp.Or(cmp.Compare(a.Offset, b.Offset), cmp.Compare(first, second))
+}
+
+// eachLetter visits the projector's letters in the order of compareLetters, until visit returns an error.
+func (p *Projector) eachLetter(ctx context.Context, visit func(deadletter.Letter) error) error {
+	var all []deadletter.Letter
+	err := p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(l deadletter.Letter) error {
+		all = append(all, l)
+		return nil
+	})
+	slices.SortStableFunc(all, compareLetters)
+	for i := 0; i < len(all) && err == nil; i++ {
+		err = visit(all[i])
+	}
+	return err
 }
 
 // letterOffset returns the offset by which the dead letter of an event is ordered. That of an existing row is the unused
 // one behind its batch, because the last event of the batch may be a change of the same row. A full batch has none.
 // There the two may be swapped, which is harmless: both have the same values.
 func letterOffset(ev *event.Event) event.Offset {
-	if ev.Op == event.Existing && ev.Offset.Index() < event.MaxBatchEvents-1 {
+	if ev.Op == event.Existing && !isNumbered(ev) && ev.Offset.Index() < event.MaxBatchEvents-1 {
 		return ev.Offset + 1
 	}
 	return ev.Offset

@@ -208,7 +208,7 @@ func (p *Projector) follow(ctx context.Context) error {
 // followOnce hands on the backlog, and the next events or existing rows that there is room for.
 func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, rows *rowFeed) (err error) {
 	events, start := b.events, mark{at: r.At(), lsn: r.LSN()}
-	if bounds, room := b.room(p.bounds()); room {
+	if bounds, room := b.room(p.bounds()); room && !rows.holdsReader() {
 		if r.ended() { // at the offset of a chunk
 			events, err = rows.take(ctx, bounds)
 		} else {

@@ -63,10 +63,10 @@ func (p *Projector) Redrive(ctx context.Context, letters []deadletter.Letter) er
 
 // before returns the id of the first letter that another one waits for; "" if it waits for none.
 func (p *Projector) before(ctx context.Context, l *deadletter.Letter) (id string, err error) {
-	err = p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(other deadletter.Letter) error {
+	err = p.eachLetter(ctx, func(other deadletter.Letter) error {
 		var h held
 		h.add(p.letterKeys(&other), 1)
-		if other.Offset < l.Offset && other.Class != deadletter.Waiting && h.blocks(p.letterKeys(l)) {
+		if compareLetters(other, *l) < 0 && other.Class != deadletter.Waiting && h.blocks(p.letterKeys(l)) {
 			id = other.ID
 			return io.EOF
 		}
@@ -82,7 +82,7 @@ func (p *Projector) before(ctx context.Context, l *deadletter.Letter) (id string
 // waiting letters that no other letter blocks any more. The caller must have the right to hand events on (see inOrder).
 func (p *Projector) walk(ctx context.Context, chosen map[string]bool) error {
 	var front held // keys of the letters that stay
-	return p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(l deadletter.Letter) error {
+	return p.eachLetter(ctx, func(l deadletter.Letter) error {
 		if err := checkReadable(&l); err != nil {
 			return err
 		}

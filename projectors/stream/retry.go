@@ -133,7 +133,7 @@ func (p *Projector) heldLetters(ctx context.Context) (all []heldLetter, err erro
 	p.firstWaiting = Forever
 	err = p.repeat(ctx, func() error {
 		all = nil
-		return p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(l deadletter.Letter) error {
+		return p.eachLetter(ctx, func(l deadletter.Letter) error {
 			all = append(all, heldLetter{l.ID, p.letterKeys(&l), l.Class == deadletter.Waiting, l.RetryAt})
 			return checkReadable(&l)
 		})
