@@ -31,7 +31,7 @@ func (q *Queue) Handle(ctx context.Context, events []event.Event) error {
 func (q *Queue) messagesOf(ctx context.Context, events []event.Event) (messages []*message, err error) {
 	var envelopes []event.Envelope
 	for i := range events {
-		if envelopes, err = q.parts.Translator.AppendWithRecovered(ctx, envelopes[:0], &events[i]); err != nil {
+		if envelopes, err = q.events.translator.AppendWithRecovered(ctx, envelopes[:0], &events[i]); err != nil {
 			return nil, fmt.Errorf("event %s: %w", events[i].Offset, err)
 		}
 		change := relay.ChangeOf(&events[i], envelopes)

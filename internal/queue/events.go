@@ -16,7 +16,7 @@ import (
 const cachedBatches = 4
 
 // errNoEvent means that the event of a message does not exist.
-var errNoEvent = errors.New("the event no longer exists, because the journal, its rule or its data has changed")
+var errNoEvent = errors.New("the event no longer exists, because the journal, its rule, its data or the consumer's view has changed")
 
 // isUnreadable reports whether an error of reading an event would be the same each time.
 func isUnreadable(err error) bool {
@@ -27,12 +27,13 @@ func isUnreadable(err error) bool {
 
 // events reads the events of messages.
 type events struct {
-	parts    *Parts
-	keys     keys
-	claimant string       // name of the claim on the journal
-	claimed  event.Offset // first offset of the claim; stream.Forever without a claim
-	batches  map[uint64]*journal.Batch
-	erasures uint64 // how many the journal had seen when the batches were read
+	parts      *Parts
+	translator relay.Translator
+	keys       keys
+	claimant   string       // name of the claim on the journal
+	claimed    event.Offset // first offset of the claim; stream.Forever without a claim
+	batches    map[uint64]*journal.Batch
+	erasures   uint64 // how many the journal had seen when the batches were read
 }
 
 // claim makes the journal keep the events from an offset on.
@@ -49,18 +50,22 @@ func (r *events) claim(from event.Offset) {
 
 // envelope returns the event of a message as it is now: erased values are missing.
 func (r *events) envelope(ctx context.Context, m *message) (event.Envelope, relay.Change, error) {
-	ev, err := r.read(ctx, m)
-	if err != nil {
+	return r.envelopeAnd(ctx, m, new(event.Event))
+}
+
+// envelopeAnd is envelope, and also stores the journal's event in ev.
+func (r *events) envelopeAnd(ctx context.Context, m *message, ev *event.Event) (_ event.Envelope, _ relay.Change, err error) {
+	if *ev, err = r.read(ctx, m); err != nil {
 		return event.Envelope{}, relay.Change{}, fmt.Errorf("read event %s: %w", m.Offset, err)
 	}
-	envelopes, err := r.parts.Translator.AppendWithRecovered(ctx, nil, &ev)
+	envelopes, err := r.translator.AppendWithRecovered(ctx, nil, ev)
 	if err != nil {
 		return event.Envelope{}, relay.Change{}, err
 	}
 	for _, e := range envelopes {
 		if e.ID == m.EventID || m.Pieces > 0 && differInSystem(e.ID, m.EventID) { // a copy outlasts its source
 			e.ID = m.EventID
-			return e, relay.ChangeOf(&ev, envelopes), nil
+			return e, relay.ChangeOf(ev, envelopes), nil
 		}
 	}
 	return event.Envelope{}, relay.Change{}, errNoEvent

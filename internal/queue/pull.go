@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -35,6 +36,15 @@ type pull struct {
 	room       int // for messages
 	bytes      int
 	deliveries []Delivery
+	notices    notices
+	unread     error // why documents could not be read; the queue itself is intact
+}
+
+func (p *pull) deliver(m *message, text []byte) {
+	p.deliveries = append(p.deliveries, Delivery{
+		LeaseID: strconv.FormatUint(m.Number, 10) + "-" + m.Lease, Expires: m.Until, Attempt: m.Failures + 1, Group: m.Key, Event: text,
+	})
+	p.room, p.bytes = p.room-1, p.bytes+len(text)
 }
 
 func (p *pull) full() bool { return p.room <= 0 || p.bytes >= maxPullBytes }
@@ -45,22 +55,38 @@ func (q *Queue) Pull(ctx context.Context, limit int, lease time.Duration) ([]Del
 	p := pull{token: rand.Text(), room: limit, deliveries: []Delivery{}}
 	err := q.update(ctx, func(ctx context.Context) error {
 		p.until = q.parts.Now().UTC().Add(cmp.Or(lease, q.cfg.Lease))
-		for skipped := 0; len(q.state.ready) > 0 && !p.full() && skipped < maxChores; {
-			room := p.room
-			if err := q.leaseGroup(ctx, q.state.ready[0], &p); err != nil {
+		for replaced := 0; ; {
+			if err := q.fill(ctx, &p); err != nil {
 				return err
 			}
-			if p.room == room {
-				skipped++
+			n, err := q.addDocuments(ctx, &p)
+			if replaced += n; err != nil || n == 0 || replaced >= maxReplaced {
+				q.totals.Delivered += uint64(len(p.deliveries))
+				return err
 			}
 		}
-		q.totals.Delivered += uint64(len(p.deliveries))
-		return nil
 	})
+	if len(p.deliveries) == 0 { // else the next pull reports it
+		err = cmp.Or(err, p.unread)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return p.deliveries, nil
+}
+
+// fill leases ready messages until a pull is full.
+func (q *Queue) fill(ctx context.Context, p *pull) error {
+	for skipped := 0; len(q.state.ready) > 0 && !p.full() && skipped < maxChores; {
+		room := p.room
+		if err := q.leaseGroup(ctx, q.state.ready[0], p); err != nil {
+			return err
+		}
+		if p.room == room {
+			skipped++
+		}
+	}
+	return nil
 }
 
 // Wait blocks until a message can be pulled, the queue is closed, or ctx ends. Another worker may pull that
@@ -89,7 +115,8 @@ func (q *Queue) leaseGroup(ctx context.Context, g *group, p *pull) error {
 
 // lease adds a message to a pull. A message that cannot be delivered becomes a dead letter instead.
 func (q *Queue) lease(ctx context.Context, m *message, p *pull) (leased bool, err error) {
-	e, change, err := q.events.envelope(ctx, m)
+	var ev event.Event
+	e, change, err := q.events.envelopeAnd(ctx, m, &ev)
 	selected := true
 	switch {
 	case err != nil && !isUnreadable(err):
@@ -109,10 +136,11 @@ func (q *Queue) lease(ctx context.Context, m *message, p *pull) (leased bool, er
 	}
 	m.Lease, m.Until = p.token, p.until
 	q.state.save(m)
-	text := q.cfg.Consumer.Append(nil, e)
-	p.deliveries = append(p.deliveries, Delivery{
-		LeaseID: strconv.FormatUint(m.Number, 10) + "-" + m.Lease, Expires: m.Until, Attempt: m.Failures + 1, Group: m.Key, Event: text,
-	})
-	p.room, p.bytes = p.room-1, p.bytes+len(text)
+	if feed := q.cfg.Documents; feed != nil {
+		p.notices = notices{append(p.notices.messages, m), append(p.notices.events, ev)}
+		p.room, p.bytes = p.room-1, p.bytes+feed.Size(&ev)
+	} else {
+		p.deliver(m, q.cfg.Consumer.Append(nil, e))
+	}
 	return true, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -45,6 +46,8 @@ type Config struct {
 	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
 	// changes. Default: it keeps none.
 	KeepsCopy func() bool
+	// Documents replaces Parts.Translator for a consumer with a view. Default none.
+	Documents *documents.Feed
 }
 
 // Parts are the components that a Queue uses.
@@ -87,15 +90,22 @@ func (c Config) withDefaults() Config {
 func Open(ctx context.Context, cfg Config, parts Parts, log *slog.Logger) (*Queue, error) {
 	name := Prefix + cfg.Consumer.Name()
 	q := &Queue{
-		name: cfg.Consumer.Name(), cfg: cfg.withDefaults(), parts: parts, projector: name, log: log.With("projector", name), lock: make(chan struct{}, 1),
+		name: cfg.Consumer.Name(), parts: parts, projector: name, log: log.With("projector", name), lock: make(chan struct{}, 1),
 	}
 	q.events = events{parts: &q.parts, keys: keysOf(q.Name()), claimant: name + " (messages)"}
+	q.configure(cfg)
 	q.published.Store(&snapshot{replaced: make(chan struct{})})
 	if err := q.update(ctx, q.retain); err != nil {
 		q.Close()
 		return nil, err
 	}
 	return q, nil
+}
+
+func (q *Queue) configure(cfg Config) {
+	if q.cfg, q.events.translator = cfg.withDefaults(), q.parts.Translator; cfg.Documents != nil {
+		q.events.translator = cfg.Documents
+	}
 }
 
 // Name returns the name of the queue's consumer.
@@ -105,7 +115,7 @@ func (q *Queue) Name() string { return q.name }
 // leases, and workers keep waiting. Handle must not run meanwhile.
 func (q *Queue) Reconfigure(ctx context.Context, cfg Config) error {
 	return q.update(ctx, func(context.Context) error {
-		q.cfg = cfg.withDefaults()
+		q.configure(cfg)
 		return nil
 	})
 }

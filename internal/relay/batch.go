@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -65,6 +66,8 @@ type batch struct {
 	refused  map[int]error  // by entry
 	round    []Message      // what next has returned: the messages of the first entries of ready
 	stored   int            // how many messages the target has stored during this call
+
+	documents []documents.Result // by index of event; nil if the relay has no view
 }
 
 func newBatch(limits Capabilities) *batch {
@@ -73,6 +76,7 @@ func newBatch(limits Capabilities) *batch {
 
 // reset empties the batch and keeps its memory.
 func (b *batch) reset() {
+	b.documents = nil
 	clear(b.entries)
 	clear(b.messages)
 	clear(b.last)

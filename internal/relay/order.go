@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -95,10 +96,13 @@ type Change struct {
 	table, row, oldRow string
 }
 
-// ChangeOf returns the change of an event. envelopes are those that a domain.Translator has made of it.
+// ChangeOf returns the change of an event. envelopes are those that a Translator has made of it.
 func ChangeOf(ev *event.Event, envelopes []event.Envelope) Change {
 	if ev.Schema == nil || len(envelopes) == 0 {
 		return Change{}
+	}
+	if tablename.IsLedger(ev.Schema.Name) {
+		return changeOfDocument(ev, &envelopes[0])
 	}
 	var room [160]byte
 	own, length := &envelopes[0], len(ev.Schema.Namespace)+1+len(ev.Schema.Name)

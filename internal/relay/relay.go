@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -19,7 +18,7 @@ import (
 // Config configures a Relay. Consumer, Translator and Route are required.
 type Config struct {
 	Consumer   *consumers.Consumer // decides which types are sent, and in which version
-	Translator *domain.Translator
+	Translator Translator
 	Route      *Route
 	Preset     Preset
 	Mode       Mode
@@ -167,6 +166,9 @@ func (r *Relay) Handle(ctx context.Context, events []event.Event) (err error) {
 
 // dispatch sends each message in a request of its own.
 func (r *Relay) dispatch(ctx context.Context, events []event.Event, p progress) error {
+	if err := r.readDocuments(ctx, events); err != nil {
+		return err
+	}
 	for i := range events {
 		if err := r.add(ctx, i, &events[i], p); err != nil {
 			return err
@@ -184,6 +186,9 @@ func eventsPerRound() int { return min(max(4000/int(busyRelays.Load()), 200), 10
 
 // sendRounds sends rounds until no message is ready. While the target works on a round, it encodes further events.
 func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress, send func(context.Context, []Message) ([]Rejected, error)) error {
+	if err := r.readDocuments(ctx, events); err != nil {
+		return err
+	}
 	busyRelays.Add(1)
 	defer busyRelays.Add(-1)
 	for added := 0; added < len(events) || len(r.batch.ready) > 0; {
@@ -209,7 +214,7 @@ func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress
 // add adds the messages of an event to the batch. If an expression fails, the event is refused and blocks its keys.
 func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
 	var refusal error
-	if r.envelopes, err = r.cfg.Translator.AppendWithRecovered(ctx, r.envelopes[:0], ev); err != nil {
+	if err = r.translate(ctx, index, ev); err != nil {
 		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
 			return refusal
 		}

@@ -1,0 +1,234 @@
+package documents
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/row"
+)
+
+const (
+	// sendEvery is the number of changes after which a document is sent although it has changed again. A consumer that
+	// lags would otherwise never get a document that keeps changing.
+	sendEvery = 16
+	// patience is how long Await waits, and the least time between two corrections of the ledger.
+	patience = 2 * time.Second
+)
+
+// ErrNotReady means that a document differs from its last notice, so that a later one is on its way.
+var ErrNotReady = errors.New("the journal does not have the present state of a document yet")
+
+// State is what a Feed reads of a deployment, for one view. It must be safe for concurrent use.
+type State interface {
+	// Recorded returns the ledger's rows as of an offset of the journal, or a later one. A missing row is nil. It returns
+	// ErrNotReady if they are not known now.
+	Recorded(ctx context.Context, atLeast event.Offset, ids []string) ([]row.Row, error)
+	// Documents returns those of the documents that the sink has, by id.
+	Documents(ctx context.Context, ids []string) (map[string][]byte, error)
+	// Correct makes the ledger's rows equal to the sink.
+	Correct(ctx context.Context, ids []string) error
+	// Projected returns the offset up to which the sink has all changes.
+	Projected() event.Offset
+	// IsJournalFull reports whether the journal takes no event until one of its readers advances.
+	IsJournalFull(context.Context) bool
+}
+
+// Feed makes the events of one consumer. All exported fields are required. It is safe for concurrent use.
+type Feed struct {
+	View   string
+	Table  *row.Schema // the ledger; only its name counts
+	Source event.Source
+	State  State
+	// Selects reports whether the consumer wants a stored document.
+	Selects func(*event.Envelope) (bool, error)
+	// Resend durably requests all documents. It is called before each delivery of a gap.
+	Resend func(context.Context) error
+
+	mu        sync.Mutex
+	corrected time.Time
+}
+
+// Result is what becomes of an event.
+type Result struct {
+	Envelope *event.Envelope // nil if nothing is sent
+	// Err is ErrNotReady, or the error of Selects. The envelope is then the notice.
+	Err error
+}
+
+// Await calls Complete until all events are ready. It returns ErrNotReady if that takes long.
+func (f *Feed) Await(ctx context.Context, events []event.Event) ([]Result, error) {
+	results, err := f.Complete(ctx, events)
+	end, waits := time.Now().Add(patience), backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: 200 * time.Millisecond})
+	for err == nil {
+		// All events of a document are decided together, so that no earlier one gets a newer state.
+		awaited := map[string]bool{}
+		for i := range results {
+			if errors.Is(results[i].Err, ErrNotReady) {
+				awaited[entryAfter(&events[i]).id] = true
+			}
+		}
+		if len(awaited) == 0 {
+			return results, nil
+		}
+		if time.Now().After(end) {
+			return nil, fmt.Errorf("%w; see the status of the source and of view %s", ErrNotReady, f.View)
+		}
+		if err = waits.Wait(ctx); err == nil {
+			err = f.decide(ctx, events, results, func(id string) bool { return awaited[id] })
+		}
+	}
+	return nil, err
+}
+
+// Complete returns a result for each event. Those of one document must be in the order of the journal.
+func (f *Feed) Complete(ctx context.Context, events []event.Event) ([]Result, error) {
+	results := make([]Result, len(events))
+	for i := range events {
+		if f.namesDocument(&events[i]) {
+			continue
+		}
+		gaps, err := f.AppendWithRecovered(ctx, nil, &events[i])
+		if err == nil && len(gaps) > 0 {
+			results[i].Envelope, err = &gaps[0], f.Resend(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return results, f.decide(ctx, events, results, func(string) bool { return true })
+}
+
+// notice is an event of a document that is being decided.
+type notice struct {
+	*event.Event
+	entry
+	result *Result
+	latest entry // in the journal
+	need   need
+}
+
+// need is how much a receiver needs the present document in the place of a notice.
+type need int
+
+const (
+	notNeeded need = iota // a later notice follows
+	useful                // the same, but the document has changed often
+	required
+)
+
+func (n *notice) compare(latest entry) {
+	switch n.latest = latest; {
+	case n.entry == latest, n.Op == event.Delete:
+		n.need = required
+	case n.created == latest.created && n.revision%sendEvery == 0:
+		n.need = useful
+	default:
+		n.need = notNeeded
+	}
+}
+
+// decide sets the results of the notices of chosen documents.
+func (f *Feed) decide(ctx context.Context, events []event.Event, results []Result, chosen func(id string) bool) error {
+	var notices []notice
+	for i := range events {
+		if !f.namesDocument(&events[i]) {
+			continue
+		}
+		switch n := (notice{Event: &events[i], entry: entryAfter(&events[i]), result: &results[i], need: required}); {
+		case !chosen(n.id):
+		case n.Op == event.Delete && !n.Transaction.Recovered:
+			results[i] = f.result(n.Event, nil)
+		default:
+			results[i], notices = Result{}, append(notices, n)
+		}
+	}
+	projected := f.State.Projected() // before the documents are read
+	notices, known, err := f.needed(ctx, notices)
+	if err != nil || len(notices) == 0 {
+		return err
+	}
+	found, err := f.State.Documents(ctx, idsOf(notices))
+	if err != nil {
+		return err
+	}
+	isFull := sync.OnceValue(func() bool { return f.State.IsJournalFull(ctx) }) // then no later notice can come
+	var differing []string
+	sent := map[string]bool{}
+	for _, n := range slices.Backward(notices) {
+		// After a failover, the sink may lack writes that the projector is about to repeat.
+		ready := known && checksum(found[n.id]) == n.latest.checksum && (!n.Transaction.Recovered || n.Offset <= projected)
+		switch {
+		case n.need == useful && (!ready || sent[n.id]):
+		case ready || isFull():
+			*n.result, sent[n.id] = f.result(n.Event, found[n.id]), true
+		default:
+			*n.result, differing = Result{new(f.envelope(n.Event, Stored, nil)), ErrNotReady}, append(differing, n.id)
+		}
+	}
+	if known && len(differing) > 0 && f.isCorrectionDue() {
+		return f.State.Correct(ctx, differing)
+	}
+	return nil
+}
+
+// needed removes the notices that later ones replace. known is false if that cannot be decided now.
+func (f *Feed) needed(ctx context.Context, notices []notice) (_ []notice, known bool, err error) {
+	if len(notices) == 0 {
+		return nil, true, nil
+	}
+	last := slices.MaxFunc(notices, func(a, b notice) int { return cmp.Compare(a.Offset, b.Offset) })
+	rows, err := f.State.Recorded(ctx, last.Offset, idsOf(notices))
+	if errors.Is(err, ErrNotReady) {
+		return notices, false, nil
+	}
+	for i, r := range rows {
+		latest := entry{id: notices[i].id}
+		if r != nil {
+			latest = entryOf(r)
+		}
+		notices[i].compare(latest)
+	}
+	return slices.DeleteFunc(notices, func(n notice) bool { return n.need == notNeeded }), true, err
+}
+
+func idsOf(notices []notice) []string {
+	ids := make([]string, len(notices))
+	for i := range notices {
+		ids[i] = notices[i].id
+	}
+	return ids
+}
+
+// isCorrectionDue limits corrections, because most differences end within milliseconds.
+func (f *Feed) isCorrectionDue() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if time.Since(f.corrected) < patience {
+		return false
+	}
+	f.corrected = time.Now()
+	return true
+}
+
+// result returns the event that gives a receiver a document, or removes it if it is nil or not selected.
+func (f *Feed) result(ev *event.Event, document []byte) Result {
+	if document != nil {
+		e := f.envelope(ev, Stored, document)
+		switch selected, err := f.Selects(&e); {
+		case err != nil:
+			return Result{new(f.envelope(ev, Stored, nil)), err}
+		case selected:
+			return Result{Envelope: &e}
+		case ev.Op == event.Insert || ev.Op == event.Existing: // the receiver does not have it
+			return Result{}
+		}
+	}
+	return Result{Envelope: new(f.envelope(ev, Removed, nil))}
+}
