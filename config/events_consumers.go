@@ -53,6 +53,18 @@ func (p *parser) validateDelivery(at string, c *Consumer) {
 	}
 }
 
+// validateViewConsumer refuses the settings that mean nothing for documents.
+func (p *parser) validateViewConsumer(at string, c *Consumer) {
+	others := map[string]bool{
+		"types": len(c.Types) > 0, "from": c.From != "", "recovered": c.Recovered, "to.preset": c.To != nil && c.To.Preset == "debezium",
+	}
+	for _, name := range slices.Sorted(maps.Keys(others)) {
+		if others[name] {
+			p.add(p.line(at+"."+name), "%s has a view, so it gets all documents and then their changes; remove %s", at, name)
+		}
+	}
+}
+
 func (p *parser) validateConsumers(consumers map[string]Consumer) {
 	for _, name := range slices.Sorted(maps.Keys(consumers)) {
 		at, c := "events.consumers."+name, consumers[name]
@@ -60,6 +72,9 @@ func (p *parser) validateConsumers(consumers map[string]Consumer) {
 			p.oneOf(at+".mode", c.Mode, "notification", "state", "sourcing")
 		}
 		p.validateDelivery(at, &c)
+		if c.View != "" {
+			p.validateViewConsumer(at, &c)
+		}
 		if c.From != "" {
 			p.oneOf(at+".from", c.From, "now", "beginning", "existing")
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -142,7 +143,7 @@ func (p *Plan) tables(deployed, wanted *Deployment) {
 		}
 	}
 	for _, t := range sorted(deployed.Tables) {
-		if _, still := wanted.table(t.OID); !still {
+		if _, still := wanted.table(t.OID); !still && !tablename.IsLedger(t.Name) {
 			p.Tables = append(p.Tables, TableChange{Table: t, Action: Remove, Views: deployed.viewsOf(t.OID)})
 		}
 	}

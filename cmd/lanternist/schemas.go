@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/events"
@@ -240,6 +241,9 @@ func withCaptured(ctx context.Context, cfg *config.Config, use func(*schemas.Reg
 		if err != nil {
 			return err
 		}
-		return use(s.Registry, slices.DeleteFunc(s.Registry.Tables(), func(t *row.Schema) bool { _, captured := since[t.OID]; return !captured }))
+		return use(s.Registry, slices.DeleteFunc(s.Registry.Tables(), func(t *row.Schema) bool {
+			_, captured := since[t.OID]
+			return !captured || tablename.IsLedger(t.Name)
+		}))
 	})
 }

@@ -76,6 +76,13 @@ func (w waitingFiles) withoutSettings(cfg *config.Config) *config.Config {
 	rest := *cfg
 	rest.Projectors.Overrides = maps.Clone(cfg.Projectors.Overrides)
 	maps.DeleteFunc(rest.Projectors.Overrides, func(name string, _ config.Policy) bool { return w[strings.Split(name, ".")[0]] != nil })
+	rest.Events.Consumers = maps.Clone(cfg.Events.Consumers)
+	for name, c := range rest.Events.Consumers {
+		if w[c.View] != nil {
+			c.View = ""
+			rest.Events.Consumers[name] = c
+		}
+	}
 	if cfg.Cluster != nil {
 		rest.Cluster = new(*cfg.Cluster)
 		rest.Cluster.Views = maps.Clone(cfg.Cluster.Views)

@@ -45,7 +45,7 @@ type designer struct {
 }
 
 func (d *designer) Tables() []*row.Schema {
-	return slices.SortedFunc(slices.Values(d.host.state.get().tables.usable()), func(a, b *row.Schema) int {
+	return slices.SortedFunc(slices.Values(slices.DeleteFunc(d.host.state.get().tables.usable(), isLedger)), func(a, b *row.Schema) int {
 		return cmp.Compare(a.QualifiedName(), b.QualifiedName())
 	})
 }

@@ -152,7 +152,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		version: d.options.Version, state: d.state, embedders: d.options.embedders,
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
-	d.reconciler, r.host = r, d.host
+	d.reconciler, r.host, d.host.OwnTables = r, d.host, ownTables{r}
 	if l := d.options.leader; l != nil {
 		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm
 		r.placer, r.runners.dutyOf = l.Placer, l.Placer.Duty

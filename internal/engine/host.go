@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -51,6 +52,14 @@ func (s *state) ConfigInForce() *config.Config { return s.config }
 func (s *state) HasView(name string) bool {
 	v := s.view(name)
 	return v.wanted != nil || len(v.projectors) > 0
+}
+
+// ProjectorStatus implements kind.State.
+func (s *state) ProjectorStatus(name string) (status projectors.Status) {
+	if p := s.projector(name); p != nil {
+		status = p.Status()
+	}
+	return status
 }
 
 // CapturedTables implements kind.State.

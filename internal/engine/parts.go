@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
@@ -93,7 +94,7 @@ func checkCompiled(c *config.Config, names sinks.Names, versions privacy.Version
 	return errors.Join(problems...)
 }
 
-// CheckOverrides refuses settings for projectors and views that do not exist.
+// CheckOverrides refuses settings for projectors and views that do not exist, and consumers that do not fit their views.
 func CheckOverrides(c *config.Config, compiled []*views.View) error {
 	names := serviceProjectors(c)
 	for _, v := range compiled {
@@ -101,10 +102,11 @@ func CheckOverrides(c *config.Config, compiled []*views.View) error {
 			names = append(names, v.Name()+"."+sink)
 		}
 	}
-	if unknown := append(c.UnknownProjectors(names), unknownPlacements(c, compiled)...); len(unknown) > 0 {
-		for i := range unknown {
-			unknown[i].Text += " (if it was removed, remove this entry too)"
-		}
+	unknown := append(c.UnknownProjectors(names), unknownPlacements(c, compiled)...)
+	for i := range unknown {
+		unknown[i].Text += " (if it was removed, remove this entry too)"
+	}
+	if unknown = append(unknown, events.CheckConsumedViews(c, compiled)...); len(unknown) > 0 {
 		return unknown
 	}
 	return nil

@@ -3,11 +3,11 @@ package engine
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
@@ -80,7 +80,7 @@ type capturedTables interface {
 // CapturedNames implements capture.Deployed.
 func (s *stateStore) CapturedNames() []string {
 	tables := s.get().tables
-	return append(slices.Clone(tables.names), cdc.TableNames(tables.others())...)
+	return follow.Union(tables.names, cdc.TableNames(tables.others()))
 }
 
 // LiveGenerations implements capture.Deployed.

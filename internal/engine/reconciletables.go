@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/mirror"
@@ -66,7 +67,7 @@ func (r *reconciler) releaseTables(now *state) []schedule.Step {
 
 // unwantedNames returns the names that are captured and not configured.
 func (r *reconciler) unwantedNames(now *state) []string {
-	return slices.DeleteFunc(r.tables.Names(), func(name string) bool { return slices.Contains(now.tables.names, name) })
+	return slices.DeleteFunc(r.tables.Names(), func(name string) bool { return slices.Contains(now.tables.names, name) || tablename.IsLedger(name) })
 }
 
 // release ends the capture of the tables that are no longer configured. It fails while documents are made of one of
@@ -96,7 +97,7 @@ func (r *reconciler) release(ctx context.Context) (note string, err error) {
 // checkUnused returns an error if documents are made of a table that is no longer configured.
 func (s *state) checkUnused() error {
 	for _, t := range s.tables.others() {
-		if user := s.userOf(t.OID); user != "" {
+		if user := s.userOf(t.OID); user != "" && !isLedger(t) {
 			return fmt.Errorf("table %s is still captured: documents of %s are made of it", t.QualifiedName(), user)
 		}
 	}

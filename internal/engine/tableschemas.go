@@ -31,7 +31,7 @@ func (a *schemaAPI) TableSchemas() []httpapi.TableSchema {
 	known, tables := a.state.get().tables, []httpapi.TableSchema{}
 	for _, s := range a.stores.Registry.Tables() {
 		now, ok := known.latest[s.OID]
-		if !ok {
+		if !ok || isLedger(s) {
 			continue
 		}
 		t := SchemaOf(a.stores.Registry, s)
@@ -60,7 +60,7 @@ func (a *schemaAPI) Acknowledge(ctx context.Context, name string) ([]string, err
 func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 	captured, known := []*row.Schema{}, a.state.get().tables.latest
 	for _, s := range a.stores.Registry.Tables() {
-		if _, ok := known[s.OID]; ok && !folds.Owns(s.OID) {
+		if _, ok := known[s.OID]; ok && !folds.Owns(s.OID) && !isLedger(s) {
 			captured = append(captured, s)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -111,15 +112,18 @@ func (t tableSet) observed(states []ingest.TableState) (_ tableSet, stale bool) 
 	return t, stale
 }
 
-// only returns the set without the captured tables that names do not match.
+// only returns the set without the captured tables that names do not match. Ledgers stay.
 func (t tableSet) only(names []string) tableSet {
 	keep := t.of(names)
 	t = t.with()
-	maps.DeleteFunc(t.latest, func(_ uint32, s *row.Schema) bool { return s != nil && !slices.Contains(keep, s) })
+	maps.DeleteFunc(t.latest, func(_ uint32, s *row.Schema) bool { return s != nil && !slices.Contains(keep, s) && !isLedger(s) })
 	return t
 }
 
-// usable returns the tables that views can use: the captured ones and those of folds, in the order of their OIDs.
+// isLedger reports whether a table is the ledger of a view. No view may read it, because the daemon would feed itself.
+func isLedger(s *row.Schema) bool { return tablename.IsLedger(s.Name) }
+
+// usable returns the captured tables and those of folds, in the order of their OIDs.
 func (t tableSet) usable() []*row.Schema {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(t.latest)), func(s *row.Schema) bool { return s == nil })
 	slices.SortFunc(list, func(a, b *row.Schema) int { return cmp.Compare(a.OID, b.OID) })
@@ -142,11 +146,11 @@ func (t tableSet) of(names []string) []*row.Schema {
 	if err != nil {
 		return nil // the configuration was checked
 	}
-	return slices.DeleteFunc(t.usable(), func(s *row.Schema) bool { return !folds.Owns(s.OID) && !captures(s) })
+	return slices.DeleteFunc(t.usable(), func(s *row.Schema) bool { return !folds.Owns(s.OID) && !captures(s) || isLedger(s) })
 }
 
 // others returns the captured tables that the configuration does not name. They are captured until no document is made
-// of them.
+// of them, and ledgers until no consumer needs them.
 func (t tableSet) others() []*row.Schema {
 	configured := t.of(t.names)
 	return slices.DeleteFunc(t.captured(), func(s *row.Schema) bool { return slices.Contains(configured, s) })

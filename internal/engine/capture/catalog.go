@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/row"
@@ -95,6 +96,22 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 		return configured, nil
 	}
 	return names, nil
+}
+
+// capturedLedgers returns the names of the captured ledgers that the source has, also if a restore has replaced them.
+func (s *Source) capturedLedgers(ctx context.Context) ([]string, error) {
+	since, err := ingest.CapturedSince(ctx, s.stores.Control)
+	names := cdc.TableNames(newestByName(s.stores.Registry.Tables(), func(t *row.Schema) bool {
+		_, captured := since[t.OID]
+		return captured && tablename.IsLedger(t.Name)
+	}))
+	if err != nil || len(names) == 0 {
+		return nil, err
+	}
+	source := s.Config()
+	source.Columns = nil
+	present, _, err := follow.SplitAwaited(ctx, source, names)
+	return present, err
 }
 
 // WithoutAwaited is follow.SplitAwaited. The daemon needs a table, so the captured ones stay if all entries wait.

@@ -53,7 +53,11 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return err
 	}
-	o.OnNames(names)
+	ledgers, err := s.capturedLedgers(ctx)
+	if err != nil {
+		return err
+	}
+	o.OnNames(follow.Union(names, ledgers))
 	source := s.Config()
 	report, err := cdc.Preflight(ctx, source, o.UsedTables...)
 	if err != nil {

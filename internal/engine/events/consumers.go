@@ -32,7 +32,11 @@ func ConsumerKind() kind.Kind {
 	return kind.Kind{
 		Names: func(cfg *config.Config) []string { return slices.Concat(relayNames(cfg), queueNames(cfg)) },
 		Check: func(ctx context.Context, cfg *config.Config) []kind.Problem {
-			return slices.Concat(checkRelays(ctx, cfg), checkQueues(cfg))
+			problems := slices.Concat(checkRelays(ctx, cfg), checkQueues(cfg))
+			if err := checkSinkOfViews(ctx, cfg); err != nil {
+				problems = append(problems, kind.Problem{Where: "consumers", What: err.Error()})
+			}
+			return problems
 		},
 		Adopt:    func(running, next *config.Config) { running.Events.Consumers = next.Events.Consumers },
 		Describe: describeConsumers,
@@ -88,6 +92,7 @@ type consumerObjects struct {
 	*kind.Host
 	rules     *Rules
 	consumers *consumers.Set
+	ledgers   *ledgers
 
 	// All relays share these.
 	batches    *stream.SharedBatches
@@ -133,10 +138,7 @@ func (s *consumerSpec) previousParts() openConsumer {
 // serve that purpose.
 func (s *consumerSpec) keepsCopy(sender *existing.Sender) func() bool {
 	configured := s.From == fromExisting || s.To != nil && s.To.Tombstones
-	return func() bool {
-		_, requested := sender.Status()
-		return configured || requested
-	}
+	return func() bool { return configured || sender.SendsRows() }
 }
 
 // OpenConsumers returns the service that makes consumers, relays and queues. It updates the set when they change.
@@ -146,6 +148,7 @@ func OpenConsumers(h *kind.Host, rules *Rules, set *consumers.Set) (kind.Service
 		return kind.Service{}, err
 	}
 	c := &consumerObjects{Host: h, rules: rules, consumers: set, batches: &stream.SharedBatches{}, translator: translator}
+	c.ledgers = &ledgers{Host: h, views: map[string]*viewLedger{}}
 	readers := func(prefix string, open func(context.Context, *consumerSpec) (*kind.Instance, error)) *kind.ObjectKind {
 		return &kind.ObjectKind{
 			Name: strings.TrimSuffix(prefix, "."),
@@ -162,6 +165,7 @@ func OpenConsumers(h *kind.Host, rules *Rules, set *consumers.Set) (kind.Service
 	}
 	return kind.Service{
 		Objects: []*kind.ObjectKind{plain, readers(RelayPrefix, c.openRelay), readers(queue.Prefix, c.openQueue)},
+		Tasks:   []func(context.Context){c.ledgers.run},
 		Expose: func(parts *httpapi.Parts) error {
 			return queue.Register(parts.Metrics, func() []*queue.Queue {
 				_, queues := ConsumerParts(h.State())
@@ -212,7 +216,9 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 			}
 			def.Warnings = append(def.Warnings, c.removedTableWarnings(t, name, changes)...)
 		}
-		if t.File != nil && consumer.From == fromExisting {
+		if consumer.View != "" { // the same apply may add the sink
+			def.Ready = func(kind.State) bool { return c.Sinks.Postgres() != nil }
+		} else if t.File != nil && (consumer.From == fromExisting || consumer.From == fromBeginning) {
 			def.Ready = func(now kind.State) bool { return now.ObjectStatus(projector).Open != nil || now.HasTables(t.Tables) }
 		}
 		all = append(all, def)
@@ -220,10 +226,10 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 	return all, errors.Join(errs...)
 }
 
-// validate returns the problems of a consumer that apply adds or changes. It connects to nothing.
+// validate returns the problems of a consumer that apply adds or changes. It connects to no target.
 func (c *consumerObjects) validate(ctx context.Context, t kind.Target, name string) (warnings []string, err error) {
 	cfg, consumer := onlyConsumer(t.File, name), t.File.Events.Consumers[name]
-	errs := []error{c.rules.checkNeeds(cfg, name, t.Tables)}
+	errs := []error{c.rules.checkNeeds(cfg, name, t.Tables), checkSinkOfViews(ctx, cfg)}
 	if errs[0] == nil {
 		_, errs[0] = NewConsumers(cfg, c.Contracts)
 	}
@@ -370,7 +376,7 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()},
 	}
 	dropped, err := c.DropUnusable(ctx, spec.projector)
-	if err != nil || dropped || spec.Starting && c.StartedOver || spec.From == "beginning" {
+	if err != nil || dropped || spec.Starting && c.StartedOver || spec.From == fromBeginning {
 		cfg.Start = stream.Beginning()
 		return cfg, sender, err
 	}

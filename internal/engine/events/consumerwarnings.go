@@ -31,7 +31,7 @@ func headerWarnings(to *config.Relay) (warnings []string) {
 func deleteWarnings(c *config.Consumer, tables []*row.Schema) []string {
 	route, err := relay.NewRoute(consumerRules(c)) // other checks report the error
 	// The preset sends no changes of tables.
-	if err != nil || c.To != nil && presetOf(c.To) == relay.Debezium {
+	if err != nil || c.View != "" || c.To != nil && presetOf(c.To) == relay.Debezium {
 		return nil
 	}
 	for _, s := range tables {

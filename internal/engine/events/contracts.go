@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -60,6 +61,9 @@ func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.E
 func NewConsumers(cfg *config.Config, registry *contracts.Registry) (*consumers.Set, error) {
 	configs := map[string]consumers.Config{}
 	for name, c := range cfg.Events.Consumers {
+		if c.View != "" { // so its key reads no other events from the API
+			c.Types = map[string]int{c.View + documents.Stored: 0, c.View + documents.Removed: 0}
+		}
 		configs[name] = consumers.Config{Types: c.Types, Mode: consumers.Mode(c.Mode)}
 	}
 	return consumers.New(configs, registry)

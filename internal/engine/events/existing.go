@@ -14,12 +14,14 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 )
 
-// fromExisting is the value of from with which a new consumer gets the existing rows.
-const fromExisting = "existing"
+// Values of a consumer's from.
+const (
+	fromExisting  = "existing"
+	fromBeginning = "beginning"
+)
 
 // openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows. A
 // changed consumer keeps its sender, so that no request is lost.
@@ -27,6 +29,9 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 	selection, err := existingSelection(&spec.Consumer)
 	if err != nil {
 		return nil, err
+	}
+	if l := c.ledgerOf(spec); l != nil {
+		selection.Ledger = l.name.QualifiedName()
 	}
 	sender := spec.previousParts().sender
 	if sender != nil {
@@ -39,27 +44,40 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 			for i := range all {
 				all[i].Problem = now.TableProblem(all[i].Schema)
 			}
-			return all
+			return append(all, c.ledgers.uncaptured(now)...)
 		}
 		sender, err = existing.Open(ctx, existing.Config{Consumer: spec.name, Projector: spec.projector, Selection: selection},
 			existing.Parts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.Logger)
 	}
-	if err != nil || spec.From != fromExisting {
-		return sender, err
+	if err != nil {
+		return nil, err
 	}
-	_, begun, err := stream.LoadCheckpoint(ctx, c.Control, spec.projector)
+	if spec.View != "" {
+		return sender, c.requestDocuments(ctx, spec, sender)
+	}
+	return sender, c.requestFirst(ctx, spec, sender)
+}
+
+// requestFirst requests what a new consumer gets beside the journal: existing rows, or the history of the event store.
+func (c *consumerObjects) requestFirst(ctx context.Context, spec *consumerSpec, sender *existing.Sender) error {
+	_, begun, err := c.checkpoint(ctx, spec.projector)
 	if _, requested := sender.Status(); err != nil || requested {
-		return sender, err
+		return err
 	}
-	if begun {
+	switch store := StoreTable(c.State().CapturedTables()); {
+	case spec.From == fromBeginning && !begun && store != nil:
+		return sender.StartHistory(ctx, store)
+	case spec.From != fromExisting:
+		return nil
+	case begun:
 		c.Logger.Warn("from: existing applies only to a new consumer", "projector", spec.projector, "hint", "lanternist existing-rows send "+spec.name)
-		return sender, nil
+		return nil
 	}
 	err = sender.Start(ctx, nil)
 	if _, refused := errors.AsType[*existing.RefusedError](err); refused {
 		err = badinput.Mark(fromExistingError(spec.name, err))
 	}
-	return sender, err
+	return err
 }
 
 // existingSelection returns the selection of tables for a consumer's existing rows.

@@ -31,11 +31,14 @@ func queueNames(cfg *config.Config) (names []string) {
 // queueProjector is the projector that fills a queue. The queue owns the dead letters.
 type queueProjector struct {
 	*stream.Projector
-	queue *queue.Queue
+	queue  *queue.Queue
+	ledger *viewLedger // nil without a view
 }
 
 // Status implements httpapi.Replayer.
-func (p queueProjector) Status() projectors.Status { return p.queue.Status(p.Projector.Status()) }
+func (p queueProjector) Status() projectors.Status {
+	return p.ledger.addTo(p.queue.Status(p.Projector.Status()))
+}
 
 // Redrive implements httpapi.Redriver.
 func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter) error {
@@ -66,6 +69,11 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
 	settings.Backoff.Min = spec.redelivery.D()
+	ledger := c.ledgerOf(spec)
+	if ledger != nil {
+		settings.Documents, settings.Route = ledger.feed(route, sender)
+		cfg.Select = func() func(*event.Event) bool { return settings.Documents.CandidatesWith(consumer.Wants, true) }
+	}
 	q := spec.previousParts().queue
 	if q != nil {
 		err = q.Reconfigure(ctx, settings)
@@ -85,7 +93,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		return nil, err
 	}
 	return &kind.Instance{
-		Projector: queueProjector{filling, q}, Value: &openConsumer{sender: sender, queue: q},
+		Projector: queueProjector{filling, q, ledger}, Value: &openConsumer{sender: sender, queue: q},
 		Tasks: []func(context.Context){
 			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, filling.Run) },
 			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, q.Run) },

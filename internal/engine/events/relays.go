@@ -24,14 +24,15 @@ const RelayPrefix = "relay."
 // relaying is a relay and the projector that hands events to it.
 type relaying struct {
 	*stream.Projector
-	relay *relay.Relay
+	relay  *relay.Relay
+	ledger *viewLedger // nil without a view
 }
 
 // Status implements httpapi.Replayer. The messages that the target has stored count as writes.
 func (r *relaying) Status() projectors.Status {
 	s := r.Projector.Status()
 	s.Documents = r.relay.Sent()
-	return s
+	return r.ledger.addTo(s)
 }
 
 func relayNames(cfg *config.Config) (names []string) {
@@ -87,10 +88,15 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	if err != nil {
 		return nil, err
 	}
-	r := &relaying{relay: relay.New(relay.Config{
+	settings := relay.Config{
 		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
 		Tombstones: spec.To.Tombstones, Recovered: spec.Recovered, KeepsCopy: spec.keepsCopy(sender),
-	}, target)}
+	}
+	r := &relaying{ledger: c.ledgerOf(spec)}
+	if r.ledger != nil {
+		settings.Translator, settings.Route = r.ledger.feed(route, sender)
+	}
+	r.relay = relay.New(settings, target)
 	r.relay.Configure(&cfg)
 	r.Projector, err = stream.New(cfg, r.relay, stream.Parts{
 		Journal: c.Journal, Control: c.Control, Letters: c.Letters, Schemas: c.Sealing.Schemas, Mirror: c.Mirror, Batches: c.batches,

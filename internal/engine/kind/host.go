@@ -22,7 +22,8 @@ type Host struct {
 	Logger    *slog.Logger
 	Contracts *contracts.Registry
 	// State returns the present state of the deployment.
-	State func() State
+	State     func() State
+	OwnTables OwnTables
 
 	Source      event.Source // that events name
 	Epoch       string       // of the source's history
@@ -33,6 +34,13 @@ type Host struct {
 	// These are nil without a cluster.
 	Lease   projectors.Lease            // of the leader
 	Confirm func(context.Context) error // of that lease
+}
+
+// OwnTables captures the ledgers of views, which source.tables does not name. They stay captured over restarts. Names have
+// the form of cdc.Config.Tables. Only tasks may call it.
+type OwnTables interface {
+	Capture(ctx context.Context, name string) error
+	Release(ctx context.Context, name string) error
 }
 
 // SourceGuard keeps a daemon from writing into another database than its source.
@@ -58,6 +66,8 @@ type State interface {
 	ConfigInForce() *config.Config
 	// HasView reports whether a view with this name is configured, or still has projectors.
 	HasView(name string) bool
+	// ProjectorStatus returns the status of a view's projector on any node, or the zero value.
+	ProjectorStatus(name string) projectors.Status
 
 	// CapturedTables returns the captured tables, in the order of their OIDs.
 	CapturedTables() []*row.Schema

@@ -1,0 +1,56 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
+)
+
+// ownTables implements kind.OwnTables.
+type ownTables struct{ *reconciler }
+
+func (r ownTables) Capture(ctx context.Context, name string) error {
+	return r.change(ctx, func(ctx context.Context) error {
+		if _, err := r.tables.Add(ctx, []string{name}); err != nil {
+			return err
+		}
+		loaded, err := r.catalog.Load(ctx, []string{name})
+		if err != nil {
+			return err
+		}
+		return r.recorder.recordAndUpdate(ctx, func(next *state) { next.tables = next.tables.with(loaded...) })
+	})
+}
+
+func (r ownTables) Release(ctx context.Context, name string) error {
+	matches, err := cdc.Captures([]string{name})
+	if err != nil {
+		return err
+	}
+	return r.change(ctx, func(ctx context.Context) error {
+		err := r.tables.Remove(ctx, []string{name})
+		if _, published := errors.AsType[*cdc.PublicationError](err); err != nil && !published { // dropping the table ends that
+			return err
+		}
+		return r.recorder.recordAndUpdate(ctx, func(next *state) {
+			next.tables.names = slices.DeleteFunc(slices.Clone(next.tables.names), func(other string) bool { return other == name })
+			for _, s := range r.stores.Registry.Tables() {
+				if matches(s) {
+					next.tables = next.tables.without(s.OID)
+				}
+			}
+		})
+	})
+}
+
+func (r ownTables) change(ctx context.Context, run func(context.Context) error) error {
+	select {
+	case err := <-r.steps.Submit(schedule.Request{Step: schedule.Step{Name: "change own tables", Locks: []string{lockTables}, Run: run}}):
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
