@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/cli/typegen"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )

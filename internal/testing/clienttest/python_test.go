@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/cli/typegen"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/internal/typegen"
 )
 
 const (
