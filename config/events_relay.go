@@ -59,6 +59,9 @@ type Relay struct {
 	Timeout Duration `yaml:"timeout,omitempty"`
 	// Concurrency is the largest number of requests at the same time. Default: that of the target, 16 for a webhook.
 	Concurrency int `yaml:"concurrency,omitempty"`
+	// Batch is the largest number of events in one request to a webhook, whose body is then an array of CloudEvents.
+	// Default: no batches.
+	Batch int `yaml:"batch,omitempty"`
 	// SecretHeaders are added to each request as they are, by name, and are never printed. Default none.
 	SecretHeaders map[string]Secret `yaml:"secret_headers,omitempty"`
 	// Tombstones removes the keys of deleted rows from a compacted Kafka topic. Default false.
@@ -162,10 +165,27 @@ func (p *parser) validateRelay(at string, r *Relay) {
 	if line, given := p.lines[at+".concurrency"]; given && (r.Concurrency < 1 || r.Concurrency > relayConcurrencyMax) {
 		p.add(line, "%s.concurrency is %d; want 1 to %d", at, r.Concurrency, relayConcurrencyMax)
 	}
+	if line, given := p.lines[at+".batch"]; given {
+		p.validateBatch(line, at, r)
+	}
+}
+
+// validateBatch checks the size of batches, and refuses the settings that need a request for each event.
+func (p *parser) validateBatch(line int, at string, r *Relay) {
+	if r.Batch < 1 || r.Batch > relayBatchMax {
+		p.add(line, "%s.batch is %d; want 1 to %d", at, r.Batch, relayBatchMax)
+	}
+	if r.Mode == "binary" || r.Preset == "debezium" {
+		p.add(line, "%s.batch sends whole CloudEvents, unlike mode binary and preset debezium; remove one of the settings", at)
+	}
+	if len(r.Headers) > 0 || r.Topic != "" {
+		p.add(line, "%s.batch excludes headers and topic, which belong to single events; remove them, and put fixed headers in secret_headers", at)
+	}
 }
 
 // The largest values of a relay's settings.
 const (
 	relayTimeoutMax     = Duration(10 * time.Minute)
 	relayConcurrencyMax = 256
+	relayBatchMax       = 1000
 )

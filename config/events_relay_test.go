@@ -43,6 +43,12 @@ func TestRelayTargets(t *testing.T) {
 		`{to: {kafka: "kafka://a/b", mode: binary, preset: debezium}}`:                       "sends none",
 		`{to: {webhook: "https://a/b", timeout: 0s}}`:                                        "at most 10m",
 		`{to: {webhook: "https://a/b", concurrency: 257}}`:                                   "1 to 256",
+		`{to: {webhook: "https://a/b", batch: 0}}`:                                           "1 to 1000",
+		`{to: {webhook: "https://a/b", batch: 1001}}`:                                        "1 to 1000",
+		`{to: {webhook: "https://a/b", batch: 2, mode: binary}}`:                             "whole CloudEvents",
+		`{to: {webhook: "https://a/b", batch: 2, preset: debezium}}`:                         "whole CloudEvents",
+		`{to: {webhook: "https://a/b", batch: 2, headers: {a: b}}}`:                          "single events",
+		`{to: {webhook: "https://a/b", batch: 2, topic: a}}`:                                 "single events",
 		`{to: {webhook: "https://a/b", secret_headers: {Key: plain}}}`:                       "secret in clear text",
 		`{to: {webhook: "https://a/b", secret_headers: {Key: "${KEY}"}, headers: {key: a}}}`: "both headers and secret_headers",
 	} {

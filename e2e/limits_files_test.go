@@ -55,6 +55,7 @@ func fileLimits() []limitRow {
 
 		probed("timeout of a webhook", "10 minutes", inFile("consumer", 10, withNumber(webhook+"timeout: §m}}"))),
 		probed("concurrency of a webhook", "256", inFile("consumer", 256, withNumber(webhook+"concurrency: §}}"))),
+		probed("batch of a webhook", "1,000", inFile("consumer", 1000, withNumber(webhook+"batch: §}}"))),
 		probed("secret_headers of a webhook", "16 KiB", limitProbe{size: 16 << 10, within: "^0 ", beyond: "(?s)^[12] .*secret_headers.* 16",
 			setup: func(s *limitSite) {
 				receiver := httptest.NewServer(http.NotFoundHandler())

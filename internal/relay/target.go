@@ -133,6 +133,8 @@ type Address struct {
 	Timeout time.Duration
 	// Concurrency is the largest number of requests at the same time. Default: that of the target.
 	Concurrency int
+	// Batch is the largest number of events in one request to a webhook. Default: no batches.
+	Batch int
 	// SecretHeaders are added to each request as they are, by name. No error may contain their values. Default: none.
 	SecretHeaders map[string]string
 	// Tombstones is set if the relay sends tombstones (see Message.Body).

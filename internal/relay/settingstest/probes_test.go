@@ -107,6 +107,10 @@ var commonProbes = []probe{
 			}
 		}
 	}},
+	{"to.batch", func(tr *trial) {
+		tr.to["batch"] = 10
+		tr.wants("content-type: application/cloudevents-batch+json", `[{"specversion"`)
+	}},
 	{"to.secret_headers", func(tr *trial) {
 		tr.to["secret_headers"] = object{"x-api-key": secret("hidden-value")}
 		tr.wants("x-api-key: hidden-value")
@@ -119,16 +123,16 @@ var commonProbes = []probe{
 // unsupported lists the settings that each kind refuses, and those that it warns about. A setting that a release has
 // accepted must not move to the first list: the configuration would no longer start.
 var unsupported = map[string]struct{ refused, warned string }{
-	"eventbridge": {"headers mode secret_headers tombstones", ""},
-	"kafka":       {"concurrency endpoint secret_headers timeout", ""},
-	"kinesis":     {"headers mode secret_headers tombstones", ""},
-	"nats":        {"concurrency endpoint secret secret_headers timeout tombstones", ""},
-	"pubsub":      {"secret_headers tombstones", "region"},
-	"queue":       {"concurrency endpoint headers mode preset secret secret_headers timeout tombstones topic", ""},
-	"rabbitmq":    {"concurrency endpoint secret_headers timeout tombstones", ""},
-	"redis":       {"concurrency endpoint mode secret secret_headers timeout tombstones", ""},
-	"servicebus":  {"secret_headers tombstones", ""},
-	"sns":         {"mode secret_headers tombstones", ""},
-	"sqs":         {"mode secret_headers tombstones", ""},
+	"eventbridge": {"batch headers mode secret_headers tombstones", ""},
+	"kafka":       {"batch concurrency endpoint secret_headers timeout", ""},
+	"kinesis":     {"batch headers mode secret_headers tombstones", ""},
+	"nats":        {"batch concurrency endpoint secret secret_headers timeout tombstones", ""},
+	"pubsub":      {"batch secret_headers tombstones", "region"},
+	"queue":       {"batch concurrency endpoint headers mode preset secret secret_headers timeout tombstones topic", ""},
+	"rabbitmq":    {"batch concurrency endpoint secret_headers timeout tombstones", ""},
+	"redis":       {"batch concurrency endpoint mode secret secret_headers timeout tombstones", ""},
+	"servicebus":  {"batch secret_headers tombstones", ""},
+	"sns":         {"batch mode secret_headers tombstones", ""},
+	"sqs":         {"batch mode secret_headers tombstones", ""},
 	"webhook":     {"endpoint tombstones", "topic"},
 }

@@ -24,7 +24,7 @@ func OpenConfigured(ctx context.Context, to *config.Relay) (relay.Target, error)
 func addressOf(to *config.Relay, text func(config.Secret) string) relay.Address {
 	address := relay.Address{
 		URL: text(to.Address()), Secret: text(to.Secret), Endpoint: to.Endpoint, Mode: relay.Mode(to.Mode),
-		Timeout: to.Timeout.D(), Concurrency: to.Concurrency, Tombstones: to.Tombstones, SecretHeaders: map[string]string{},
+		Timeout: to.Timeout.D(), Concurrency: to.Concurrency, Batch: to.Batch, Tombstones: to.Tombstones, SecretHeaders: map[string]string{},
 	}
 	for name, value := range to.SecretHeaders {
 		address.SecretHeaders[name] = text(value)

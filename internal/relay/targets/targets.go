@@ -63,6 +63,7 @@ func unsupported(kind string, address relay.Address) (problems []error) {
 	}{
 		{"timeout", address.Timeout != 0, requesting},
 		{"concurrency", address.Concurrency != 0, requesting},
+		{"batch", address.Batch != 0, []string{"webhook"}},
 		{"secret_headers", len(address.SecretHeaders) > 0, []string{"webhook"}},
 		{"tombstones", address.Tombstones, []string{"kafka"}},
 	} {

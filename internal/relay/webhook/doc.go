@@ -15,6 +15,8 @@
 // The receiver accepts a message with a status of 2xx. Redirects are never followed. Only 410 stops the relay; refusal
 // has the meaning of the other statuses, and package relay repeats the requests.
 //
+// With Address.Batch, a request has an array of events, and webhook-id is a digest of it.
+//
 // If the receiver sends Retry-After, nothing is sent to it for that time, or for 24 hours if it asks for more.
 //
 // The asymmetric signatures of Standard Webhooks and the handshake of CloudEvents are not supported.

@@ -44,6 +44,13 @@ func newPartner(t *testing.T, address relay.Address, status func(r *http.Request
 		}
 		w.WriteHeader(code)
 	}))
+	p.start(address, server)
+	return p
+}
+
+// start starts a relay that sends to the server. Both end with the test.
+func (p *partner) start(address relay.Address, server *httptest.Server) {
+	t := p.t
 	t.Cleanup(server.Close)
 	address.URL = server.URL
 	target, err := Open(t.Context(), address)
@@ -54,7 +61,6 @@ func newPartner(t *testing.T, address relay.Address, status func(r *http.Request
 	projector, stop := p.Start(target, relay.Rules{})
 	p.projector = projector
 	t.Cleanup(stop)
-	return p
 }
 
 func (p *partner) publish(subjects ...string) {

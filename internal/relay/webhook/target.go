@@ -46,6 +46,9 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
 	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0 // t.timeout applies, and may be longer
+	if address.Batch > 0 {
+		return batching{t, address.Batch}, nil
+	}
 	return t, nil
 }
 
