@@ -102,7 +102,7 @@ func (c *schemasListCmd) listTypes(a *app, cfg *config.Config) error {
 	}
 	rows := make([][]string, len(types))
 	for i, t := range types {
-		rows[i] = []string{t.Type, strconv.Itoa(t.Versions[len(t.Versions)-1].Version), cmp.Or(t.Table, "declared"), t.Description}
+		rows[i] = []string{t.Type, strconv.Itoa(t.Versions[len(t.Versions)-1].Version), cmp.Or(t.Table, t.View, "declared"), t.Description}
 	}
 	return output.Table(a.stdout, []string{"EVENT TYPE", "VERSION", "FROM", ""}, rows)
 }

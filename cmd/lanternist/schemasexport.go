@@ -10,7 +10,7 @@ type schemasExportCmd struct {
 	AsyncAPI bool `name:"asyncapi" help:"As an AsyncAPI 3 document."`
 }
 
-// Run prints every event type, declared or of a table, with the JSON Schema of each of its versions.
+// Run prints every event type, declared or of a table or view, with the JSON Schema of each of its versions.
 func (c *schemasExportCmd) Run(a *app) error {
 	cfg, err := c.load()
 	if err != nil {

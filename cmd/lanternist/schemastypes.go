@@ -15,10 +15,11 @@ import (
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
+	"github.com/lanternist/lanternist/views"
 )
 
-// eventTypes returns all event types. Declared types come from the current files. Those of tables come from the running
-// daemon, or else from the control store.
+// eventTypes returns all event types. Declared types come from the current files. Those of tables and views come from
+// the running daemon, or else from the control store and the files.
 func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error) {
 	declared, err := events.LoadContracts(cfg)
 	if err != nil {
@@ -36,9 +37,33 @@ func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error
 			answer.Types, err = events.DerivedTypes(registry, captured)
 			return err
 		})
+		if err == nil {
+			answer.Types, err = appendDocumentTypes(ctx, cfg, answer.Types)
+		}
 	}
-	derived := slices.DeleteFunc(answer.Types, func(e listing.Entry) bool { return e.Table == "" })
+	derived := slices.DeleteFunc(answer.Types, func(e listing.Entry) bool { return e.Table == "" && e.View == "" })
 	return listing.Join(listing.Declared(declared), derived, listing.BuiltIn()), err
+}
+
+// appendDocumentTypes adds the event types of the views that consumers name. Only if there are any, it needs the source.
+func appendDocumentTypes(ctx context.Context, cfg *config.Config, types []listing.Entry) ([]listing.Entry, error) {
+	var defs []*views.Definition
+	for _, name := range events.ConsumedViews(cfg) {
+		def, err := definitionNamed(cfg, name)
+		if err != nil {
+			return nil, badInput(err)
+		}
+		defs = append(defs, def)
+	}
+	if len(defs) == 0 {
+		return types, nil
+	}
+	compiled, err := compileWithSource(ctx, cfg, defs...)
+	if err != nil {
+		return nil, err
+	}
+	ofViews, err := events.DocumentTypes(cfg, compiled)
+	return append(types, ofViews...), err
 }
 
 // printTypes prints declared types.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -43,6 +44,8 @@ func (c *typesCmd) Run(a *app) error {
 	model := typegen.Model{Rule: c.Rule}
 	for i, view := range compiled {
 		model.Views = append(model.Views, typegen.Describe(view, ruleNamed(defs[i], c.Rule)))
+		// Events have whole documents, so a rule does not describe them.
+		model.Views[i].Consumed = c.Rule == "" && slices.Contains(events.ConsumedViews(cfg), view.Name())
 	}
 	_, err = a.stdout.Write(typeWriters[c.Lang](model))
 	return err

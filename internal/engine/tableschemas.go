@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
@@ -68,7 +69,8 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 	if processes.AnyOpen(a.state.get()) {
 		derived = append(derived, processfile.Listing()...)
 	}
-	return listing.Join(listing.Declared(a.contracts), derived, listing.BuiltIn()), err
+	ofViews, viewErr := events.DocumentTypes(a.state.get().config, a.state.get().wantedViews())
+	return listing.Join(listing.Declared(a.contracts), derived, ofViews, listing.BuiltIn()), errors.Join(err, viewErr)
 }
 
 // SchemaOf returns a table with all of its versions.

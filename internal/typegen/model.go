@@ -1,4 +1,4 @@
-// Package typegen writes the types of documents for the clients in other languages.
+// Package typegen writes the types of documents and of their events, for clients and as JSON Schemas.
 //
 // Describe turns a compiled view into a model that belongs to no language, and one function for each language writes
 // that model as source code. A type covers every value that the daemon can send. Names are any text, so each language
@@ -20,6 +20,7 @@ type View struct {
 	Search   []SearchField // sorted by path; empty unless Searched
 	Dynamic  bool          // the mapping is dynamic, so searches may name further paths
 	History  bool          // the caller may read the earlier states of documents
+	Consumed bool          // a consumer gets its documents as events
 }
 
 // Field is one member of an object.
@@ -35,6 +36,8 @@ type Type struct {
 	Null   bool    // null is one of the values; always false for JSON, which includes null
 	Elem   *Type   // of a List or an Array
 	Fields []Field // of an Object
+
+	declared string // the name of an Object whose type is already written
 }
 
 // Kind is the form of a value that is not null.

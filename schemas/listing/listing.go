@@ -19,6 +19,7 @@ type Entry struct {
 	Type        string    `json:"type"`
 	Description string    `json:"description,omitempty"`
 	Table       string    `json:"table,omitempty"` // that it follows from; empty when it is declared
+	View        string    `json:"view,omitempty"`  // whose documents it carries
 	Versions    []Version `json:"versions"`        // in their order
 }
 

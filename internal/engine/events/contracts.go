@@ -9,10 +9,12 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
+	"github.com/lanternist/lanternist/views"
 )
 
 // LoadContracts reads the declared event types. Its error holds every problem of every file.
@@ -53,6 +55,42 @@ func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.E
 			return nil, fmt.Errorf("event types of %s: %w", s.QualifiedName(), err)
 		}
 		all = append(all, entries...)
+	}
+	return all, nil
+}
+
+// ConsumedViews returns the sorted names of the views that consumers name. cfg may be nil.
+func ConsumedViews(cfg *config.Config) (names []string) {
+	if cfg == nil {
+		return nil
+	}
+	for _, c := range cfg.Events.Consumers {
+		if c.View != "" {
+			names = append(names, c.View)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// DocumentTypes returns the event types of those views that consumers name.
+func DocumentTypes(cfg *config.Config, compiled []*views.View) (all []listing.Entry, err error) {
+	consumed := ConsumedViews(cfg)
+	for _, view := range compiled {
+		if !slices.Contains(consumed, view.Name()) {
+			continue
+		}
+		described := typegen.Describe(view, nil)
+		for _, e := range described.Events() {
+			name := view.Name() + "." + e.Name
+			schema, err := typegen.JSONSchema(name+", version 1", e.Data)
+			if err != nil {
+				return nil, fmt.Errorf("write the JSON Schema of %s: %w", name, err)
+			}
+			all = append(all, listing.Entry{
+				Type: name, Description: e.Description, View: view.Name(), Versions: []listing.Version{{Version: 1, Schema: schema}},
+			})
+		}
 	}
 	return all, nil
 }
