@@ -26,6 +26,11 @@ func TestPython(t *testing.T) {
 	python := installWheel(t, tools, source)
 	programs := filepath.Join(source, "programs")
 	copyFolder(t, "testdata/python", programs)
+	indexer := fileOfPage(t, "docs/guides/meilisearch.md", "indexer.py") // the tests of the manual run it
+	writeFile(t, filepath.Join(programs, "indexer.py"), indexer)
+	if lines := strings.Count(indexer, "\n"); lines > 40 {
+		t.Errorf("indexer.py has %d lines, want at most 40", lines)
+	}
 
 	t.Run("ruff", func(t *testing.T) {
 		run(t, source, nil, tools, "-m", "ruff", "check", "src", "tests")
@@ -87,7 +92,7 @@ func writeOddPython(t *testing.T, dir string) {
 		"class", "None", "match", "list", "decimal", "lanternist", "a b", "a-b", "a_b", "AB", "1st", "", "__private", "filter",
 		`"'\`, `"""`, "\n\r\t\x00\x7f", "größe", "ﬁ", "名前", "\u2028\u0085", "😀", "{x}%s", "total", "keys", "or",
 	}
-	odd := typegen.View{Name: "none", Searched: true}
+	odd := typegen.View{Name: "none", Searched: true, Consumed: true}
 	for _, name := range names {
 		price := typegen.Type{Kind: typegen.Decimal}
 		members := []typegen.Field{{Name: name, Type: price}, {Name: "later", Type: typegen.Type{Kind: typegen.List, Elem: &price}}}

@@ -26,7 +26,7 @@ type Options struct {
 	Kafka         bool
 	RabbitMQ      bool
 	Model         bool // a real embedding model; see [Model]
-	Meilisearch   bool // for comparisons of rankings
+	Meilisearch   bool // for comparisons of rankings, and for its guide
 
 	// Dir is the folder in which the stack creates its own folder. If this process is root, the user nobody must be
 	// able to reach it. Default: a folder under the system's temporary folder.

@@ -17,8 +17,8 @@
 // It runs from top to bottom in one bash, in an empty directory. The PATH has lanternist, psql, curl, jq, python3 and
 // node. DATABASE_URL names the empty database shop on a Postgres server that belongs to the page. No other variable is
 // inherited. The option after names a page that runs first in the same shell, relative to this one. The option services
-// starts further servers, and sets REDIS_URL and ELASTICSEARCH_URL. Its value embedder starts a real model, sets
-// EMBEDDER_URL, and gives Postgres pgvector.
+// starts further servers, and sets REDIS_URL, ELASTICSEARCH_URL and MEILISEARCH_URL. Its value embedder starts a real
+// model, sets EMBEDDER_URL, and gives Postgres pgvector.
 //
 // # Blocks
 //

@@ -63,7 +63,8 @@ func newMachine(t testing.TB, binary string, services []string) *machine {
 func (m *machine) startServers(t testing.TB, services []string) {
 	t.Helper()
 	opts := devstack.Options{
-		Postgres: &devstack.PostgresOptions{Version: postgresVersion, Settings: map[string]string{"fsync": "off"}},
+		Postgres:    &devstack.PostgresOptions{Version: postgresVersion, Settings: map[string]string{"fsync": "off"}},
+		Meilisearch: slices.Contains(services, "meilisearch"),
 	}
 	if slices.Contains(services, "redis") {
 		opts.Redis = &devstack.RedisOptions{Program: "redis-server"}
@@ -84,6 +85,7 @@ func (m *machine) startServers(t testing.TB, services []string) {
 		{"DATABASE_URL", stack.Database(t, project).URL(), "5432"},
 		{"REDIS_URL", stack.Redis(), "6379"},
 		{"ELASTICSEARCH_URL", stack.Elasticsearch(), "9200"},
+		{"MEILISEARCH_URL", stack.Meilisearch(), "7700"},
 	} {
 		if server.url == "" {
 			continue

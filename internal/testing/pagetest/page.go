@@ -119,8 +119,8 @@ func (p *Page) parseMarker() error {
 		}
 	}
 	for _, service := range p.Services {
-		if service != "redis" && service != "elasticsearch" && service != "embedder" {
-			return fmt.Errorf("unknown service %q; there are redis, elasticsearch and embedder", service)
+		if service != "redis" && service != "elasticsearch" && service != "meilisearch" && service != "embedder" {
+			return fmt.Errorf("unknown service %q; there are redis, elasticsearch, meilisearch and embedder", service)
 		}
 	}
 	return nil
