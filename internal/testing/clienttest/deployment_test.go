@@ -29,6 +29,7 @@ type deployment struct {
 	dir    string   // has lanternist.yaml and views
 	env    []string // the variables that the package comment lists, and those of the configuration
 	secret string   // signs JWTs
+	token  string   // the API token
 	db     *devstack.Database
 	daemon *harness.Daemon
 }
@@ -45,9 +46,9 @@ func deploy(t *testing.T) *deployment {
 	d.db.Exec(readFile(t, "testdata/schema.sql"))
 	harness.Complete(t, d.dir)
 	address := harness.Address(t)
-	d.url = "http://" + address
+	d.url, d.token = "http://"+address, rand.Text()
 	d.env = []string{
-		"LANTERNIST_URL=" + d.url, "LANTERNIST_TOKEN=" + rand.Text(), "LANTERNIST_CONFIG=" + config,
+		"LANTERNIST_URL=" + d.url, "LANTERNIST_TOKEN=" + d.token, "LANTERNIST_CONFIG=" + config,
 		"LANTERNIST_JWT_1=" + d.jwt(t, 1, time.Hour), "LANTERNIST_JWT_2=" + d.jwt(t, 2, time.Hour),
 		"DATABASE_URL=" + d.db.URL(), "BACKEND_URL=" + d.startBackend(t),
 		"SLOT=" + d.db.Name(), "LISTEN=" + address, "JWT_SECRET=" + d.secret,
