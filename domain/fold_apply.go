@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -79,6 +81,15 @@ func (e *StoredEvent) TypeVersion() int {
 		return 0
 	}
 	return version
+}
+
+// RecordedAt returns when the event was appended, by the database's clock.
+func (e *StoredEvent) RecordedAt() (time.Time, error) {
+	at, err := celtime.Parse(string(e.values[storedRecordedAt].Text))
+	if err != nil {
+		return at, fmt.Errorf("recorded_at of event %d of stream %q: %w", e.Version, e.Stream, err)
+	}
+	return at, nil
 }
 
 // Next returns the row that a stream has after an event, or nil if it has none. state is the row after the event

@@ -4,7 +4,7 @@
 //
 // Rows are made in two ways, like those of the source's tables. For a new event, Derive appends the change of its
 // stream's row, in the same batch of the journal. Events from before the fold was declared are folded from a snapshot
-// of the mirror, and the rows are loaded (build).
+// of the mirror, and the rows are loaded (build). RowAsOf folds the beginning of one stream for a reader.
 //
 // Invariants: a row follows from its stream's events and the fold alone. So both ways make the same row, and a crash
 // loses nothing that the journal does not bring again. A table is complete only when it has a row of every stream, by

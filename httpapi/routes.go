@@ -54,6 +54,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		s.registerCheckpoints,
 		s.changes.registerApply,
 		events.registerEvents, streams.registerEventStore, events.registerEventStream, events.registerEventWait, events.registerEventChain,
+		(&foldRoutes{cfg: s.cfg, folds: parts.Folds, log: s.log, outages: s.outages, reads: make(chan struct{}, maxFoldReads), wait: s.wait}).register,
 		s.registerConsumers, (&existingRoutes{log: s.log, objects: s.objects}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,

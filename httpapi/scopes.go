@@ -68,7 +68,7 @@ var routeNeeds = map[string][]string{
 		"GET /v1/views/{view}/{id}/sources", "POST /v1/preview", "GET /v1/deployment", "GET /v1/apply",
 		"GET /v1/tables", "GET /v1/schemas", "GET /v1/schemas/{table}",
 		"GET /v1/events/wait", "GET /v1/events/chain", "GET /v1/event-types", "GET /v1/asyncapi.json",
-		"GET /v1/streams", "GET /v1/streams/{stream}", "GET /v1/consumers",
+		"GET /v1/streams", "GET /v1/streams/{stream}", "GET /v1/folds/{fold}/{stream}", "GET /v1/consumers",
 		"GET /v1/processes", "GET /v1/processes/{name}", "GET /v1/processes/{name}/graph",
 		"GET /v1/processes/{name}/{key}", "GET /v1/processes/{name}/{key}/inputs",
 		"GET /v1/deadletters", "GET /v1/deadletters/groups", "GET /v1/deadletters/changes", "GET /v1/deadletters/{id}",

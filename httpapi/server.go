@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/disk"
@@ -93,6 +94,8 @@ type Parts struct {
 	Schemas Schemas
 	// EventStore is what events are appended to. Optional: without it, requests for streams are answered 501.
 	EventStore *eventstore.Store
+	// Folds computes the rows of folds. Optional, as Verify is.
+	Folds *folds.Set
 	// Queues leases events to workers. Optional.
 	Queues Queues
 	// ExistingRows send the rows of tables to relays and queues. Optional.

@@ -49,7 +49,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	parts := httpapi.Parts{
 		Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Changes: n, Source: n.capture, Outages: n.capture,
-		Load: n.LoadStatus, Metrics: registry, EventStore: store,
+		Load: n.LoadStatus, Metrics: registry, EventStore: store, Folds: n.folds,
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
 		Warnings: func() []string {

@@ -68,7 +68,7 @@ var destinations = map[destination][]string{
 		"GET /v1/schemas", "GET /v1/schemas/{table}", "POST /v1/schemas/{table}/ack", "POST /v1/source/accept-gap",
 
 		"GET /v1/events", "GET /v1/events/stream", "GET /v1/events/chain", "GET /v1/event-types", "GET /v1/asyncapi.json",
-		"GET /v1/streams", "POST /v1/streams", "GET /v1/streams/{stream}", "POST /v1/streams/{stream}",
+		"GET /v1/streams", "POST /v1/streams", "GET /v1/streams/{stream}", "POST /v1/streams/{stream}", "GET /v1/folds/{fold}/{stream}",
 
 		"GET /v1/consumers", "GET /v1/consumers/{consumer}/existing-rows",
 		"POST /v1/consumers/{consumer}/existing-rows", "DELETE /v1/consumers/{consumer}/existing-rows",
