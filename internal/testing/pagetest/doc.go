@@ -18,7 +18,8 @@
 // node. DATABASE_URL names the empty database shop on a Postgres server that belongs to the page. No other variable is
 // inherited. The option after names a page that runs first in the same shell, relative to this one. The option services
 // starts further servers, and sets REDIS_URL, ELASTICSEARCH_URL and MEILISEARCH_URL. Its value embedder starts a real
-// model, sets EMBEDDER_URL, and gives Postgres pgvector.
+// model, sets EMBEDDER_URL, and gives Postgres pgvector. The option folder names a folder, relative to the page, whose
+// files are copied into the directory first.
 //
 // # Blocks
 //

@@ -1,6 +1,7 @@
 package pagetest
 
 import (
+	"io/fs"
 	"net/url"
 	"os"
 	"os/exec"
@@ -111,6 +112,20 @@ func (m *machine) write(dir string, b Block) error {
 		return err
 	}
 	return os.WriteFile(path, []byte(text), 0o600)
+}
+
+// copyFiles writes files into the directory where the shell begins, as blocks would.
+func (m *machine) copyFiles(files fs.FS) error {
+	return fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := fs.ReadFile(files, path)
+		if err != nil {
+			return err
+		}
+		return m.write(m.dir, Block{Title: path, Text: string(text)})
+	})
 }
 
 // moveDaemon makes every configuration use the replacement of its port.

@@ -15,6 +15,7 @@ type Page struct {
 	Path     string
 	Example  bool     // the first line is the marker
 	After    string   // the page that runs first, relative to this one
+	Folder   string   // whose files the page begins with, relative to the page
 	Services []string // the servers that it needs besides Postgres
 	Blocks   []Block
 
@@ -112,10 +113,12 @@ func (p *Page) parseMarker() error {
 		switch value := o[2] + o[3]; o[1] {
 		case "after":
 			p.After = value
+		case "folder":
+			p.Folder = value
 		case "services":
 			p.Services = strings.Split(value, ",")
 		default:
-			return fmt.Errorf("unknown option %q; the marker has after and services", o[1])
+			return fmt.Errorf("unknown option %q; the marker has after, folder and services", o[1])
 		}
 	}
 	for _, service := range p.Services {

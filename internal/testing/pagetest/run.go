@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -89,6 +90,11 @@ func withEarlier(path string, later []string) ([]*Page, error) {
 
 // runPage runs the blocks until one fails. An update stores the outputs up to there.
 func (r *run) runPage() (err error) {
+	if r.page.Folder != "" {
+		if err := r.copyFiles(os.DirFS(filepath.Join(filepath.Dir(r.page.Path), r.page.Folder))); err != nil {
+			return fmt.Errorf("%s:1: copy %s: %w", r.page.Path, r.page.Folder, err)
+		}
+	}
 	for _, b := range r.page.Blocks {
 		if err = r.runBlock(b); err != nil {
 			break
