@@ -31,13 +31,14 @@ func TestPython(t *testing.T) {
 	if lines := strings.Count(indexer, "\n"); lines > 40 {
 		t.Errorf("indexer.py has %d lines, want at most 40", lines)
 	}
+	writeFile(t, filepath.Join(source, "services.py"), readFile(t, repository+"/examples/fulfilment/services.py"))
 
 	t.Run("ruff", func(t *testing.T) {
-		run(t, source, nil, tools, "-m", "ruff", "check", "src", "tests")
+		run(t, source, nil, tools, "-m", "ruff", "check", "src", "tests", "services.py")
 		run(t, source, nil, tools, "-m", "ruff", "check", "--extend-ignore=D1", "programs")
 		run(t, source, nil, tools, "-m", "ruff", "format", "--diff", ".")
 	})
-	t.Run("mypy", func(t *testing.T) { run(t, source, nil, tools, "-m", "mypy") })
+	t.Run("mypy", func(t *testing.T) { run(t, source, nil, tools, "-m", "mypy", "src", "tests", "services.py") })
 	t.Run("unit", func(t *testing.T) {
 		run(t, source, nil, python, "-W", "error", "-m", "unittest", "discover", "-s", "tests")
 	})

@@ -1,0 +1,2 @@
+casts:
+  - {from: 1, to: 2, set: {delivery: "'standard'"}}
