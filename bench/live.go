@@ -23,10 +23,15 @@ type place struct {
 	// Postgres.
 	at  string
 	url string // of the database, in Postgres
+	// find replaces the other fields. It returns when a document has a mark. Default none.
+	find func(id, mark string) error
 }
 
 // watch starts to measure when documents arrive in the place.
 func (p place) watch(ctx context.Context, redis string, rate int) (arrivals, func() error, error) {
+	if p.find != nil {
+		return &indexArrivals{every: max(1, rate/looksAtSecond), find: p.find}, func() error { return nil }, nil
+	}
 	switch p.sink {
 	case sinkElasticsearch:
 		return watchIndex(ctx, p.at, rate), func() error { return nil }, nil

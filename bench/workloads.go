@@ -82,6 +82,7 @@ var onRequest = []workload{
 	{name: lineRandomKeys, needs: []string{sinkRedis}, measure: measureRandomKeys, timeout: randomKeysTimeout},
 	{name: linePgbench, measure: measurePgbench},
 	{name: lineOtherViews, measure: measureOtherViews},
+	{name: lineSent, measure: measureSent},
 	{name: "debezium", needs: []string{sinkRedis}, measure: measureDebezium, timeout: contestTimeout},
 	{name: "pgsync", needs: []string{sinkRedis, sinkElasticsearch}, measure: measurePGSync, timeout: contestTimeout},
 	{name: lineBackfill, needs: []string{sinkRedis}, measure: measureBackfill},
