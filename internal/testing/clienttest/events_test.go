@@ -17,7 +17,7 @@ import (
 func TestEventsOfViews(t *testing.T) {
 	testplan.Subject(t, "clients")
 	d := deploy(t)
-	documents := map[string]int{"kinds": 4, "groups": 3, "views": 4}
+	documents := map[string]int{"kinds": 4, "groups": 4, "views": 4}
 	config, consumers := filepath.Join(d.dir, "lanternist.yaml"), "events:\n  consumers:\n"
 	for view := range documents {
 		consumers += fmt.Sprintf("    %[1]s: {view: %[1]s, queue: {}}\n", view)
@@ -45,13 +45,13 @@ func TestEventsOfViews(t *testing.T) {
 	if types := d.run(t, d.dir, d.binary, "types", "--lang", "ts"); !strings.Contains(types, "KindsStored") || strings.Contains(types, "OrdersStored") {
 		t.Errorf("want the events of consumed views only:\n%s", types)
 	}
-	show := []string{d.binary, "schemas", "show", "kinds.stored", "--version", "1"}
-	running := d.run(t, d.dir, show...)
+	export := []string{d.binary, "schemas", "export"}
+	running := d.run(t, d.dir, export...)
 	if err := d.daemon.Stop(readyWithin); err != nil {
 		t.Fatal(err)
 	}
-	if stopped := d.run(t, d.dir, show...); stopped != running {
-		t.Errorf("without a daemon, the schema is %s, want %s", stopped, running)
+	if stopped := d.run(t, d.dir, export...); stopped != running {
+		t.Errorf("without a daemon, the export has %d bytes and differs from the %d bytes with one", len(stopped), len(running))
 	}
 }
 
