@@ -128,7 +128,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         delivery:
           files:
-            - '${config-path}/{internal/relay,internal/queue,internal/existing,internal/process,eventstore/decider}/**'
+            - '${config-path}/{internal/relay,internal/queue,internal/existing,internal/documents,internal/process,eventstore/decider}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -163,6 +163,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
@@ -171,7 +172,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
         views:
           files:
-            - '${config-path}/{projectors,views,internal/access/rules,internal/trust,internal/sinkdiff,plan}/**'
+            - '${config-path}/{projectors,views,internal/access/rules,internal/trust,internal/sinkdiff,internal/typegen,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -194,6 +195,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
@@ -231,6 +233,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
@@ -240,6 +243,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/typegen, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
@@ -285,6 +289,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
@@ -294,6 +299,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/typegen, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see internal/README.md}

@@ -505,6 +505,9 @@ properties:
             to:
               anyOf:
                 - properties:
+                    batch:
+                      $ref: '#/definitions/int'
+                      description: 'batch is the largest number of events in one request to a webhook, whose body is then an array of CloudEvents. Default: no batches.'
                     concurrency:
                       $ref: '#/definitions/int'
                       description: 'concurrency is the largest number of requests at the same time. Default: that of the target, 16 for a webhook.'
@@ -613,6 +616,9 @@ properties:
                     - array
                     - "null"
               description: 'types has the types that it reads, each with the version that it wants; orders.* stands for all that begin so. Without a version, events come in the version that they have. In YAML, a list of types is enough. Default: all types, as they are.'
+            view:
+              $ref: '#/definitions/string'
+              description: 'view makes a relay or queue get the documents of this view instead of other events: first all, and then each one that changes. It excludes types, from and recovered. Default none.'
             when:
               $ref: '#/definitions/string'
               description: 'when is a CEL condition: only events for which it is true are sent. Default: all.'
