@@ -1,6 +1,7 @@
 package event
 
 import (
+	"bytes"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -114,12 +115,15 @@ func appendOptional(dst []byte, name, value string) []byte {
 
 // Attribute sets the fields that every envelope of an event of the journal has: time, source, place and transaction.
 // From the transaction's context it sets only the fields, and the members of the metadata, that the envelope does not
-// have yet.
+// have yet. The event store and lanternist.emit have their traceparent in the metadata.
 func (e *Envelope) Attribute(ev *Event, source Source) {
 	tx := ev.Transaction
 	e.Time, e.Source, e.Place.Offset = tx.CommitTime, source.String(), ev.Offset
 	e.Transaction = TransactionInfo{XID: tx.XID, LSN: tx.CommitLSN, Index: ev.Ordinal, Count: tx.Count}
 	e.Recovered = tx.Recovered && ev.Op != Gap
+	if e.TraceParent == "" && bytes.Contains(e.Metadata, []byte(`"traceparent"`)) {
+		e.TraceParent = ParseContext(e.Metadata).TraceParent
+	}
 	if tx.Context == nil {
 		return
 	}

@@ -26,6 +26,16 @@ type Context struct {
 	Metadata      json.RawMessage // an object, or nil
 }
 
+// JSON returns the object that lanternist.context takes and ParseContext reads. It fails if Metadata is not JSON.
+func (c Context) JSON() ([]byte, error) {
+	return json.Marshal(struct {
+		CorrelationID string          `json:"correlation_id,omitempty"`
+		CausationID   string          `json:"causation_id,omitempty"`
+		TraceParent   string          `json:"traceparent,omitempty"`
+		Metadata      json.RawMessage `json:"metadata,omitempty"`
+	}(c))
+}
+
 // ParseContext reads the object that a transaction gave. The members correlation_id, causation_id and traceparent
 // become the fields of these names. The members of metadata, and all other members, become the metadata. Content that
 // is not an object becomes the metadata's member "context", because an unreadable message must not stop the changes

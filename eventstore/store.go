@@ -36,7 +36,7 @@ func (s *Store) Append(ctx context.Context, stream string, expected int64, event
 
 // AppendAll appends to several streams, to all or to none. The answers are in the order of the appends.
 func (s *Store) AppendAll(ctx context.Context, appends ...Append) ([]Appended, error) {
-	call, err := newCall(appends)
+	call, err := newCall(ctx, appends)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +60,7 @@ type call struct {
 	appends []Append
 	sql     string
 	args    [][]byte
+	context []byte // of the transaction; may be nil
 }
 
 const (
@@ -70,7 +71,7 @@ const (
 
 // newCall checks arguments that the database would misread. It gives ids to events without one, because a
 // repetition must have the same.
-func newCall(appends []Append) (*call, error) {
+func newCall(ctx context.Context, appends []Append) (*call, error) {
 	c := &call{appends: make([]Append, len(appends)), sql: appendAllQuery}
 	streams := map[string]bool{}
 	for i, a := range appends {
@@ -91,6 +92,9 @@ func newCall(appends []Append) (*call, error) {
 		c.appends[i] = a
 	}
 	var err error
+	if c.context, err = contextOf(ctx); err != nil {
+		return nil, err
+	}
 	switch len(appends) {
 	case 0:
 		return nil, fmt.Errorf("%w: no stream", ErrInvalid)
@@ -148,10 +152,13 @@ func (s *Store) once(ctx context.Context, c *call) (map[string]Appended, error) 
 		return nil, err
 	}
 	pipeline := conn.Conn().PgConn().StartPipeline(ctx)
+	if c.context != nil {
+		pipeline.SendQueryParams(contextQuery, [][]byte{c.context}, nil, nil, nil)
+	}
 	queries[0](pipeline, c.args)
 	pipeline.SendPipelineSync()
 	queries[1](pipeline, nil)
-	answers, err := readAnswers(pipeline)
+	answers, err := c.readAnswers(pipeline)
 	if closeErr := pipeline.Close(); err == nil {
 		err = closeErr
 	}
@@ -177,11 +184,14 @@ func prepare(ctx context.Context, conn *pgx.Conn, queries ...string) ([]func(*pg
 }
 
 // readAnswers reads the answers to the queries of once.
-func readAnswers(pipeline *pgconn.Pipeline) (map[string]Appended, error) {
+func (c *call) readAnswers(pipeline *pgconn.Pipeline) (map[string]Appended, error) {
 	if err := pipeline.Sync(); err != nil {
 		return nil, err
 	}
 	rows, err := readRows(pipeline)
+	if err == nil && c.context != nil { // those were the rows of contextQuery
+		rows, err = readRows(pipeline)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -228,9 +238,14 @@ func readRows(pipeline *pgconn.Pipeline) ([][][]byte, error) {
 // AppendIn appends within a transaction of the caller. There is no token before the commit; after
 // it, Position returns one.
 func AppendIn(ctx context.Context, tx pgx.Tx, stream string, expected int64, events ...Event) (Appended, error) {
-	c, err := newCall([]Append{{stream, expected, events}})
+	c, err := newCall(ctx, []Append{{stream, expected, events}})
 	if err != nil {
 		return Appended{}, err
+	}
+	if c.context != nil {
+		if _, err := tx.Exec(ctx, contextQuery, string(c.context)); err != nil {
+			return Appended{}, fmt.Errorf("append to %s: %w", c, translate(err))
+		}
 	}
 	answer := Appended{IDs: c.ids(0)}
 	err = tx.QueryRow(ctx, c.sql, stream, expected, string(c.args[2])).Scan(&answer.Stream, &answer.First, &answer.Last)

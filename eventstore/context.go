@@ -1,0 +1,34 @@
+package eventstore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/lanternist/lanternist/event"
+)
+
+type contextKey struct{}
+
+const contextQuery = "SELECT lanternist.context($1::text::jsonb)"
+
+// WithContext returns a copy of ctx with which appends, also those of commands, give their transaction the context c.
+// Events get the ids and the members of metadata that they lack. A repeated append may have another context.
+func WithContext(ctx context.Context, c event.Context) context.Context {
+	return context.WithValue(ctx, contextKey{}, c)
+}
+
+// contextOf returns the argument of contextQuery, or nil if ctx is not from WithContext.
+func contextOf(ctx context.Context) ([]byte, error) {
+	c, ok := ctx.Value(contextKey{}).(event.Context)
+	if !ok {
+		return nil, nil
+	}
+	text, err := c.JSON()
+	if err != nil {
+		return nil, fmt.Errorf("%w: the metadata of the context: %w", ErrInvalid, err)
+	}
+	if len(text) > event.MaxContext {
+		return nil, fmt.Errorf("%w: the context has %d bytes; want at most %d", ErrInvalid, len(text), event.MaxContext)
+	}
+	return text, nil
+}
