@@ -18,6 +18,7 @@ DEFINITIONS. A YAML file has a process in each document:
 - moved: {OLD: NEW} maps renamed states and steps.
 - rows: {NAME: {SCHEMA.TABLE: key}}: rows that are read from the mirror when a call is made. A value in body or with may be rows.NAME.COLUMN; no event stores it. A key of several columns is a list. A missing row refuses the call.
 - versions: {TYPE: number}: the versions of contracts that the definition is written for. Events are cast to them, and emitted in them.
+- metadata: [NAME]: the members of the start event's metadata that events and calls get. Without it, events and SQL steps get all, or none with a privacy section.
 - start_from: end (default) or beginning: where a new process begins to read the journal.
 - values: sql refuses a key that is a column whose equal values can look different, such as citext. The edition 2027 implies it.
 

@@ -22,6 +22,9 @@ type Process[S any] struct {
 	On []string
 	// Early is how long an event is kept that arrives before its instance. Default: it is ignored.
 	Early time.Duration
+	// Metadata names the members of the start event's metadata that an instance passes to its events and calls. An
+	// erasure does not reach these copies. Default none: only the correlation id and the trace context are passed on.
+	Metadata []string
 	// Versions has the versions of event types that the process is written for. It reads and emits these. Default: it
 	// reads events as they were written, and emits version 1.
 	Versions map[string]int
@@ -108,7 +111,7 @@ func SQL(function string, with map[string]any) Action {
 const dataColumn = "data"
 
 func (p *Process[S]) compile() (*process.Process, error) {
-	code := process.Code{Name: p.Name, Start: p.Start, On: p.On, Early: p.Early}
+	code := process.Code{Name: p.Name, Start: p.Start, On: p.On, Early: p.Early, Metadata: p.Metadata}
 	code.Versions = process.Versions{Named: p.Versions, Cast: p.Cast}
 	if p.Key != nil && p.Decide != nil {
 		code.Key = func(in *process.Input) (string, error) { return p.Key(inputOf(in, "")) }

@@ -18,6 +18,7 @@ type Code struct {
 	Name, Start string
 	On          []string // further types that it reads
 	Early       time.Duration
+	Metadata    []string
 	Versions    Versions
 	Key         func(*Input) (string, error)
 	// Decide must not change the instance. timer is the name of the timer that has fired, or "". For process.answered,
@@ -47,8 +48,14 @@ func FromCode(c Code) (*Process, error) {
 			return nil, fmt.Errorf("process %q: the version of %s must be a number from 1", c.Name, typ)
 		}
 	}
+	for _, name := range c.Metadata {
+		if err := CheckMember(name); err != nil {
+			return nil, fmt.Errorf("process %s: Metadata: %w", c.Name, err)
+		}
+	}
 	return &Process{
-		Name: c.Name, Start: c.Start, Early: c.Early, Versions: c.Versions, File: "Go", Digest: "go", Endings: NewEndings(), code: &c,
+		Name: c.Name, Start: c.Start, Early: c.Early, Metadata: c.Metadata, Versions: c.Versions,
+		File: "Go", Digest: "go", Endings: NewEndings(), code: &c,
 	}, nil
 }
 

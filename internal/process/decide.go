@@ -36,6 +36,8 @@ type Input struct {
 	Depth int `json:"-"`
 	// Trace is the event's trace context, if it has a valid one.
 	Trace Trace `json:"-"`
+	// Metadata becomes Origin.Metadata if the input starts an instance.
+	Metadata json.RawMessage `json:"-"`
 }
 
 // Timer is to append process.fired to the instance's stream when it is due.
@@ -146,10 +148,11 @@ func (d *decider) newEvent(place, typ string, data json.RawMessage) eventstore.E
 	stream := d.process.Stream(d.key)
 	e := eventstore.Event{
 		ID:   uuid.NewSHA1(uuid.NameSpaceOID, []byte("lanternist process\x00"+d.first.ID+"\x00"+stream+"\x00"+place)),
-		Type: typ, Data: data, CausationID: d.in.ID, CorrelationID: d.first.CorrelationID,
+		Type: typ, Data: data, CausationID: d.in.ID, Metadata: d.at.Start.Metadata,
+		CorrelationID: cmp.Or(d.first.CorrelationID, d.at.Start.CorrelationID, stream),
 	}
-	if e.CorrelationID == "" {
-		e.CorrelationID = stream
+	if typ == started {
+		e.Metadata = d.in.Metadata
 	}
 	return e
 }

@@ -22,6 +22,8 @@ type Process struct {
 	Start string
 	// Early is how long an event is kept that arrives before its instance.
 	Early time.Duration
+	// Metadata names the members of the start event's metadata that an instance passes on. With nil, the executor decides.
+	Metadata []string
 	// FromBeginning reports that a new process also reads the events that the journal already has.
 	FromBeginning bool
 	// SQLValues reports that the definition has "values: sql", which refuses a key whose equal values can look different.

@@ -74,6 +74,9 @@ func (e *Emission) target(v *Values) (stream string, err error) {
 func (d *decider) emit(events []Emitted) {
 	for _, e := range events {
 		metadata := fmt.Appendf(nil, `{"process_depth":%d}`, d.first.Depth+1)
+		if inherited := d.at.Start.Metadata; inherited != nil { // joins the two objects
+			metadata = slices.Concat(metadata[:len(metadata)-1], []byte(","), inherited[1:])
+		}
 		if e.To != "" {
 			d.emitTo(e, metadata)
 			continue

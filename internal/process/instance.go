@@ -1,6 +1,7 @@
 package process
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -94,12 +95,8 @@ type Origin struct {
 	// CorrelationID and Trace are sent with every HTTP call of the instance.
 	CorrelationID string `json:"correlation_id,omitempty"`
 	Trace         Trace  `json:"trace,omitzero"`
-}
-
-// Trace is a W3C trace context.
-type Trace struct {
-	Parent string `json:"parent"`
-	State  string `json:"state,omitempty"`
+	// Metadata is that of process.started, which all later events repeat: an object with members, or nil.
+	Metadata json.RawMessage `json:"metadata,omitempty"`
 }
 
 // Failure is why the steps of an instance are undone.
@@ -247,6 +244,9 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 	}
 	if e.Type == started && r.Since != nil {
 		i.Start = Origin{ID: e.CausationID, Order: r.Order, Time: *r.Since, CorrelationID: e.CorrelationID, Trace: r.Trace}
+		if bytes.HasPrefix(e.Metadata, []byte(`{"`)) {
+			i.Start.Metadata = e.Metadata
+		}
 	}
 	if r.Locks != nil || e.Type == ended {
 		i.Locks = r.Locks
@@ -268,7 +268,7 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 
 // stored returns the input as it is read from a record.
 func (in Input) stored() Input {
-	in.Order, in.Depth, in.Trace = "", 0, Trace{}
+	in.Order, in.Depth, in.Trace, in.Metadata = "", 0, Trace{}, nil
 	return in
 }
 

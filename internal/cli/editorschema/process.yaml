@@ -17,6 +17,7 @@ properties:
   completed: {$ref: "#/definitions/ending", description: What happens after a successful end.}
   undone: {$ref: "#/definitions/ending", description: What happens at the end of an undo.}
   early: {$ref: "#/definitions/duration", description: How long to keep an event that arrives before its instance has started.}
+  metadata: {anyOf: [{$ref: "#/definitions/texts"}, {type: array, maxItems: 0}], description: The members of the start event's metadata that an instance passes to its events and calls.}
   lock: {$ref: "#/definitions/texts", description: Expressions that name the locks which an instance holds until it ends.}
   rows:
     description: "Rows that calls read, so that no event stores personal data: {NAME: {SCHEMA.TABLE: key}}."

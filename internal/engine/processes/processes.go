@@ -61,7 +61,7 @@ func newExecutor(cfg *config.Config, guard kind.SourceGuard, with executor.Confi
 	if err != nil {
 		return nil, err
 	}
-	with.SQLConcurrency = cfg.Events.Store.Connections
+	with.SQLConcurrency, with.AllMetadata = cfg.Events.Store.Connections, cfg.Privacy == nil
 	return executor.New(with, pool, log), nil
 }
 

@@ -38,7 +38,7 @@ func (c *cache) put(i *instance) {
 
 // sizeOf estimates the memory of an instance, in bytes.
 func sizeOf(at *process.Instance) int {
-	size := 2048 + 96*len(at.Handled) + 256*len(at.Undo)
+	size := 2048 + len(at.Start.Metadata) + 96*len(at.Handled) + 256*len(at.Undo)
 	for _, value := range at.Columns {
 		size += len(value) * (1 + len(at.Undo))
 	}

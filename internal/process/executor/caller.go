@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
@@ -31,8 +32,9 @@ type request struct {
 	// Refusal is why the request is not sent: one of its rows does not exist.
 	Refusal string `json:"refusal,omitempty"`
 	// StartCorrelationID is that of the instance's first event, if it is not CorrelationID.
-	StartCorrelationID string        `json:"start_correlation_id,omitempty"`
-	Trace              process.Trace `json:"trace,omitzero"`
+	StartCorrelationID string          `json:"start_correlation_id,omitempty"`
+	Trace              process.Trace   `json:"trace,omitzero"`
+	Metadata           json.RawMessage `json:"metadata,omitempty"` // of the instance
 	// Ended is the number of attempts that have been rescheduled. If more have begun, the row's due is the end of a lease.
 	Ended int `json:"ended,omitempty"`
 	// OpenUntil is the end of the lease of the last attempt without a response, as Postgres writes it. The service may

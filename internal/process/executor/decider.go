@@ -124,6 +124,7 @@ func (d *Decider) route(e *event.Envelope) routed {
 	}
 	if e.Type == d.process.Start {
 		in.Trace = traceOf(e)
+		in.Metadata = d.inherit(e, in.Trace)
 	}
 	key, number, err := d.process.KeyAndNumber(&in)
 	if err == nil {

@@ -25,6 +25,9 @@ type Config struct {
 	Rows ReadRows
 	// Marks stores which services have answered. Default none: that is kept in memory.
 	Marks MarkStore
+	// AllMetadata lets a process that lists no members inherit all metadata of its start event. Set it only if no
+	// metadata can be personal, because an erasure does not reach the copies. Default: it inherits none.
+	AllMetadata bool
 }
 
 // Executor runs the timers and calls of processes, and takes the requests of operators. It is safe for concurrent use.
@@ -40,6 +43,8 @@ type Executor struct {
 	noBatches atomic.Bool // lanternist.advance_batch is not installed, or not granted
 	prepares  func() bool // reports whether connections keep prepared statements; those of a pooler do not
 
+	allMetadata bool // see Config
+
 	deployed atomic.Pointer[deployed]
 	changing sync.RWMutex // held to replace deployed; its readers record metrics
 	changed  signal       // wakes runCallers
@@ -49,7 +54,7 @@ type Executor struct {
 // New returns an executor. It does no I/O.
 func New(cfg Config, pool *pgxpool.Pool, log *slog.Logger) *Executor {
 	x := &Executor{pool: pool, log: log, results: make(chan *submission), metrics: newMetrics(), marks: marks{store: cfg.Marks}}
-	x.readRows, x.changed, x.recount = cfg.Rows, newSignal(), newSignal()
+	x.readRows, x.allMetadata, x.changed, x.recount = cfg.Rows, cfg.AllMetadata, newSignal(), newSignal()
 	x.prepares = sync.OnceValue(func() bool { // Config makes a deep copy
 		return pool.Config().ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	})

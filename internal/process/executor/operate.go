@@ -137,6 +137,7 @@ func (x *Executor) Ask(ctx context.Context, name, key string, id uuid.UUID, a pr
 	if err != nil {
 		return id, err
 	}
+	e.CorrelationID, e.Metadata = at.Start.CorrelationID, at.Start.Metadata
 	done, err := eventstore.New(x.pool).Append(ctx, p.Stream(key), eventstore.Any, e)
 	if errors.Is(err, eventstore.ErrStored) {
 		return id, fmt.Errorf("%w: another event has the ID %s", ErrRefused, id)

@@ -100,7 +100,7 @@ func (p *plan) decide(in process.Input) *process.Decision {
 
 // add adds a decision.
 func (p *plan) add(made *process.Decision) {
-	name := p.decider.process.Name
+	name, start := p.decider.process.Name, &made.After.Start
 	p.after, p.Events, p.Emit = made.After, append(p.Events, made.Events...), append(p.Emit, made.Appends...)
 	for _, dropped := range made.Drop {
 		p.drop(dropped)
@@ -110,7 +110,8 @@ func (p *plan) add(made *process.Decision) {
 		if earliest := p.of.readAt.Add(t.AtLeast); t.AtLeast > 0 && earliest.After(t.Due) {
 			t.Due = earliest
 		}
-		p.Set = append(p.Set, pendingRow{Name: t.Name, Kind: kindTimer, Target: name, Due: t.Due, Content: timerCause{made.Events[0].ID, made.Events[0].CorrelationID}})
+		cause := timerCause{made.Events[0].ID, made.Events[0].CorrelationID, start.Metadata}
+		p.Set = append(p.Set, pendingRow{Name: t.Name, Kind: kindTimer, Target: name, Due: t.Due, Content: cause})
 	}
 	for _, c := range made.Calls {
 		target := sqlTarget // its caller also reports a service that is not configured
@@ -118,10 +119,9 @@ func (p *plan) add(made *process.Decision) {
 			target = c.Request.HTTP.Service
 		}
 		content := request{Request: *c.Request, Step: c.Step, Undo: c.Undo, Key: c.Key, Retry: c.Retry, CorrelationID: made.Events[0].CorrelationID}
-		if start := &made.After.Start; c.Request.HTTP != nil {
-			if content.Trace = start.Trace; start.CorrelationID != content.CorrelationID {
-				content.StartCorrelationID = start.CorrelationID
-			}
+		content.Trace, content.Metadata = start.Trace, start.Metadata
+		if c.Request.HTTP != nil && start.CorrelationID != content.CorrelationID {
+			content.StartCorrelationID = start.CorrelationID
 		}
 		p.Set = append(p.Set, pendingRow{Name: c.ID.String(), Kind: kindCall, Target: target, Content: content})
 	}

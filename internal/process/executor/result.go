@@ -109,7 +109,7 @@ func (c *call) result(o outcome) (eventstore.Event, error) {
 		r.Key, r.Refused = c.Key, o.class == refused
 	}
 	e, err := r.Event(o.class == answered)
-	e.CorrelationID = c.CorrelationID
+	e.CorrelationID, e.Metadata = c.CorrelationID, c.Metadata
 	return e, err
 }
 

@@ -28,13 +28,14 @@ const (
 
 const (
 	stepSettings = `SELECT set_config('lanternist.instance', $1, true), set_config('statement_timeout', $2, true),
-		CASE WHEN $3 THEN set_config('synchronous_commit', 'off', true) END`
+		CASE WHEN $3 THEN set_config('synchronous_commit', 'off', true) END,
+		CASE WHEN $4::text IS NOT NULL THEN lanternist.context($4::text::jsonb) END`
 	finishQuery = "SELECT lanternist.finish_step($1, $2, $3, $4, $5, $6)"
 )
 
 // settings returns the arguments of stepSettings.
 func (c *call) settings(timeout time.Duration) []any {
-	return []any{c.stream, strconv.FormatInt(timeout.Milliseconds(), 10), c.followed}
+	return []any{c.stream, strconv.FormatInt(timeout.Milliseconds(), 10), c.followed, c.transactionContext()}
 }
 
 func (c *call) finishArguments(e eventstore.Event) []any {

@@ -49,8 +49,9 @@ type pendingRow struct {
 
 // timerCause is the content of a timer. Its members become those of process.fired.
 type timerCause struct {
-	CausationID   uuid.UUID `json:"causation_id"`
-	CorrelationID string    `json:"correlation_id"`
+	CausationID   uuid.UUID       `json:"causation_id"`
+	CorrelationID string          `json:"correlation_id"`
+	Metadata      json.RawMessage `json:"metadata,omitempty"`
 }
 
 type instanceRow struct {
@@ -169,7 +170,7 @@ type instance struct {
 const tailQuery = `SELECT w.n, now(), pg_postmaster_start_time(), s.version, coalesce(e.version, 0),
 	coalesce(e.event_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(e.type, ''), CASE WHEN starts_with(e.type, 'process.') THEN e.data END, coalesce(e.causation_id, ''),
-	coalesce(CASE e.version WHEN 1 THEN e.correlation_id END, '')
+	coalesce(CASE e.version WHEN 1 THEN e.correlation_id END, ''), CASE e.version WHEN 1 THEN e.metadata END
 	FROM unnest($1::text[], $2::bigint[]) WITH ORDINALITY w(stream, version, n)
 	CROSS JOIN LATERAL (SELECT coalesce((SELECT version FROM lanternist.streams WHERE stream = w.stream), 0) AS version OFFSET 0) s
 	LEFT JOIN LATERAL (SELECT * FROM lanternist.events WHERE stream = w.stream AND version > w.version
@@ -237,7 +238,10 @@ func (x *Executor) readTails(ctx context.Context, all []*instance, longest int64
 	var e eventstore.Event
 	var now, server time.Time
 	again := map[*instance]bool{}
-	columns := []any{&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data), &e.CausationID, &e.CorrelationID}
+	columns := []any{
+		&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data),
+		&e.CausationID, &e.CorrelationID, (*[]byte)(&e.Metadata),
+	}
 	_, err = pgx.ForEachRow(rows, columns, func() error {
 		i := all[n-1]
 		if i.at.Version > 0 && !i.server.Equal(server) { // a promoted standby may lack events that were read before

@@ -23,7 +23,7 @@ const (
 	// becomeTimer has the assignments that both queries share. The event follows.
 	becomeTimer = `kind = 'timer', target = split_part(stream, '-', 1), blocked = false,
 		content = jsonb_build_object('service', coalesce(content ->> 'service', target), 'step', content -> 'step', 'key', content -> 'key',
-			'correlation_id', content -> 'correlation_id', 'open_until', content -> 'open_until') || `
+			'correlation_id', content -> 'correlation_id', 'metadata', content -> 'metadata', 'open_until', content -> 'open_until') || `
 
 	// withdrawQuery completes the event with what only the row knows. An SQL step cannot commit once its row is gone.
 	withdrawQuery = `UPDATE lanternist.pending SET due = greatest(now(), ` + openUntil + `, CASE WHEN ` + isLeased + ` THEN due END),

@@ -92,6 +92,12 @@ func (d *InstanceDetail) Print(w io.Writer) error {
 	if reason := d.explanation(); reason != "" {
 		rows = append(rows, []string{"reason", reason})
 	}
+	if d.CorrelationID != "" && d.CorrelationID != d.Stream {
+		rows = append(rows, []string{"correlation id", d.CorrelationID})
+	}
+	if d.Metadata != nil {
+		rows = append(rows, []string{"metadata", string(d.Metadata)})
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.Columns)) {
 		rows = append(rows, []string{name, string(d.Columns[name])})
 	}

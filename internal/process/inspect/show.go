@@ -25,6 +25,10 @@ type InstanceDetail struct {
 	Waits   InstanceWaits              `json:"waits"`
 	History []InstanceEvent            `json:"history" doc:"The last 1,000 events, the oldest first."`
 	Inputs  []process.Input            `json:"inputs,omitempty" doc:"Only at …/inputs: the causes that are still stored."`
+
+	CorrelationID string          `json:"correlation_id,omitempty" doc:"Of the start event. Without one, the name of the stream."`
+	TraceParent   string          `json:"traceparent,omitempty" doc:"Of the start event."`
+	Metadata      json.RawMessage `json:"metadata,omitempty" doc:"What the instance passes on of the start event's metadata."`
 }
 
 // InstanceWaits is what can move an instance on.
@@ -79,6 +83,7 @@ func (i *Inspector) Show(ctx context.Context, name, key string) (*InstanceDetail
 	d := &InstanceDetail{
 		InstanceRow: InstanceRow{Process: name, Key: key, State: at.State, Status: at.Status, Since: at.Since.UTC(), Due: at.Deadline(), Reason: at.Reason},
 		Stream:      p.Stream(key), Version: at.Version, Columns: at.Columns,
+		CorrelationID: at.Start.CorrelationID, TraceParent: at.Start.Trace.Parent, Metadata: at.Start.Metadata,
 	}
 	d.setOverdue(time.Now())
 	events, err := i.store.ReadStream(ctx, d.Stream, at.Version, eventstore.Backwards, maxHistory)

@@ -112,7 +112,7 @@ func quotesHint(text string) string {
 }
 
 var (
-	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "moved", "start_from", "rows", "values", "versions", "edition"}
+	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "metadata", "moved", "start_from", "rows", "values", "versions", "edition"}
 	needed      = []struct{ name, what string }{
 		{"process", "its name, for example order_fulfilment"}, {"start", "the type of the event that starts an instance, for example order.placed"},
 		{"key", "an expression that tells the instances apart, for example data.order_id"},

@@ -16,10 +16,13 @@ import (
 // maxLocks is how many locks an instance may take.
 const maxLocks = 16
 
-// options reads lock, early, moved, start_from, values and versions. The states must have been read.
+// options reads lock, early, metadata, moved, start_from, values and versions. The states must have been read.
 func (p *parser) options(n *yaml.Node) {
 	if early := yamlfile.Find(n, "early"); early != nil {
 		p.process.Early = p.duration(early, "early")
+	}
+	if names := yamlfile.Find(n, "metadata"); names != nil {
+		p.metadata(names)
 	}
 	if from := yamlfile.Find(n, "start_from"); from != nil {
 		if from.Value != "beginning" && from.Value != "end" {
@@ -84,6 +87,18 @@ func (p *parser) moved(n *yaml.Node) {
 		}
 		p.process.Renamed[old] = name
 	})
+}
+
+// metadata reads the name of a member, or a list of them, which may be empty.
+func (p *parser) metadata(n *yaml.Node) {
+	p.process.Metadata = []string{}
+	for _, node := range yamlfile.Items(n) {
+		name := p.Text(node, "metadata")
+		if err := process.CheckMember(name); err != nil {
+			p.Addf(node.Line, "metadata: %v", err)
+		}
+		p.process.Metadata = append(p.process.Metadata, name)
+	}
 }
 
 // lock reads an expression, or a list of them.

@@ -8,8 +8,10 @@ edition: 2027
 versions: {a.b: 2}
 start_from: end
 early: 1h
+metadata: [tenant]
 moved: {old: s}
 ---
+metadata: []
 process: p
 start: a.b
 key: {a.b: data.id}
