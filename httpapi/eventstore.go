@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // eventStoreRoutes appends to streams and reads them.
@@ -70,12 +71,14 @@ type AppendedEvents struct {
 }
 
 type appendInput struct {
-	Stream  string `path:"stream" maxLength:"512" doc:"Name of the stream. The part before the first '-' is its category." example:"order-42"`
-	Project string `query:"project" format:"name" minLength:"1" doc:"Name of a view. The answer has the view's document after the view has applied the events."`
-	ID      string `query:"id" doc:"The document's id. Default: the stream's name if the view's root table is a fold, or else the part of the name after the first '-'."`
-	Wait    string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait for the view: 500ms, 2s." example:"2s"`
-	WaitFor string `query:"wait_for" enum:"sink,mirror" doc:"Whether the document must come from the sink, or may be composed from the mirror. Default: the setting http.wait_for."`
-	Body    StreamAppend
+	Stream      string `path:"stream" maxLength:"512" doc:"Name of the stream. The part before the first '-' is its category." example:"order-42"`
+	Project     string `query:"project" format:"name" minLength:"1" doc:"Name of a view. The answer has the view's document after the view has applied the events."`
+	ID          string `query:"id" doc:"The document's id. Default: the stream's name if the view's root table is a fold, or else the part of the name after the first '-'."`
+	Wait        string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait for the view: 500ms, 2s." example:"2s"`
+	WaitFor     string `query:"wait_for" enum:"sink,mirror" doc:"Whether the document must come from the sink, or may be composed from the mirror. Default: the setting http.wait_for."`
+	TraceParent string `header:"traceparent" doc:"A W3C trace context for the events. A malformed one is ignored."`
+	TraceState  string `header:"tracestate" doc:"Becomes a member of the events' metadata, with a valid traceparent."`
+	Body        StreamAppend
 }
 
 type appendOutput struct {
@@ -90,7 +93,9 @@ type appendOutput struct {
 }
 
 type appendAllInput struct {
-	Body struct {
+	TraceParent string `header:"traceparent" doc:"A W3C trace context for the events. A malformed one is ignored."`
+	TraceState  string `header:"tracestate" doc:"Becomes a member of the events' metadata, with a valid traceparent."`
+	Body        struct {
 		Appends []struct {
 			Stream string `json:"stream" minLength:"1" maxLength:"512"`
 			StreamAppend
@@ -137,7 +142,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 			return nil, err
 		}
 	}
-	appended, lsn, err := s.append(ctx, []eventstore.Append{in.Body.to(in.Stream)})
+	appended, lsn, err := s.append(withTrace(ctx, in.TraceParent, in.TraceState), []eventstore.Append{in.Body.to(in.Stream)})
 	if err != nil {
 		return nil, err
 	}
@@ -195,13 +200,27 @@ func (s *eventStoreRoutes) appendToStreams(ctx context.Context, in *appendAllInp
 	for i, a := range in.Body.Appends {
 		appends[i] = a.to(a.Stream)
 	}
-	appended, lsn, err := s.append(ctx, appends)
+	appended, lsn, err := s.append(withTrace(ctx, in.TraceParent, in.TraceState), appends)
 	if err != nil {
 		return nil, err
 	}
 	out := &appendAllOutput{Position: s.cfg.tokenAt(lsn)}
 	out.Body.Appends = appended
 	return out, nil
+}
+
+// withTrace makes a valid trace context that of the append's transaction. In the events themselves it would make a retry
+// differ, which has another span.
+func withTrace(ctx context.Context, parent, state string) context.Context {
+	trace := process.NewTrace(parent, state)
+	if trace.Parent == "" {
+		return ctx
+	}
+	c := event.Context{TraceParent: trace.Parent}
+	if trace.State != "" {
+		c.Metadata, _ = json.Marshal(map[string]string{"tracestate": trace.State}) // a string is always encoded
+	}
+	return eventstore.WithContext(ctx, c)
 }
 
 // to returns the append in the form that the store takes.

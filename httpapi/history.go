@@ -45,12 +45,13 @@ type DocumentHistory struct {
 type DocumentChange struct {
 	Time     time.Time    `json:"time" doc:"When the transaction committed, by the source's clock."`
 	Position string       `json:"position" doc:"Where the transaction ended. With this position as as_of=, the document after the change is returned."`
-	XID      uint32       `json:"xid,omitempty" doc:"The transaction's id. Absent for a caller with claims, as are events, correlation_id, causation_id, metadata and error."`
+	XID      uint32       `json:"xid,omitempty" doc:"The transaction's id. Absent for a caller with claims, as are events, correlation_id, causation_id, traceparent, metadata and error."`
 	Offset   event.Offset `json:"offset" doc:"Journal offset of the transaction's first event."`
 	Events   []string     `json:"events,omitzero" doc:"Types of the transaction's events that changed rows of the document."`
 	// The transaction has set these with lanternist.context.
 	CorrelationID string          `json:"correlation_id,omitempty"`
 	CausationID   string          `json:"causation_id,omitempty"`
+	TraceParent   string          `json:"traceparent,omitempty"`
 	Metadata      json.RawMessage `json:"metadata,omitempty" doc:"What else the transaction has set with SELECT lanternist.context(…), such as the user."`
 	Change        string          `json:"change" enum:"created,updated,deleted,failed" doc:"What happened to the document. failed: it could not be composed."`
 	Fields        []FieldChange   `json:"fields" doc:"The fields that differ."`
@@ -234,7 +235,7 @@ func (s *documentRoutes) documentChange(c *history.Change, document bool) Docume
 	}
 	if c.Context != nil {
 		said := event.ParseContext(c.Context)
-		d.CorrelationID, d.CausationID, d.Metadata = said.CorrelationID, said.CausationID, said.Metadata
+		d.CorrelationID, d.CausationID, d.TraceParent, d.Metadata = said.CorrelationID, said.CausationID, said.TraceParent, said.Metadata
 	}
 	switch {
 	case c.After.Failure != "":

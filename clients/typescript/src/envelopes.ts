@@ -123,6 +123,7 @@ export interface Change<D> {
   events?: string[];
   correlation_id?: string;
   causation_id?: string;
+  traceparent?: string;
   metadata?: Json;
   change: "created" | "updated" | "deleted" | "failed";
   fields: { path: string; was?: Json; is?: Json }[];

@@ -133,6 +133,7 @@ class Change(TypedDict, Generic[Document]):
     events: NotRequired[list[str]]
     correlation_id: NotRequired[str]
     causation_id: NotRequired[str]
+    traceparent: NotRequired[str]
     metadata: NotRequired[Json]
     change: Literal["created", "updated", "deleted", "failed"]
     fields: list[FieldChange]
