@@ -19,9 +19,13 @@ class Shipping(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         """Store an order or its removal. A message can be repeated, so only a higher version counts."""
-        data = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["data"]
-        if "id" in data:  # an event of the type gap has none
-            key = (self.path[1:], data["id"])
+        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        carrier, data = self.path[1:], event["data"]
+        if event["type"] == "gap":  # all orders follow
+            for key in [key for key in latest if key[0] == carrier]:
+                del latest[key]
+        else:
+            key = (carrier, data["id"])
             if key not in latest or int(data["version"]) > int(latest[key]["version"]):
                 latest[key] = data
         self.send_response(204)
