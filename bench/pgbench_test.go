@@ -14,7 +14,7 @@ func TestSmallTransactions(t *testing.T) {
 			"pgbench gathered, sessions of subscription, one view of 1, one view of 2 of few views")
 }
 
-func TestSentDocuments(t *testing.T) {
+func TestWorkloadSent(t *testing.T) {
 	testplan.Subject(t, "bench")
 	wantOnRedis(t, "-only sent", "delay of sink, delay of webhook of sink, backlog of sink, backlog of queue of sink")
 }

@@ -60,6 +60,18 @@ func (t *Tables) putHolder(ctx context.Context, table *row.Schema) error {
 	return nil
 }
 
+// releaseLedgers forgets the holders of removed ledgers. No consumer has their rows, so a later one replaces nothing.
+func (t *Tables) releaseLedgers(ctx context.Context, removed []string) error {
+	matches, err := cdc.Captures(removed)
+	for _, table := range t.registry.Tables() {
+		if err == nil && tablename.IsLedger(table.Name) && matches(table) {
+			delete(t.holders, holderKey(table))
+			err = t.pump.control.Delete(ctx, holderKey(table))
+		}
+	}
+	return err
+}
+
 // claimName makes a captured table the holder of its name. If consumers lack its rows, it stores a task.
 func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 	former := t.holders[holderKey(table)]

@@ -381,6 +381,9 @@ func (t *Tables) remove(ctx context.Context, names []string) error {
 	if err := t.dropOthers(ctx, left); err != nil {
 		return err
 	}
+	if err := t.releaseLedgers(ctx, names); err != nil {
+		return err
+	}
 	source := t.source
 	source.Tables = left
 	plan, err := cdc.PlanPublication(ctx, source, nil, names)

@@ -48,7 +48,7 @@ type Feed struct {
 	State  State
 	// Selects reports whether the consumer wants a stored document.
 	Selects func(*event.Envelope) (bool, error)
-	// Resend durably requests all documents. It is called before each delivery of a gap.
+	// Resend durably requests all documents. It is called before each delivery of a gap of the source.
 	Resend func(context.Context) error
 
 	mu        sync.Mutex
@@ -96,7 +96,9 @@ func (f *Feed) Complete(ctx context.Context, events []event.Event) ([]Result, er
 		}
 		gaps, err := f.AppendWithRecovered(ctx, nil, &events[i])
 		if err == nil && len(gaps) > 0 {
-			results[i].Envelope, err = &gaps[0], f.Resend(ctx)
+			if results[i].Envelope = &gaps[0]; events[i].Op == event.Gap { // an emptied ledger is filled again by itself
+				err = f.Resend(ctx)
+			}
 		}
 		if err != nil {
 			return nil, err

@@ -206,8 +206,8 @@ func TestOnlyGapsWithoutDifferencesAreSent(t *testing.T) {
 	}
 	m, f := newModel()
 	results, err := f.Await(t.Context(), events)
-	if err != nil || m.resent != 2 {
-		t.Fatalf("%d requests for all documents, want 2: %v", m.resent, err)
+	if err != nil || m.resent != 1 {
+		t.Fatalf("%d requests for all documents, want 1: %v", m.resent, err)
 	}
 	for i, r := range results {
 		if sent := r.Envelope != nil && r.Envelope.Type == "gap"; sent != (i < 2) {

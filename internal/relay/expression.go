@@ -23,7 +23,7 @@ var eventEnv = sync.OnceValue(func() *expr.Env {
 		"event_version": cel.IntType, "timestamp": cel.TimestampType, "key": cel.DynType, "data": cel.DynType, "metadata": cel.DynType,
 		"recovered": cel.BoolType,
 	}
-	for _, name := range []string{"event_id", "event_type", "source", "subject", "correlation_id", "causation_id", "aggregate_type", "aggregate_id"} {
+	for _, name := range []string{"event_id", "event_type", "source", "subject", "correlation_id", "causation_id", "traceparent", "aggregate_type", "aggregate_id"} {
 		declared[name] = cel.StringType
 	}
 	return expr.NewEnv(expr.Config{Variables: declared})
@@ -140,6 +140,8 @@ func (v *variables) ResolveName(name string) (any, bool) {
 		return e.CorrelationID, true
 	case "causation_id":
 		return e.CausationID, true
+	case "traceparent":
+		return e.TraceParent, true
 	case "recovered":
 		return e.Recovered, true
 	case "aggregate_type":

@@ -205,7 +205,7 @@ func (l *Ledger) Documents(ctx context.Context, ids []string) (found map[string]
 			return nil, err
 		}
 	}
-	rows, err := c.pool.Query(ctx, `SELECT id, (SELECT _doc FROM `+c.table(live.table)+` WHERE _id = id) FROM unnest($1::text[]) AS id`, ids)
+	rows, err := c.pool.Query(ctx, `SELECT id, (SELECT _doc FROM `+c.table(live.table)+` WHERE _id = asked.id) FROM unnest($1::text[]) AS asked (id)`, ids)
 	if err == nil {
 		var id string
 		var body []byte

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -56,6 +57,7 @@ func newDeployment(t *testing.T) *deployment {
 	must(t, err)
 	d.database.Exec("CREATE TABLE notes (id int PRIMARY KEY)",
 		"CREATE TABLE labels (id int PRIMARY KEY, name text)", "INSERT INTO labels VALUES (1, 'written')")
+	must(t, os.WriteFile(filepath.Join(d.dir, "view.yaml"), []byte("{view: label, from: labels, fields: [name], postgres: {}}"), 0o600))
 	return d
 }
 
@@ -102,6 +104,7 @@ func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 			"url": secret(d.database.URL()), "slot": d.database.Name(), "publication": d.database.Name(),
 			"tables": []string{"public.notes", "public.labels", "lanternist.outbox"}, "schema_check": "500ms",
 		},
+		"postgres": object{"url": secret(d.database.URL())}, "views": []string{"view.yaml"},
 		"http": object{"listen": d.address}, "projectors": object{"backoff_max": "1s"}, "events": object{"consumers": consumers},
 	}, "", " ")
 	must(d.t, err)

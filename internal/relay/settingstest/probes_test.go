@@ -68,6 +68,9 @@ var commonProbes = []probe{
 	{"recovered", func(tr *trial) {
 		tr.consumer["types"], tr.consumer["recovered"], tr.want = object{"labels.*": nil}, true, []string{`"name":"written"`, `"name":"rewritten"`}
 	}},
+	{"view", func(tr *trial) {
+		tr.consumer, tr.want = object{"view": "label"}, []string{`"document":{"name":"rewritten"}`}
+	}},
 	{"to.topic", func(tr *trial) { tr.to["topic"], tr.read = tr.name+"-{data.region}", []string{tr.name + "-north"} }},
 	{"to.headers", func(tr *trial) {
 		tr.to["headers"] = object{"x-region": "in-{data.region}"}
