@@ -129,7 +129,7 @@ func (s *links) assignments(other cluster.Node) assignments {
 			continue
 		}
 		duty := roster.Duty(cluster.ViewDuty(v.Name))
-		run := p.destination(v, roster) == other.Name && p.isWith(duty, v.Name, other.Name)
+		run := p.destination(v, roster) == other.Name && p.isWith(roster, v.Name, other.Name)
 		a.Views = append(a.Views, assignment{viewVersion: versionOf(v), Run: run, Term: duty.Term})
 	}
 	return a

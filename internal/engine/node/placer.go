@@ -87,7 +87,7 @@ func (p *placer) Due(now engine.Snapshot) (due []schedule.Step) {
 			if to != "" && p.mayGive(v, roster, to) {
 				due = append(due, p.giveStep(v, versionOf(v).key(), to))
 			}
-		case to == "" || !p.isWith(roster.Duty(cluster.ViewDuty(name)), name, to):
+		case to == "" || !p.isWith(roster, name, to):
 			due = append(due, schedule.Step{Name: "take view " + name, Locks: []string{dutyLock(name)}, Run: func(ctx context.Context) error {
 				return p.take(ctx, name, to)
 			}})
@@ -134,9 +134,12 @@ func (p *placer) canHost(other cluster.Node) bool {
 	return p.isEligible(other) && other.Formats[formatViews] >= assignmentFormat
 }
 
-// isWith reports whether a node holds the duty of a view, or is about to take it.
-func (p *placer) isWith(d cluster.Duty, view, node string) bool {
-	return d.Node == node || d.Next == node && time.Since(p.lastMove(view).given) < 2*p.timeout
+// isWith reports whether a node holds the duty of a view, or is about to take it. An earlier process of the node does not
+// count, because the present one takes only a duty that the leader has released.
+func (p *placer) isWith(roster cluster.Roster, view, node string) bool {
+	d := roster.Duty(cluster.ViewDuty(view))
+	_, held := roster.Holder(d.Name)
+	return held && d.Node == node || d.Next == node && time.Since(p.lastMove(view).given) < 2*p.timeout
 }
 
 // mayGive reports whether a view that the leader runs can move to a node now.
