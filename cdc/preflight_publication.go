@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/base/tablename"
 )
 
 // publication checks that the publication sends all changes of all tables, or can be made to.
@@ -110,6 +112,9 @@ func (p *preflight) extraTables(ctx context.Context, found *publication) error {
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("read publication: %w", err)
+	}
+	if names = slices.DeleteFunc(names, tablename.IsLedger); len(names) == 0 {
+		return nil
 	}
 	p.warn("publication-extra", fmt.Sprintf("publication %s sends changes of tables that are not in the configuration: %s", p.cfg.Publication, strings.Join(names, ", ")),
 		"-- put them into source.tables, or take them out of the publication to save the traffic")

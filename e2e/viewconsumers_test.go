@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -71,7 +72,7 @@ func TestLifeOfViewConsumer(t *testing.T) {
 		`{view: jobs, queue: {}}`:                              "there is no view jobs",
 		`{view: job, from: now, queue: {}}`:                    "remove from",
 		`{view: job, queue: {key: data.document.note}}`:        "use data.id",
-		`{view: job, when: data.document.not == 1, queue: {}}`: "which the view does not have",
+		`{view: job, when: data.document.not == 1, queue: {}}`: "reads data.document.not,",
 	} {
 		in.configure(text, consumer, wrong)
 		if code, out, errs := in.run("check"); code == 0 || !strings.Contains(out+errs, want) {
@@ -228,7 +229,7 @@ func TestWholeHistoryOfEventStore(t *testing.T) {
 	const streams, appendAll = 35, `INSERT INTO lanternist.events (stream, version, event_id, type, data, recorded_at)
 		SELECT 'account-' || s, v, gen_random_uuid(), 'paid', to_jsonb(v), '2020-02-03 04:05:06Z' FROM generate_series(0, 34) s, generate_series(%d, %d) v ORDER BY v`
 	in.database.Exec(fmt.Sprintf(appendAll, 1, 30))
-	in.start().ready()
+	d := in.start()
 	events := takeEvents(t, c.Queue("work"), 1)
 	in.database.Exec(fmt.Sprintf(appendAll, 31, 32))
 	worker := &streamCopy{t: t, last: map[string]int{}}
@@ -239,7 +240,8 @@ func TestWholeHistoryOfEventStore(t *testing.T) {
 		t.Errorf("the first event is %+v", e)
 	}
 
-	in.configure(in.configuration(), "work:", `hook: {from: beginning, types: [paid], to: {webhook: "`+receiver.URL+`", mode: binary}}, work:`)
+	text := in.configuration()
+	in.configure(text, "work:", `hook: {from: beginning, types: [paid], to: {webhook: "`+receiver.URL+`", mode: binary}}, work:`)
 	in.want(t, 0, "", "apply", "--wait")
 	for s := 1; s < streams; s++ {
 		hook.await(fmt.Sprint("account-", s), 32)
@@ -249,4 +251,20 @@ func TestWholeHistoryOfEventStore(t *testing.T) {
 	hook.mu.Unlock()
 	in.want(t, 0, "", "deadletters", "redrive", "--projector", "relay.hook")
 	hook.await("account-0", 32)
+
+	// After this recovery the journal has all events, but the old ones last.
+	d.stop()
+	in.awaitTrue(conn, "SELECT NOT active FROM pg_replication_slots WHERE slot_name = $1", in.slot)
+	in.database.Exec("SELECT pg_drop_replication_slot('" + in.slot + "')")
+	check(t, os.RemoveAll(in.dir+"/data/mirror"))
+	in.write("lanternist.yaml", []byte(text))
+	awaitLog(t, in.start(), "recovery ended")
+	in.configure(text, "work:", "late:")
+	in.want(t, 0, "", "apply", "--wait")
+	clear(worker.last)
+	for _, e := range takeEvents(t, c.Queue("late"), 2*32*streams) {
+		if e.Type == "paid" && worker.last[e.Subject] < 32 {
+			worker.apply(e.Subject, e.Data)
+		}
+	}
 }

@@ -175,7 +175,12 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
 		d.log.Error("callers with claims from a view get 503", "error", err)
 	}
-	unknown := CheckOverrides(now.waiting().withoutSettings(d.cfg), now.wantedViews())
+	settings := now.waiting().withoutSettings(d.cfg)
+	lacking, ofRules := events.CheckConsumedViews(settings, now.wantedViews())
+	if len(ofRules) > 0 {
+		d.log.Error("consumers do not fit their views", "error", ofRules)
+	}
+	unknown := checkNamedProjectors(settings, now.wantedViews(), lacking)
 	if unknown != nil && d.stored { // the files may have views that are not applied yet
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)
 		unknown = nil

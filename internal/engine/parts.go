@@ -96,6 +96,12 @@ func checkCompiled(c *config.Config, names sinks.Names, versions privacy.Version
 
 // CheckOverrides refuses settings for projectors and views that do not exist, and consumers that do not fit their views.
 func CheckOverrides(c *config.Config, compiled []*views.View) error {
+	unknown, ofRules := events.CheckConsumedViews(c, compiled)
+	return checkNamedProjectors(c, compiled, append(unknown, ofRules...))
+}
+
+// checkNamedProjectors refuses settings for projectors and views that do not exist, together with other problems.
+func checkNamedProjectors(c *config.Config, compiled []*views.View, others config.Problems) error {
 	names := serviceProjectors(c)
 	for _, v := range compiled {
 		for _, sink := range sinks.Configured(c).Of(v) {
@@ -106,7 +112,7 @@ func CheckOverrides(c *config.Config, compiled []*views.View) error {
 	for i := range unknown {
 		unknown[i].Text += " (if it was removed, remove this entry too)"
 	}
-	if unknown = append(unknown, events.CheckConsumedViews(c, compiled)...); len(unknown) > 0 {
+	if unknown = append(unknown, others...); len(unknown) > 0 {
 		return unknown
 	}
 	return nil

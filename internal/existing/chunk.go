@@ -77,6 +77,8 @@ func (s *Sender) loaded(t Table) (at pglogrepl.LSN, obstacle string) {
 		return 0, t.Problem
 	case len(t.Schema.Key) == 0:
 		return 0, "the table has no primary key"
+	case t.HasEvents && s.parts.Mirror.Doubt(t.Schema.OID).Open:
+		return 0, "the table is being compared with the source"
 	}
 	complete := s.parts.Mirror.Loaded(t.Schema.OID) // false before the rows of a dropped table are gone
 	state, _, err := s.parts.Mirror.LoadState(t.Schema.OID)

@@ -56,10 +56,13 @@ func (s *Sender) toHistory(ctx context.Context, chunk *stream.Chunk, c cursor, a
 	if err != nil {
 		return err
 	}
+	if c.LoadedAt > last { // a recovery may have sent the loaded rows again, which gives them its positions
+		last = max(c.LoadedAt, s.parts.Mirror.Doubt(c.OID).Ended.LSN)
+	}
 	all, number := chunk.Rows, c.Rows-int64(len(chunk.Rows))
 	chunk.At, chunk.Leads, chunk.Rows = after, true, all[:0]
 	for _, ev := range all {
-		if number++; ev.Transaction.CommitLSN > max(last, c.LoadedAt) {
+		if number++; ev.Transaction.CommitLSN > last {
 			continue
 		}
 		var recorded pgtype.Timestamptz

@@ -1,18 +1,12 @@
 package relay
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"strings"
-
-	"cel.dev/cel-go/common/ast"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Translator makes envelopes of the journal's events: a *domain.Translator, or the *documents.Feed of a view.
@@ -73,38 +67,4 @@ func changeOfDocument(ev *event.Event, e *event.Envelope) Change {
 func (r *Route) Split() (selects func(*event.Envelope) (bool, error), rest *Route) {
 	return func(e *event.Envelope) (bool, error) { return r.selects(&variables{envelope: e}) },
 		&Route{key: r.key, headers: r.headers, topic: r.topic}
-}
-
-// CheckForView refuses rules that cannot work for the events of a view. fields are those at the top of its documents.
-func (r Rules) CheckForView(fields []string) (problems []string) {
-	for setting, program := range r.programs() {
-		ast.PostOrderVisit(program.Tree(), ast.NewExprVisitor(func(e ast.Expr) {
-			if e.Kind() != ast.SelectKind || e.AsSelect().IsTestOnly() {
-				return
-			}
-			name, of := e.AsSelect().FieldName(), e.AsSelect().Operand()
-			switch {
-			case isDocument(e) && (setting == "key" || setting == "topic"):
-				problems = append(problems, setting+" reads data.document, which a removal does not have; use data.id")
-			case of.AsIdent() == "data" && !slices.Contains([]string{"id", "version", "document"}, name):
-				problems = append(problems, fmt.Sprintf("%s reads data.%s; the fields of a document are below data.document", setting, name))
-			case isDocument(of) && !slices.Contains(fields, name) && !testsMember(program.Tree(), name):
-				problems = append(problems, fmt.Sprintf("%s reads the field %q, which the view does not have%s", setting, name,
-					cmp.Or(suggest.Hint(name, fields), "; correct the name, or test it with has()")))
-			}
-		}))
-	}
-	return slices.Compact(problems)
-}
-
-func isDocument(e ast.Expr) bool {
-	return e.Kind() == ast.SelectKind && e.AsSelect().FieldName() == "document" && e.AsSelect().Operand().AsIdent() == "data"
-}
-
-// testsMember reports whether an expression calls has for a member with a name.
-func testsMember(tree ast.Expr, name string) (found bool) {
-	ast.PostOrderVisit(tree, ast.NewExprVisitor(func(e ast.Expr) {
-		found = found || e.Kind() == ast.SelectKind && e.AsSelect().IsTestOnly() && e.AsSelect().FieldName() == name
-	}))
-	return found
 }

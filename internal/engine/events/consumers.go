@@ -32,11 +32,7 @@ func ConsumerKind() kind.Kind {
 	return kind.Kind{
 		Names: func(cfg *config.Config) []string { return slices.Concat(relayNames(cfg), queueNames(cfg)) },
 		Check: func(ctx context.Context, cfg *config.Config) []kind.Problem {
-			problems := slices.Concat(checkRelays(ctx, cfg), checkQueues(cfg))
-			if err := checkSinkOfViews(ctx, cfg); err != nil {
-				problems = append(problems, kind.Problem{Where: "consumers", What: err.Error()})
-			}
-			return problems
+			return slices.Concat(checkRelays(ctx, cfg), checkQueues(cfg), checkLedgers(ctx, cfg))
 		},
 		Adopt:    func(running, next *config.Config) { running.Events.Consumers = next.Events.Consumers },
 		Describe: describeConsumers,

@@ -70,6 +70,9 @@ func (ls *ledgers) run(ctx context.Context) {
 	known := map[string]*row.Schema{} // ledgers that may exist, by their names in the form of cdc.Config.Tables
 	for ctx.Err() == nil {
 		pause, wanted := ledgerTick, ls.wanted()
+		if len(wanted) == 0 {
+			pause *= 10
+		}
 		for _, l := range wanted {
 			if known[captureName(l.name)] = l.name; l.advance(ctx) {
 				pause = 0

@@ -5,18 +5,25 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
-// CheckConsumedViews returns the problems that consumers have with their views.
-func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems config.Problems) {
+// CheckConsumedViews returns the problems that consumers have with their views. A migration or a rollback can cause those
+// of their rules.
+func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, ofRules config.Problems) {
 	var names []string
 	for _, v := range compiled {
 		names = append(names, v.Name())
@@ -32,16 +39,12 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems co
 		case !slices.Contains(sinks.Configured(cfg).Of(compiled[i]), sinks.Postgres):
 			problems = append(problems, cfg.Problem(at+".view", "documents are sent from Postgres; add postgres: {} to view "+c.View))
 		default:
-			var fields []string
-			for _, f := range compiled[i].Fields() {
-				fields = append(fields, f.Name)
-			}
-			for _, problem := range consumerRules(&c).CheckForView(fields) {
-				problems = append(problems, cfg.Problem(at, problem))
+			for _, problem := range consumerRules(&c).CheckForView(compiled[i].Fields()) {
+				ofRules = append(ofRules, cfg.Problem(at, problem))
 			}
 		}
 	}
-	return problems
+	return problems, ofRules
 }
 
 // checkSinkOfViews returns an error if a consumer has a view, and the source cannot see changes of the Postgres sink. A
@@ -57,6 +60,29 @@ func checkSinkOfViews(ctx context.Context, cfg *config.Config) error {
 		break
 	}
 	return nil
+}
+
+// checkLedgers warns of each ledger that waits for an administrator.
+func checkLedgers(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
+	if err := checkSinkOfViews(ctx, cfg); err != nil {
+		return []kind.Problem{{Where: "consumers", What: err.Error()}}
+	}
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	for _, view := range ConsumedViews(cfg) {
+		if cfg.Postgres == nil {
+			break
+		}
+		name := captureName(&row.Schema{Namespace: cfg.Postgres.Schema, Name: postgres.LedgerName(view)})
+		// After an error, the ledger does not exist yet, or the check of the source reports it.
+		if change, err := cdc.PlanPublication(ctx, capture.SourceConfig(cfg), []string{name}, nil); err == nil && len(change.SQL) > 0 && change.Refused != "" {
+			problems = append(problems, kind.Problem{
+				Where: "consumers", What: "the consumers of view " + view + " wait until its ledger is published: " + change.Refused,
+				Fix: strings.Join(change.SQL, "\n"), Warning: true,
+			})
+		}
+	}
+	return problems
 }
 
 // ledgerOf returns the ledger of a consumer's view, or nil if it has none.
