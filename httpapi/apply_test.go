@@ -24,7 +24,7 @@ func (c *endlessChanges) Prepare(_ context.Context, o plan.Options) (*Change, er
 		return nil, &RefusedError{Problems: []string{"no such column"}}
 	}
 	return &Change{Plan: plan.New(c.Deployed(), c.Deployed(), o), Run: func(ctx context.Context, steps func([]Step)) error {
-		steps([]Step{{Subject: "orders.search", State: StepRunning, Retrying: "ambiguous"}})
+		steps([]Step{{Action: plan.Add, Kind: "projector", Subject: "orders.search", State: StepRunning, Retrying: "ambiguous"}})
 		c.options <- o
 		<-ctx.Done()
 		c.causes <- context.Cause(ctx)

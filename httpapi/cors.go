@@ -18,7 +18,7 @@ const anyOrigin = "*"
 
 // Headers that browsers let pages of other origins send and read only if the server says so.
 var (
-	corsRequestHeaders  = []string{"Authorization", "Content-Type", "Accept", "If-None-Match", "Last-Event-ID"}
+	corsRequestHeaders  = []string{"Authorization", "Content-Type", "Accept", "If-None-Match", "Last-Event-ID", "Traceparent", "Tracestate"}
 	corsResponseHeaders = []string{
 		"ETag", "Location", "Retry-After", "Lanternist-Position", "Lanternist-Offset", "Lanternist-Staleness-Ms", "Lanternist-As-Of", "Lanternist-Version", "Lanternist-Next",
 		"Lanternist-Read-From", "Lanternist-Outdated",

@@ -99,7 +99,7 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 }
 
 // capturedLedgers returns the names of the captured ledgers that the source has, also if a restore has replaced them.
-func (s *Source) capturedLedgers(ctx context.Context) ([]string, error) {
+func capturedLedgers(ctx context.Context, s *Source) ([]string, error) {
 	since, err := ingest.CapturedSince(ctx, s.stores.Control)
 	names := cdc.TableNames(newestByName(s.stores.Registry.Tables(), func(t *row.Schema) bool {
 		_, captured := since[t.OID]

@@ -53,7 +53,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return err
 	}
-	ledgers, err := s.capturedLedgers(ctx)
+	ledgers, err := capturedLedgers(ctx, s)
 	if err != nil {
 		return err
 	}
