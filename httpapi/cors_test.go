@@ -108,7 +108,7 @@ func TestPagesMayUseEveryMethodAndHeader(t *testing.T) {
 				if p.In != "header" {
 					continue
 				}
-				if sent++; !slices.Contains(corsRequestHeaders, p.Name) {
+				if sent++; !slices.ContainsFunc(corsRequestHeaders, func(name string) bool { return strings.EqualFold(name, p.Name) }) {
 					t.Errorf("%s: pages may not send %s", path, p.Name)
 				}
 			}
