@@ -46,10 +46,11 @@ func (ls *ledgers) of(view string) *viewLedger {
 
 // wanted returns the ledgers of the configured consumers.
 func (ls *ledgers) wanted() (all []*viewLedger) {
-	for _, c := range cmp.Or(ls.State().ConfigInForce(), ls.Config).Events.Consumers {
-		if c.View != "" && ls.Sinks.Postgres() != nil && !slices.Contains(all, ls.of(c.View)) {
-			all = append(all, ls.of(c.View))
-		}
+	if ls.Sinks.Postgres() == nil {
+		return nil
+	}
+	for _, view := range ConsumedViews(cmp.Or(ls.State().ConfigInForce(), ls.Config)) {
+		all = append(all, ls.of(view))
 	}
 	return all
 }
@@ -79,7 +80,7 @@ func (ls *ledgers) run(ctx context.Context) {
 			}
 		}
 		if time.Since(swept) >= ledgerCheck {
-			if err := ls.sweep(ctx, known, wanted); err != nil && ctx.Err() == nil {
+			if err := ls.sweep(ctx, known); err != nil && ctx.Err() == nil {
 				ls.Logger.Warn("unused ledger not removed, trying again", "error", err)
 			}
 			swept = time.Now()
@@ -92,9 +93,10 @@ func (ls *ledgers) run(ctx context.Context) {
 
 func captureName(table *row.Schema) string { return cdc.TableNames([]*row.Schema{table})[0] }
 
-// sweep removes the ledgers that no consumer needs. One that is removed and has kept its backlog still does.
-func (ls *ledgers) sweep(ctx context.Context, known map[string]*row.Schema, wanted []*viewLedger) error {
+// sweep removes the ledgers that no consumer needs. A removed consumer needs its ledger while its backlog is kept.
+func (ls *ledgers) sweep(ctx context.Context, known map[string]*row.Schema) error {
 	now, captured := ls.State(), map[string]bool{}
+	wanted := ls.wanted() // read after the state, so that it includes every consumer that is open there
 	for _, s := range now.CapturedTables() {
 		if tablename.IsLedger(s.Name) {
 			known[captureName(s)], captured[captureName(s)] = s, true
