@@ -63,7 +63,7 @@ func measureSent(ctx context.Context, r *round) (samples []sample, err error) {
 type sending struct {
 	*daemon
 	what     subject
-	consumer string // its settings besides the view; "" if there is none
+	consumer string // YAML for the consumer's target; "" runs the daemon without a consumer
 	rows     int
 	received *sync.Map
 }

@@ -32,7 +32,7 @@ func (r ownTables) Release(ctx context.Context, name string) error {
 	}
 	return r.change(ctx, func(ctx context.Context) error {
 		err := r.tables.Remove(ctx, []string{name})
-		if _, published := errors.AsType[*cdc.PublicationError](err); err != nil && !published { // dropping the table ends that
+		if _, published := errors.AsType[*cdc.PublicationError](err); err != nil && !published { // DROP TABLE unpublishes it later
 			return err
 		}
 		return r.recorder.recordAndUpdate(ctx, func(next *state) {

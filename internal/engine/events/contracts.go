@@ -99,7 +99,7 @@ func DocumentTypes(cfg *config.Config, compiled []*views.View) (all []listing.En
 func NewConsumers(cfg *config.Config, registry *contracts.Registry) (*consumers.Set, error) {
 	configs := map[string]consumers.Config{}
 	for name, c := range cfg.Events.Consumers {
-		if c.View != "" { // so its key reads no other events from the API
+		if c.View != "" { // without types, the consumer's key could read all events from the API
 			c.Types = map[string]int{c.View + documents.Stored: 0, c.View + documents.Removed: 0}
 		}
 		configs[name] = consumers.Config{Types: c.Types, Mode: consumers.Mode(c.Mode)}

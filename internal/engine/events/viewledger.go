@@ -78,7 +78,7 @@ func (l *viewLedger) Recorded(ctx context.Context, atLeast event.Offset, ids []s
 		return nil, documents.ErrNotReady
 	}
 	snapshot, err := m.Snapshot(ctx)
-	if err != nil { // only the end of ctx
+	if err != nil { // Snapshot fails only when ctx ends
 		return nil, documents.ErrNotReady
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
