@@ -12,12 +12,14 @@ faults: ## cause every fault at full size, and write the results to build/faults
 		$(MAKE) --no-print-directory faults-race || failed=1; \
 		$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md && exit $$failed
 
+faults-random: SIZE = full
 faults-random: e2e-binary ## cause faults at random for FOR, under traffic, and judge everything
-	LANTERNIST_SIZE=full LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
+	LANTERNIST_SIZE=$(SIZE) LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
 		$(GO) test -count=1 -timeout 0 -v -run '^TestFaultRandom$$' ./e2e
 
-faults-race: ## faults-random on a daemon with the race detector
-	$(WITH_RACE) faults-random
+# With the race detector and full traffic, the daemon falls minutes behind on two processors, and answers almost no read.
+faults-race: ## faults-random with less traffic, on a daemon with the race detector
+	$(WITH_RACE) faults-random SIZE=
 
 # The comment of TestMigrations in e2e/migrations_test.go describes the variables. AT_ONCE sequences run in parallel.
 migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrations from SEED, with steps of KINDS
