@@ -38,14 +38,15 @@ func (t *Translator) misses(table string, wants func(string) bool) bool {
 		}
 	}
 	for _, rules := range t.rules {
-		if slices.ContainsFunc(rules, func(r *Rule) bool { return r.readsTable(table) && wants(r.Event) }) {
+		if slices.ContainsFunc(rules, func(r *Rule) bool { return r.Reads(table) && wants(r.Event) }) {
 			return true
 		}
 	}
 	return false
 }
 
-func (r *Rule) readsTable(table string) bool {
+// Reads reports whether the rule reads rows of the table with a qualified name.
+func (r *Rule) Reads(table string) bool {
 	for _, w := range r.with {
 		if w.table == table {
 			return true

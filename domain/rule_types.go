@@ -68,7 +68,7 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 			}
 			value := c.value(r)
 			if value.Kind == row.Unchanged {
-				return nil, fmt.Errorf("column %s is not known: the row changed before its table was loaded", member)
+				return nil, fmt.Errorf("column %s is not known: the row changed before its table was loaded, or while the column was unused", member)
 			}
 			return celrow.Value(&c.typ, value)
 		},
@@ -127,6 +127,9 @@ func (v tableVersions) column(name string) *placedColumn {
 	case row.Present: // it was renamed since
 		return &placedColumn{typ: v.then.Columns[place].Type, at: place}
 	case row.NotYet:
+		if c.Switches > 0 {
+			return &placedColumn{typ: c.Type, at: -1, otherwise: row.Value{Kind: row.Unchanged}}
+		}
 		return &placedColumn{typ: c.Type, at: -1, otherwise: c.Default()}
 	}
 	return nil
@@ -138,6 +141,8 @@ func (c *placedColumn) value(r *rowValue) row.Value {
 		return c.otherwise
 	case c.at >= len(r.values):
 		return row.Value{Kind: row.Null} // it is older than the column
+	case r.schema.Columns[c.at].Unused():
+		return row.Value{Kind: row.Unchanged}
 	case !r.complete && r.values[c.at].Kind == row.Null:
 		return row.Value{Kind: row.Unchanged} // only the replica identity is known
 	}

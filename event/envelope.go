@@ -92,7 +92,7 @@ func AppendEnvelope(dst []byte, e *Event, source Source) []byte {
 // out: it is not null. If only the replica identity of the row before is known, "before" has those columns only, and
 // "before_complete" is false. "changed" lists the columns that an update changed; it is null when that is not known,
 // and in all other events. Data of a message is {"prefix", "content"}, or {"prefix", "content_base64"} when the content
-// is not UTF-8; of a gap: see GapInfo.
+// is not UTF-8; of a gap: see GapInfo. "omitted" lists the columns that a row lacks because they were unused.
 func (e *Event) Envelope(source Source) Envelope {
 	envelope := Envelope{
 		ID: string(e.AppendID(make([]byte, 0, 64), source)), Type: e.Type(), Version: e.version(), Subject: string(e.AppendSubject(make([]byte, 0, 64))),
@@ -148,28 +148,31 @@ func (e *Event) appendData(dst []byte) []byte {
 	dst = strconv.AppendBool(dst, e.Before != nil && e.BeforeComplete)
 	dst = append(dst, `,"changed":`...)
 	dst = e.appendChanged(dst)
-	return append(e.appendErased(dst), '}')
+	if e.Before.HasErased() || e.After.HasErased() { // such values are null
+		dst = e.appendNames(dst, `,"erased":[`, func(i int) bool { return e.hasValue(i, row.Erased) })
+	}
+	dst = e.appendNames(dst, `,"omitted":[`, func(i int) bool {
+		c := &e.Schema.Columns[i]
+		return c.Unused() || c.Switches > 0 && e.hasValue(i, row.Unchanged)
+	})
+	return append(dst, '}')
 }
 
-// appendErased appends the names of the columns that have an erased value, as a member, if there are any. The values
-// are null.
-func (e *Event) appendErased(dst []byte) []byte {
-	if !e.Before.HasErased() && !e.After.HasErased() {
-		return dst
-	}
-	dst = append(dst, `,"erased":[`...)
-	first := true
+// hasValue reports whether a column has a kind of value before or after the change.
+func (e *Event) hasValue(column int, kind row.Kind) bool {
+	return e.Before.Column(column).Kind == kind || e.After.Column(column).Kind == kind
+}
+
+// appendNames appends the beginning of a member and the names of the selected columns, if there are any.
+func (e *Event) appendNames(dst []byte, begin string, selects func(column int) bool) []byte {
+	end := ""
 	for i := range e.Schema.Columns {
-		if e.Before.Column(i).Kind != row.Erased && e.After.Column(i).Kind != row.Erased {
-			continue
+		if selects(i) {
+			dst = row.AppendJSONString(append(dst, begin...), []byte(e.Schema.Columns[i].Name))
+			begin, end = ",", "]"
 		}
-		if !first {
-			dst = append(dst, ',')
-		}
-		first = false
-		dst = row.AppendJSONString(dst, []byte(e.Schema.Columns[i].Name))
 	}
-	return append(dst, ']')
+	return append(dst, end...)
 }
 
 // appendMessage appends the data of a logical message.
@@ -200,7 +203,7 @@ func appendRow(dst []byte, s *row.Schema, r row.Row, complete bool) []byte {
 		if i < len(values) {
 			v = values[i]
 		}
-		if v.Kind == row.Unchanged || v.Kind == row.Null && !complete {
+		if v.Kind == row.Unchanged || v.Kind == row.Null && !complete || s.Columns[i].Unused() {
 			continue
 		}
 		if !first {
@@ -260,6 +263,9 @@ func (e *Event) Changed() (names []string, known bool) {
 		// An unchanged value is the one that is there already, known or not.
 		if after[i].Kind == row.Unchanged || before[i].Kind == after[i].Kind && bytes.Equal(before[i].Text, after[i].Text) {
 			continue
+		}
+		if before[i].Kind == row.Unchanged && e.Schema.Columns[i].Switches > 0 {
+			return nil, false
 		}
 		names = append(names, e.Schema.Columns[i].Name)
 	}

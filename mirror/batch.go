@@ -196,7 +196,7 @@ func (b *Batch) update(s *stage, p *plan, ev *event.Event) error {
 	if !found && s.doubted && rec.row.HasUnchanged() {
 		return nil // the comparison brings the row
 	}
-	if rec.row.HasUnchanged() && !sabotage.Off(sabotage.UnknownValue) {
+	if (hasUnknown(p.schema, rec.row) || !found && rec.row.HasUnchanged()) && !sabotage.Off(sabotage.UnknownValue) {
 		return fmt.Errorf("%w: row %s; the table must be loaded again", ErrUnknownValue, printKey(newKey))
 	}
 	switch {

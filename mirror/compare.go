@@ -190,6 +190,9 @@ func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
 func isUnreadable(from, to *row.Schema) bool {
 	return slices.ContainsFunc(to.Columns, func(c row.Column) bool {
 		at, presence := from.Place(&c)
+		if c.Unused() && from.Width != 0 {
+			return at >= 0 && !from.Columns[at].Unused() // the value is to be removed
+		}
 		if presence != row.Present || from.Width == 0 && to.Width != 0 {
 			return presence != row.NotYet
 		}
@@ -204,8 +207,10 @@ func mappingByName(from, named, to *row.Schema) mapping {
 	mp := make(mapping, len(to.Columns))
 	for i := range to.Columns {
 		mp[i] = origin{at: -1, missing: row.Value{Kind: row.Null}}
-		if at := named.Column(to.Columns[i].Name); at >= 0 {
-			mp[i] = originOf(&named.Columns[at], from)
+		if at := named.Column(to.Columns[i].Name); at >= 0 && !to.Columns[i].Unused() {
+			if mp[i] = originOf(&named.Columns[at], from); !from.Keeps(&named.Columns[at]) {
+				mp[i] = origin{at: -1, missing: row.Value{Kind: row.Unchanged}}
+			}
 		}
 	}
 	return mp

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/row"
 )
 
 // Doubt describes whether the rows of a table may differ from the source's, because they changed without events. Only
@@ -33,10 +34,13 @@ type Doubt struct {
 	// Skip is a position after the migration, if the table is loaded again for it. The load ignores earlier changes. They
 	// may have another key, or bring rows that were removed without an event.
 	Skip pglogrepl.LSN `json:"skip,omitempty"`
-	// Moved has the names that another column has taken, each with the number of its former column.
+	// Moved has the names that another column has taken, each with the number of its former column. That is 0 for a
+	// column that was unused.
 	Moved map[string]int16 `json:"moved,omitempty"`
 	// Past has Why, Columns, Right, Moved and Ended of the doubts that have ended after a gap, the oldest first.
 	Past []Doubt `json:"past,omitempty"`
+
+	stored *row.Schema // see SetStored; may be nil
 }
 
 // pastDoubts limits Doubt.Past. Beyond it, the oldest two are merged.
@@ -53,8 +57,10 @@ const (
 // Doubt returns the doubt about a table. It does not block. It changes just before the Progress that has the change,
 // so call it after Progress or Snapshot, and compare their position with Ended.
 func (m *Mirror) Doubt(oid uint32) Doubt {
+	stored, _ := m.stored.Load(oid) // first, because it is set after the doubt has begun
 	value, _ := m.doubts.Load(oid)
 	d, _ := value.(Doubt)
+	d.stored, _ = stored.(*row.Schema)
 	return d
 }
 

@@ -38,7 +38,14 @@ func newMapping(from, to *row.Schema) mapping {
 	m := make(mapping, len(to.Columns))
 	same := len(from.Columns) == len(to.Columns)
 	for i := range to.Columns {
-		m[i] = originOf(&to.Columns[i], from)
+		switch c := &to.Columns[i]; {
+		case c.Unused():
+			m[i] = origin{at: -1, missing: row.Value{Kind: row.Null}}
+		case !from.Keeps(c):
+			m[i] = origin{at: -1, missing: row.Value{Kind: row.Unchanged}}
+		default:
+			m[i] = originOf(c, from)
+		}
 		same = same && m[i].at == i
 	}
 	if same {

@@ -49,6 +49,7 @@ type Mirror struct {
 
 	summaries summaries
 
+	stored sync.Map // the arguments of SetStored, by OID
 	doubts sync.Map // Doubt by OID; written under writer
 
 	loads Loads // guarded by writer; nil if no other mirror has the same loads

@@ -137,7 +137,7 @@ func (p *Past) Undo(ev *event.Event) error {
 		t.unknown = fmt.Errorf("%w: %s was truncated by the transaction that committed at %s, and the event does not have the deleted rows",
 			ErrNotKnown, t.name, ev.Transaction.CommitLSN)
 		return nil
-	case ev.Op != event.Insert && (!ev.BeforeComplete || ev.Before.HasUnchanged()), ev.Op != event.Delete && ev.After.HasUnchanged():
+	case ev.Op != event.Insert && (!ev.BeforeComplete || hasUnknown(ev.Schema, ev.Before)), ev.Op != event.Delete && hasUnknown(ev.Schema, ev.After):
 		t.unknown = fmt.Errorf("%w: a row of %s was changed by the transaction that committed at %s before the table was loaded",
 			ErrNotKnown, t.name, ev.Transaction.CommitLSN)
 		return nil

@@ -23,6 +23,17 @@ func (r Rules) Columns(s *row.Schema, versions Versions) (names []string) {
 	return slices.Compact(names)
 }
 
+// IDColumns returns the names of the columns that name subjects in one version of a table. It follows renames.
+func (r Rules) IDColumns(s *row.Schema, versions Versions) (names []string) {
+	for kind := range r {
+		t, _ := r.of(kind, s, versions)
+		if i := place(s, t.ID, versions); i >= 0 {
+			names = append(names, s.Columns[i].Name)
+		}
+	}
+	return names
+}
+
 // replacedColumns returns the places of further columns that may have had a personal name of t in an earlier definition.
 // They stay personal, unless they are in the key or the rules now name them in another way.
 func (r Rules) replacedColumns(t entry, s *row.Schema, versions Versions) (places []int) {

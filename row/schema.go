@@ -91,6 +91,8 @@ type Column struct {
 	// Missing is the value that rows have which were written before the column was added, in text form
 	// (pg_attribute.attmissingval); nil: null.
 	Missing *string `json:"missing,omitempty"`
+	// Switches counts how often the storage of the column has ended or begun again; see Unused. The registry sets it.
+	Switches int `json:"switches,omitempty"`
 }
 
 // Schema is one version of a table's definition. It is immutable once shared.

@@ -13,6 +13,7 @@ import (
 const (
 	schemaFormat = 2
 	localeFormat = 3 // a type has a Casing or a Shift
+	unusedFormat = 4 // a column has Switches
 )
 
 // plainSchema is Schema without its methods.
@@ -27,6 +28,8 @@ type storedSchema struct {
 func (s *Schema) MarshalJSON() ([]byte, error) {
 	stored := storedSchema{plainSchema: plainSchema(*s)}
 	switch {
+	case slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Switches > 0 }):
+		stored.Format = unusedFormat
 	case s.Incomplete:
 	case slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Type.Element().Casing != "" || c.Type.Element().Shift != 0 }):
 		stored.Format = localeFormat
@@ -39,7 +42,7 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON reads a definition in any format up to the present one, and sets Incomplete.
 func (s *Schema) UnmarshalJSON(text []byte) error {
 	var stored storedSchema
-	if err := jsonrecord.Decode(text, localeFormat, &stored); err != nil {
+	if err := jsonrecord.Decode(text, unusedFormat, &stored); err != nil {
 		return fmt.Errorf("definition of a table: %w", err)
 	}
 	*s = Schema(stored.plainSchema)

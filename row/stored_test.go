@@ -16,6 +16,7 @@ func TestStoredDefinitionKeepsItsFormat(t *testing.T) {
 	for _, stored := range []string{
 		start + end + `}`, start + end + `,"format":2}`,
 		start + `,"casing":"ascii"` + end + `,"format":3}`, start + `,"shift":2` + end + `,"format":3}`,
+		start + `},"switches":1` + end[1:] + `,"format":4}`,
 	} {
 		var s row.Schema
 		if err := json.Unmarshal([]byte(stored), &s); err != nil {

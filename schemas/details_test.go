@@ -63,7 +63,7 @@ func TestIncompleteDefinitionGetsTheValuesOfOlderRows(t *testing.T) {
 
 func TestDefinitionOfANewerFormatIsRefused(t *testing.T) {
 	kv := store(t)
-	if err := kv.Put(t.Context(), "schemas/0000000001", []byte(`{"id":1,"format":4}`)); err != nil {
+	if err := kv.Put(t.Context(), "schemas/0000000001", []byte(`{"id":1,"format":5}`)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := schemas.Open(t.Context(), kv); err == nil {

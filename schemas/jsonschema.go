@@ -52,9 +52,13 @@ func dataOf(s *row.Schema, op event.Op) (document, error) {
 	default:
 		return nil, fmt.Errorf("%s has no JSON Schema: its content is not known", op)
 	}
+	properties := document{"before": before, "after": after, "before_complete": complete, "changed": changed}
+	if hasSwitches(s) {
+		properties["omitted"] = document{"type": "array", "items": document{"type": "string"}}
+	}
 	return document{
 		"type":                 "object",
-		"properties":           document{"before": before, "after": after, "before_complete": complete, "changed": changed},
+		"properties":           properties,
 		"required":             []string{"before", "after", "before_complete", "changed"},
 		"additionalProperties": false,
 	}, nil
@@ -67,6 +71,9 @@ func rowOf(s *row.Schema, required func(*row.Column) bool) document {
 	names := []string{}
 	for i := range s.Columns {
 		c := &s.Columns[i]
+		if c.Unused() {
+			continue
+		}
 		value := valueOf(&c.Type, !c.NotNull)
 		value["description"] = c.Type.Name
 		properties[c.Name] = value

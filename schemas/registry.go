@@ -55,6 +55,9 @@ type definitions struct {
 
 	renames []Rename
 
+	use     Use      // may be nil
+	storing sync.Map // caches a storage for each *row.Schema
+
 	ends       map[uint32][]eraEnd    // by OID and era
 	endsByName map[TableName][]eraEnd // by the last name of the table
 }
@@ -131,7 +134,7 @@ func (d *definitions) add(s *row.Schema) {
 // clone copies d so that adding to the copy does not change d.
 func (d *definitions) clone() *definitions {
 	c := &definitions{byID: slices.Clone(d.byID), tables: make(map[uint32][]*row.Schema, len(d.tables)+1), latest: maps.Clone(d.latest)}
-	c.renames, c.ends, c.endsByName = slices.Clip(d.renames), d.ends, d.endsByName
+	c.renames, c.ends, c.endsByName, c.use = slices.Clip(d.renames), d.ends, d.endsByName, d.use
 	for oid, list := range d.tables {
 		c.tables[oid] = slices.Clip(list)
 	}
@@ -154,7 +157,12 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.known.Load()
-	s = withMissing(s, known.current(s.OID))
+	return r.register(ctx, known.withSwitches(withMissing(s, known.current(s.OID)), false))
+}
+
+// register is Register for a complete definition. The caller holds mu.
+func (r *Registry) register(ctx context.Context, s *row.Schema) (*row.Schema, error) {
+	known := r.known.Load()
 	if r.follows {
 		return known.latestLike(s)
 	}
@@ -311,7 +319,7 @@ func withMissing(s *row.Schema, earlier []*row.Schema) *row.Schema {
 // dropped and added again is another one, if the numbers are known.
 func sameColumns(a, b []row.Column) bool {
 	return slices.EqualFunc(a, b, func(a, b row.Column) bool {
-		return a.Name == b.Name && a.NotNull == b.NotNull && sameType(&a.Type, &b.Type) &&
+		return a.Name == b.Name && a.NotNull == b.NotNull && a.Switches == b.Switches && sameType(&a.Type, &b.Type) &&
 			(a.Number == b.Number || a.Number == 0 || b.Number == 0)
 	})
 }

@@ -242,6 +242,8 @@ func (c *Composer) newInstance(o *object, rec mirror.Record, stays bool) (*insta
 	}
 	for i := range values {
 		switch {
+		case values[i].Kind == row.Unchanged && o.slots[i].column.Switches > 0:
+			return nil, notStored(o.slots[i].name, o.schema)
 		case values[i].Kind == row.Unchanged:
 			return nil, fmt.Errorf("%w: column %s of %s", ErrIncomplete, o.slots[i].name, o.schema.QualifiedName())
 		case values[i].Kind == row.Text && !stays:

@@ -72,8 +72,16 @@ func showsPath(fields []Field, path string) bool {
 	return slices.ContainsFunc(fields, func(f Field) bool { return f.Path == path || showsPath(f.Children, path) })
 }
 
-// InDoubt reports whether the doubt about a table is open, and concerns rows or columns that the view uses.
+// InDoubt reports whether the doubt about a table is open, and concerns rows or columns that the view uses. A column
+// that the mirror lacks is in doubt, too.
 func (v *View) InDoubt(oid uint32, d mirror.Doubt) bool {
+	for _, o := range v.byTable[oid] {
+		for i := range o.slots {
+			if c := &o.slots[i].column; c.Switches > 0 && d.Lacks(c) {
+				return true
+			}
+		}
+	}
 	return d.Open && len(v.byTable[oid]) > 0 &&
 		(len(d.Columns) == 0 || slices.ContainsFunc(d.Columns, func(number int16) bool { return v.UsesColumn(oid, number) }))
 }

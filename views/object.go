@@ -170,6 +170,10 @@ func (o *object) tableIn(latest map[uint32]*row.Schema) (now *row.Schema, known 
 // place finds a slot's column.
 func (l *layout) place(i int, s *slot) {
 	at, presence := l.schema.Locate(&s.column)
+	if presence != row.Dropped && !l.schema.Keeps(&s.column) {
+		l.missing[i], l.misfit = row.Value{Kind: row.Unchanged}, notStored(s.name, l.schema)
+		return
+	}
 	l.missing[i] = row.Value{Kind: row.Null}
 	for len(l.slots) <= at {
 		l.slots = append(l.slots, -1)
@@ -188,6 +192,11 @@ func (l *layout) place(i int, s *slot) {
 	case presence == row.Present && !sameKind(&s.typ, &l.schema.Columns[at].Type):
 		l.misfit = fmt.Errorf("%w: column %s of %s is %s, and was %s", ErrMisfit, s.name, l.schema.QualifiedName(), l.schema.Columns[at].Type.Name, s.typ.Name)
 	}
+}
+
+// notStored returns the error for a row from a time in which a column was unused.
+func notStored(column string, table *row.Schema) error {
+	return fmt.Errorf("%w: with source.columns: used, %s was stored without %s", ErrMisfit, table.QualifiedName(), column)
 }
 
 // sameKind reports whether values of two types are written as JSON in the same way.

@@ -3,6 +3,8 @@ package views
 import (
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // Uses returns the names of the tables that the view reads, as the definition has them, each once. In a view with
@@ -51,4 +53,17 @@ func eachJoinedTable(fields []*fieldDef, visit func(table word)) {
 		}
 		eachJoinedTable(f.join.fields, visit)
 	}
+}
+
+// EachColumn visits the columns that the view reads, some more than once. tenants is the view's pattern of schemas for a
+// table of a tenant, and otherwise "".
+func (v *View) EachColumn(visit func(tenants string, table *row.Schema, c *row.Column)) {
+	v.eachTable(func(tenant string, o *object) {
+		if tenant != "" {
+			tenant = v.def.schemas.like.text
+		}
+		for i := range o.slots {
+			visit(tenant, o.schema, &o.slots[i].column)
+		}
+	})
 }

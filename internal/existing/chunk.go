@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -79,6 +80,8 @@ func (s *Sender) loaded(t Table) (at pglogrepl.LSN, obstacle string) {
 		return 0, "the table has no primary key"
 	case t.HasEvents && s.parts.Mirror.Doubt(t.Schema.OID).Open:
 		return 0, "the table is being compared with the source"
+	case slices.ContainsFunc(t.Schema.Columns, func(c row.Column) bool { return s.parts.Mirror.Doubt(t.Schema.OID).Lacks(&c) }):
+		return 0, "columns that were unused are not loaded yet"
 	}
 	complete := s.parts.Mirror.Loaded(t.Schema.OID) // false before the rows of a dropped table are gone
 	state, _, err := s.parts.Mirror.LoadState(t.Schema.OID)

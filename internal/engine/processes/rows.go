@@ -87,6 +87,9 @@ func readColumn(snapshot *mirror.Snapshot, table *row.Schema, v *process.RowValu
 	if at, presence := record.Schema.Place(column); presence == row.Present {
 		value = record.Row.Column(at)
 	}
+	if !record.Schema.Keeps(column) || value.Kind == row.Unchanged {
+		return nil, fmt.Errorf("column %s of %s is not loaded yet", v.Column, v.Table)
+	}
 	if !value.IsText() {
 		return json.RawMessage("null"), nil
 	}
