@@ -47,7 +47,7 @@ func (r *Reader) newStreamed(conn *pgconn.PgConn, catalog *pgx.Conn) (*streamed,
 		return nil, err
 	}
 	return &streamed{
-		to: r.assembler, space: spoolSpace{dir: r.cfg.SpoolDir, limit: r.cfg.SpoolBytes}, open: map[uint32]*streamedTransaction{},
+		to: r.assembler, openSieve: r.openSieve, space: spoolSpace{dir: r.cfg.SpoolDir, limit: r.cfg.SpoolBytes}, open: map[uint32]*streamedTransaction{},
 		anyAborted: func(ctx context.Context, xids []uint32) (bool, error) {
 			ctx, cancel := context.WithTimeout(ctx, r.cfg.ReceiveTimeout) // the stream waits for it
 			defer cancel()

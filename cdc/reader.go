@@ -18,6 +18,8 @@ import (
 // Reader follows a replication slot. Run is called once; the other methods may be called from any goroutine,
 // before and while it runs.
 type Reader struct {
+	openSieve func(context.Context, uint32) (Sieve, *row.Schema, error) // may be nil
+
 	cfg      Config
 	schemas  SchemaRegistrar
 	log      *slog.Logger

@@ -188,6 +188,8 @@ func (s *Shape) changedColumn(was *Shape, moved bool) string {
 		c := &s.Definition.Columns[i]
 		at, presence := was.Definition.Place(c)
 		switch {
+		case c.Unused():
+			continue
 		case presence == row.NotYet && moved:
 			return fmt.Sprintf("it was rewritten when column %s was added", c.Name)
 		case presence == row.NotYet && c.Missing == nil && slices.Contains(s.Owed, c.Number):

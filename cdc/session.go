@@ -225,13 +225,15 @@ func (s *Session) copy(ctx context.Context, schema *row.Schema, where string, ro
 	})
 }
 
-// allColumns returns the quoted names of all columns, separated by commas.
+// allColumns returns the quoted names of all columns, separated by commas. Unused ones are NULL.
 func allColumns(schema *row.Schema) string {
-	all := make([]int, len(schema.Columns))
-	for i := range all {
-		all[i] = i
+	all := make([]string, len(schema.Columns))
+	for i, c := range schema.Columns {
+		if all[i] = quoteIdentifier(c.Name); c.Unused() {
+			all[i] = "NULL::bool"
+		}
 	}
-	return quotedColumns(schema, all)
+	return strings.Join(all, ", ")
 }
 
 // defined returns ErrRedefined if the table does not have the schema's columns in the snapshot.

@@ -9,6 +9,8 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // The limits of what is streamed on one connection at a time. Beyond them the reader falls back to protocol 1.
@@ -30,6 +32,8 @@ type streamed struct {
 	space spoolSpace
 	// anyAborted reports whether one of these subtransactions was rolled back, or may have been.
 	anyAborted func(ctx context.Context, xids []uint32) (bool, error)
+	openSieve  func(context.Context, uint32) (Sieve, *row.Schema, error) // may be nil
+	unsifted   unsifted
 
 	open            map[uint32]*streamedTransaction // by XID
 	block           *streamedTransaction            // whose block is being received; nil between blocks
@@ -43,6 +47,7 @@ type streamedTransaction struct {
 	spool   spool
 	aborted map[uint32]bool   // has each subtransaction with spooled changes; true if it was rolled back
 	tables  map[uint32]uint64 // by OID, the described.order of the last Relation message
+	sifted  map[uint32]*siftedTable
 }
 
 // takes reports whether a message belongs to a streamed transaction, so that receive must process it. s may be nil.
@@ -53,7 +58,7 @@ func (s *streamed) takes(b []byte) bool {
 // receive processes one message. at is the position of its record in the log, and sent the server's clock.
 func (s *streamed) receive(ctx context.Context, b []byte, at pglogrepl.LSN, sent int64) error {
 	if s.block != nil {
-		return s.inBlock(b, at)
+		return s.inBlock(ctx, b, at)
 	}
 	var m message
 	if err := decodeMessage(b, &m); err != nil {
@@ -82,20 +87,21 @@ func (s *streamed) start(xid uint32, first bool) error {
 		return fallBack{fmt.Errorf("more than %d large transactions are open", streamedMax)}
 	case first:
 		tx = &streamedTransaction{xid: xid, spool: spool{space: &s.space}, aborted: map[uint32]bool{}, tables: map[uint32]uint64{}}
-		s.open[xid] = tx
+		s.open[xid], tx.sifted = tx, map[uint32]*siftedTable{}
 	}
 	s.block = tx
 	return nil
 }
 
 // inBlock spools a message of a block, without the XID that follows its kind.
-func (s *streamed) inBlock(b []byte, at pglogrepl.LSN) error {
+func (s *streamed) inBlock(ctx context.Context, b []byte, at pglogrepl.LSN) error {
 	tx, d := s.block, cursor{rest: b[1:]}
 	xid := d.uint32()
 	switch b[0] {
 	case kindStreamStop:
+		err := s.sift(ctx)
 		s.block = nil
-		return nil
+		return err
 	case kindOrigin:
 		tx.origin = true
 		return nil
@@ -121,10 +127,7 @@ func (s *streamed) inBlock(b []byte, at pglogrepl.LSN) error {
 	binary.BigEndian.PutUint64(header[:], uint64(at))
 	binary.BigEndian.PutUint32(header[8:], xid)
 	binary.BigEndian.PutUint32(header[12:], uint32(1+len(d.rest)))
-	if err := tx.spool.add(header[:], b[:1], d.rest); err != nil {
-		return fallBack{err}
-	}
-	return nil
+	return s.hold(ctx, header[:], b[:1], d.rest)
 }
 
 // note records that xid has a change in tx.
@@ -236,7 +239,7 @@ func (s *streamed) replay(ctx context.Context, tx *streamedTransaction) error {
 		for d := (cursor{rest: records}); len(d.rest) > 0; {
 			at, xid := pglogrepl.LSN(d.uint64()), d.uint32()
 			b := d.bytes(int(d.uint32()))
-			if err := decodeMessage(b, &m); err != nil {
+			if err := s.decodeSpooled(ctx, tx, b, &m); err != nil {
 				return fallBack{fmt.Errorf("at %s: %w", at, err)}
 			}
 			if m.kind != kindRelation && tx.aborted[xid] {

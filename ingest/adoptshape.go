@@ -20,14 +20,23 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 	if err != nil {
 		return err
 	}
-	if task.Why != "" {
+	switched := false
+	if was != nil {
 		task.Moved = movedNames(was.Definition, now.Definition)
+		task, switched = task.withSwitched(was.Definition, now.Definition)
+	}
+	if task.Why != "" {
 		if err := w.requestComparison(ctx, table, task); err != nil {
 			return err
 		}
 	}
 	if why, in := w.reloadReason(table, was, now, failure); why != "" {
 		if err := w.reloadTable(ctx, table, why, in); err != nil {
+			return err
+		}
+	}
+	if switched { // after the next shape, only the doubt keeps views from the missing values
+		if err := w.openDoubt(ctx, table); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
@@ -23,15 +24,16 @@ type Deriver interface {
 // derives reports whether the changes of a table are derived, and do not come from the source.
 func (p *Pump) derives(oid uint32) bool { return p.cfg.Deriver != nil && p.cfg.Deriver.Derives(oid) }
 
-// apply stages the events of a part, and inserts each derived event after the one that it is derived from.
+// apply stages the events of a part, and inserts each derived event after the one that it is derived from. It drops
+// the redundant updates of partial tables.
 func (p *Pump) apply(batch *mirror.Batch, part *journal.Part) error {
 	events := part.Events
 	var with, derived []event.Event // with is nil for as long as nothing was derived
 	for k := range events {
-		if err := batch.Apply(&events[k]); err != nil {
+		if err := p.stage(batch, &events[k]); err != nil {
 			return fmt.Errorf("stage change %d of transaction %d at %v: %w", part.First+uint32(k), part.XID, part.CommitLSN, err)
 		}
-		if p.cfg.Deriver == nil {
+		if p.cfg.Deriver == nil || events[k].Op == dropped {
 			continue
 		}
 		var err error
@@ -56,5 +58,19 @@ func (p *Pump) apply(batch *mirror.Batch, part *journal.Part) error {
 	if with != nil {
 		part.Events = with
 	}
+	part.Events = slices.DeleteFunc(part.Events, func(ev event.Event) bool { return ev.Op == dropped })
 	return nil
+}
+
+// dropped marks an event that apply removes.
+const dropped event.Op = 0
+
+func (p *Pump) stage(batch *mirror.Batch, ev *event.Event) error {
+	if ev.Op == event.Update && !ev.Transaction.Recovered && p.partial[ev.Schema.OID] {
+		if redundant, err := batch.Redundant(ev); redundant || err != nil {
+			ev.Op = dropped
+			return err
+		}
+	}
+	return batch.Apply(ev)
 }

@@ -237,6 +237,7 @@ func (w *watcher) register(ctx context.Context, now *cdc.Shape) (*row.Schema, er
 	if err != nil {
 		return nil, &fatal{fmt.Errorf("register %s: %w", now.Definition.QualifiedName(), err)}
 	}
+	now.Definition = withSwitchesOf(now.Definition, s)
 	return withUnsent(s, now.Definition), nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 )
 
 // keyAcknowledged is the key of the position that was acknowledged beyond the journal's last transaction.
@@ -70,6 +71,11 @@ type Pump struct {
 	lastCommit time.Time            // of the journal's last transaction; guarded by turn
 	unseen     unseenChanges
 
+	// Only deliveries use these.
+	registry *schemas.Registry // set by NewTables; may be nil
+	partial  map[uint32]bool   // by OID, whether redundant updates are dropped
+	emptied  *journal.Part     // see appendEmptied; may be nil
+
 	onJournaled func(*event.Transaction, uint64) // may be nil
 
 	acknowledged pglogrepl.LSN
@@ -80,7 +86,7 @@ type Pump struct {
 // NewPump returns a pump that uses these components. The journal, the mirror and the control store are open.
 func NewPump(cfg PumpConfig, reader *cdc.Reader, j *journal.Journal, m *mirror.Mirror, c control.Store, log *slog.Logger) *Pump {
 	p := &Pump{cfg: cfg, reader: reader, journal: j, mirror: m, control: c, log: log, turn: make(chan struct{}, 1)}
-	p.look, p.withheld = func() {}, map[uint32]*withheld{}
+	p.look, p.withheld, p.partial = func() {}, map[uint32]*withheld{}, map[uint32]bool{}
 	p.SetCaptures(nil)
 	if cfg.Captures != nil {
 		p.SetCaptures(func(s *row.Schema) (bool, pglogrepl.LSN) { return cfg.Captures(s), 0 })
@@ -106,6 +112,9 @@ func (p *Pump) Run(ctx context.Context) error {
 		return err
 	}
 	p.log.Info("stream started", "from", start.EndLSN.String(), "journal", p.journal.Head().Offset.String())
+	if p.registry != nil {
+		p.reader.SetSieves(p.openSieve)
+	}
 	return p.reader.Run(ctx, start, p.deliver)
 }
 
@@ -144,6 +153,9 @@ func (p *Pump) start(ctx context.Context) (cdc.Start, error) {
 
 // deliver makes one delivery durable. The reader calls it from one goroutine.
 func (p *Pump) deliver(ctx context.Context, d *cdc.Delivery) error {
+	if err := p.clearUnused(ctx, d.Transactions); err != nil {
+		return err
+	}
 	return p.Do(ctx, func(ctx context.Context) error {
 		p.failed = p.take(ctx, d)
 		return p.failed
@@ -209,6 +221,21 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 			return err
 		}
 	}
+	if parts, p.emptied = withoutEmptied(parts), nil; isEmpty(parts[0]) {
+		batch.Discard()
+		p.emptied = &parts[0]
+		return p.idle(ctx, last.EndLSN, false)
+	}
+	err := p.commit(ctx, txs, parts, batch)
+	if p.mirror.Forsook() != failures {
+		p.look()
+	}
+	return err
+}
+
+// commit is the part of write that follows the staging of parts.
+func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journal.Part, batch *mirror.Batch) error {
+	last := &txs[len(txs)-1]
 	faultpoint.Hit("ingest", "staged")
 	if sabotage.Off(sabotage.AppendFirst) && last.Last {
 		p.reader.Acknowledge(last.EndLSN)
@@ -232,9 +259,6 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 		return fmt.Errorf("advance mirror to %v: %w", offset, err)
 	}
 	faultpoint.Hit("ingest", "mirrored")
-	if p.mirror.Forsook() != failures {
-		p.look()
-	}
 	for i := range parts {
 		p.events.Add(uint64(len(parts[i].Events)))
 	}
@@ -284,6 +308,9 @@ func (p *Pump) idle(ctx context.Context, lsn pglogrepl.LSN, now bool) error {
 	} else {
 		return nil
 	}
+	if err := p.appendEmptied(ctx); err != nil {
+		return err
+	}
 	if !sabotage.Off(sabotage.IdleDurable) {
 		if err := p.control.Put(ctx, keyAcknowledged, []byte(lsn.String())); err != nil {
 			return fmt.Errorf("write acknowledged position %v: %w", lsn, err)
@@ -305,9 +332,14 @@ func (p *Pump) parts(txs []cdc.Transaction) []journal.Part {
 		parts = append(parts, journal.Part{Transaction: tx.Transaction, First: tx.First, Complete: tx.Last})
 		part := &parts[len(parts)-1]
 		part.Events = make([]event.Event, 0, len(tx.Changes))
+		sifted := false
 		for k := range tx.Changes {
 			c := &tx.Changes[k]
 			if c.Schema != nil && !captured.has(c.Schema, tx.CommitLSN) {
+				continue
+			}
+			if c.Op == event.Update && c.After == nil {
+				sifted = true
 				continue
 			}
 			part.Events = append(part.Events, event.Event{
@@ -315,7 +347,7 @@ func (p *Pump) parts(txs []cdc.Transaction) []journal.Part {
 				Before: c.Before, After: c.After, Prefix: c.Prefix, Content: c.Content,
 			})
 		}
-		if len(part.Events) == 0 && part.First == 0 && part.Complete {
+		if isEmpty(*part) && !sifted {
 			parts = parts[:len(parts)-1]
 		}
 	}

@@ -75,6 +75,9 @@ func (p *Pump) recoveredPart(in *insertion, end pglogrepl.LSN) (part *journal.Pa
 
 // writeRecovered is write for a recovered transaction. It is one batch, because nothing could complete a part of it.
 func (p *Pump) writeRecovered(ctx context.Context, part *journal.Part, note mirror.DoubtNote) error {
+	if err := p.appendEmptied(ctx); err != nil {
+		return err
+	}
 	batch := p.mirror.Begin()
 	defer batch.Discard()
 	batch.Note(note)

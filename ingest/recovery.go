@@ -44,7 +44,10 @@ func (t *Tables) openRecoveries(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	maps.Copy(t.shapes, shapes)
+	for oid, s := range shapes {
+		t.shapes[oid] = s
+		t.mirror.SetStored(s.Definition)
+	}
 	return errors.Join(t.checked.read(ctx, t.pump.control), t.readHolders(ctx, shapes), t.pump.unseen.open(ctx, t.pump.control, shapes))
 }
 

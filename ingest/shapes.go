@@ -52,6 +52,7 @@ func (t *Tables) shape(ctx context.Context, oid uint32) (*cdc.Shape, error) {
 
 func (t *Tables) putShape(ctx context.Context, oid uint32, s *cdc.Shape) error {
 	delete(t.shapes, oid)
+	t.mirror.SetStored(s.Definition)
 	return storeShape(ctx, t.pump.control, oid, s)
 }
 
@@ -118,6 +119,8 @@ func (t *Tables) noteShapes(ctx context.Context, tables []*row.Schema) error {
 		for _, loaded := range tables {
 			if loaded.OID == oid && !slices.EqualFunc(loaded.Columns, s.Definition.Columns, func(a, b row.Column) bool { return a.Number == b.Number && a.Name == b.Name }) {
 				s.Definition, s.File, s.Attributes, s.Written = loaded, 0, "", nil // it has just been changed, and its rows may have been, too
+			} else if loaded.OID == oid {
+				s.Definition = withSwitchesOf(s.Definition, loaded)
 			}
 		}
 		if err := t.putShape(ctx, oid, s); err != nil {

@@ -60,7 +60,10 @@ func NewTables(source cdc.Config, registry *schemas.Registry, pump *Pump, loader
 		inserter: inserter{source: source, pump: pump, turn: make(chan struct{}, 1)},
 	}
 	t.turn <- struct{}{} // until Open has succeeded
-	pump.look = t.Look
+	pump.look, pump.registry = t.Look, registry
+	for _, s := range catalog { // until Open has read the shapes
+		m.SetStored(s)
+	}
 	return t
 }
 

@@ -1,0 +1,122 @@
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/row"
+)
+
+// clearUnused gives changes the definitions with which they are stored, and removes the values of unused columns.
+func (p *Pump) clearUnused(ctx context.Context, txs []cdc.Transaction) (err error) {
+	var sent, stored *row.Schema
+	for i := range txs {
+		for k := range txs[i].Changes {
+			c := &txs[i].Changes[k]
+			if c.Schema == nil || p.registry == nil {
+				continue
+			}
+			if c.Schema != sent {
+				sent = c.Schema
+				if stored, p.partial[sent.OID], err = p.registry.Storing(ctx, sent); err != nil {
+					return err
+				}
+			}
+			if c.Schema = stored; p.partial[stored.OID] {
+				c.Before, c.After = withoutUnused(stored, c.Before), withoutUnused(stored, c.After)
+			}
+		}
+	}
+	return nil
+}
+
+// withoutUnused returns a copy of a row with nulls in the unused columns.
+func withoutUnused(s *row.Schema, r row.Row) row.Row {
+	if r == nil {
+		return nil
+	}
+	var room [32]row.Value
+	values, size := r.Values(room[:0]), len(r)
+	for i := range values {
+		if s.Columns[i].Unused() {
+			size, values[i] = size-len(values[i].Text), row.Value{Kind: row.Null}
+		}
+	}
+	rest := row.AppendHeader(make([]byte, 0, size), len(values))
+	for _, v := range values {
+		rest = row.AppendValue(rest, v)
+	}
+	return rest
+}
+
+// isEmpty reports whether a part is a whole transaction without events.
+func isEmpty(p journal.Part) bool { return len(p.Events) == 0 && p.First == 0 && p.Complete }
+
+// withoutEmptied removes the transactions whose updates were all dropped, except for the last part.
+func withoutEmptied(parts []journal.Part) []journal.Part {
+	last := len(parts) - 1
+	if !slices.ContainsFunc(parts[:last], isEmpty) {
+		return parts
+	}
+	return append(slices.DeleteFunc(slices.Clone(parts[:last]), isEmpty), parts[last]) // events point into parts
+}
+
+// appendEmptied appends the last transaction whose updates were all dropped, before a later position becomes durable.
+// If the source sent it again, it would otherwise look like a new transaction of a restored source.
+func (p *Pump) appendEmptied(ctx context.Context) error {
+	part := p.emptied
+	if p.emptied = nil; part == nil {
+		return nil
+	}
+	offset, err := p.journal.Append(ctx, []journal.Part{*part})
+	if err == nil {
+		err = p.mirror.Begin().Commit(offset, part.EndLSN, true)
+	}
+	return wrapped(fmt.Sprintf("append transaction %d at %v", part.XID, part.CommitLSN), err)
+}
+
+// withSwitchesOf returns a definition of the catalog with the unused columns of the registered one.
+func withSwitchesOf(catalog, registered *row.Schema) *row.Schema {
+	with := *catalog
+	with.Columns = slices.Clone(catalog.Columns)
+	for i, c := range registered.Columns {
+		if c.Switches > 0 {
+			with.Columns[i].Switches, with.Columns[i].Missing = c.Switches, nil
+		}
+	}
+	return &with
+}
+
+// withSwitched adds to a task the columns that were loaded or released between two definitions. It reports whether there
+// are any.
+func (r recoveryTask) withSwitched(was, now *row.Schema) (recoveryTask, bool) {
+	var numbers []int16
+	loaded := map[string]int16{} // none has a former column, so views that use one have no earlier documents
+	for _, c := range now.Columns {
+		at, _ := was.Place(&c)
+		if at >= 0 && was.Columns[at].Switches != c.Switches || at < 0 && c.Switches > 1 {
+			if numbers = append(numbers, c.Number); !c.Unused() {
+				loaded[c.Name] = 0
+			}
+		}
+	}
+	if len(numbers) == 0 {
+		return r, false
+	}
+	if r.Why == "" || len(r.Columns) > 0 {
+		r.Columns = slices.Compact(slices.Sorted(slices.Values(append(numbers, r.Columns...))))
+	}
+	why := "unused columns are removed from the mirror"
+	if len(loaded) > 0 {
+		why = "with source.columns: used, it was stored without " + strings.Join(slices.Sorted(maps.Keys(loaded)), ", ")
+	}
+	maps.Copy(loaded, r.Moved)
+	r.Why, r.Scope, r.Moved = cmp.Or(r.Why, why), nil, loaded
+	return r, true
+}
