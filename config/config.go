@@ -81,6 +81,8 @@ type Source struct {
 	// Tables that are captured: "public.orders", or all of a schema: "public.*". A * in the schema stands for any text:
 	// "tenant_*.*", "tenant_*.orders". Required.
 	Tables []string `yaml:"tables"`
+	// Columns is "all", or ColumnsUsed. Default all.
+	Columns string `yaml:"columns,omitempty"`
 	// ExcludeColumns lists columns whose values the daemon drops on receipt, before it stores anything:
 	// "public.users.password", "tenant_*.users.password". Default none.
 	ExcludeColumns []string `yaml:"exclude_columns"`
@@ -112,6 +114,9 @@ type Source struct {
 	// Default exit.
 	OnGap string `yaml:"on_gap"`
 }
+
+// ColumnsUsed is the Source.Columns with which only keys and the columns that files use are stored.
+const ColumnsUsed = "used"
 
 // Journal says where the journal is and how much it keeps.
 type Journal struct {

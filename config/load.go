@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -340,6 +341,7 @@ func (p *parser) validate(c *Config) {
 		p.add(p.line("source.spool"), "source.spool is %v; it must be at least 1MiB", c.Source.Spool)
 	}
 	p.oneOf("source.schema_change", c.Source.SchemaChange, "evolve", "halt", "follow")
+	p.oneOf("source.columns", cmp.Or(c.Source.Columns, "all"), "all", ColumnsUsed)
 	p.oneOf("source.on_gap", c.Source.OnGap, "exit", "wait", "recover")
 	if c.Mirror.Cache < mirrorCacheLeast {
 		p.add(p.line("mirror.cache"), "mirror.cache is %v; it must be at least %v", c.Mirror.Cache, Size(mirrorCacheLeast))

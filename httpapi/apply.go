@@ -48,7 +48,7 @@ type Change struct {
 // Step is one part of a change, with its progress.
 type Step struct {
 	Action  plan.Action `json:"action" enum:"add,rebuild,remove,change"`
-	Kind    string      `json:"kind" enum:"table,index,projector,object"`
+	Kind    string      `json:"kind" enum:"table,column,index,projector,object"`
 	Subject string      `json:"subject" doc:"The table, projector or object, such as relay.hook."`
 	State   StepState   `json:"state" enum:"waiting,running,done,failed"`
 	Done    int64       `json:"done" doc:"Rows or documents that are done."`

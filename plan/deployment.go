@@ -10,6 +10,8 @@ import (
 
 // Deployment describes the captured tables, the views and the settings, as they are or as a configuration asks for.
 type Deployment struct {
+	Unused []string `json:"unused_columns,omitempty" doc:"The columns that source.columns: used does not store."`
+
 	Tables []Table `json:"tables"`
 	// Folds are tables that are made of streams of events, as far as views use them. They are not captured.
 	Folds      []Table     `json:"folds,omitempty"`

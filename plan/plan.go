@@ -34,6 +34,8 @@ type Plan struct {
 	Searches []ObjectChange `json:"searches,omitempty" doc:"Changed synonyms and other settings of searches. They are in force when the change has started."`
 	// Exclusions change before tables are added.
 	Exclusions []ObjectChange `json:"exclusions,omitempty" doc:"Added and removed entries of source.exclude_columns."`
+	// Columns are loaded before the views that use them are built.
+	Columns []ObjectChange `json:"columns,omitempty" doc:"The columns that were unused, and are loaded from the source."`
 	// Waiting is not part of what is done now. Only the plans of a daemon have it.
 	Waiting []Awaited `json:"waiting,omitempty" doc:"The tables and views that do not fit the database. The daemon completes each after its migration."`
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
@@ -116,7 +118,7 @@ type Options struct {
 
 // Empty reports whether there is nothing to do. What waits for a restart or a migration is not counted.
 func (p *Plan) Empty() bool {
-	return len(p.Tables)+len(p.Indexes)+len(p.Views)+len(p.Objects)+len(p.Access)+len(p.Searches)+len(p.Exclusions) == 0
+	return len(p.Tables)+len(p.Indexes)+len(p.Views)+len(p.Objects)+len(p.Access)+len(p.Searches)+len(p.Exclusions)+len(p.Columns) == 0
 }
 
 // New returns the plan that leads from what is deployed to what is wanted.
@@ -132,6 +134,7 @@ func New(deployed, wanted *Deployment, o Options) *Plan {
 	p.objects(deployed, wanted)
 	p.access(deployed, wanted)
 	p.exclusions(deployed, wanted)
+	p.columns(deployed, wanted)
 	p.restart(deployed, wanted)
 	return p
 }
@@ -349,4 +352,18 @@ func (p *Plan) restart(deployed, wanted *Deployment) {
 		return deployed.isOfObject(s.Name) || wanted.isOfObject(s.Name) || strings.HasPrefix(s.Name, settingExclusions)
 	})
 	slices.SortFunc(p.Restart, func(a, b SettingChange) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// columns adds the unused columns of the tables that stay, if they are used now.
+func (p *Plan) columns(deployed, wanted *Deployment) {
+	tables, unused := map[string]Table{}, slices.Sorted(slices.Values(wanted.Unused))
+	for _, t := range wanted.Tables {
+		tables[t.Name] = t
+	}
+	for _, name := range deployed.Unused {
+		t, stays := tables[name[:max(0, strings.LastIndexByte(name, '.'))]]
+		if _, still := slices.BinarySearch(unused, name); stays && !still {
+			p.Columns = append(p.Columns, ObjectChange{Name: name, Action: Add, Summary: "was unused; loaded for " + about(t.Rows, "row", "rows")})
+		}
+	}
 }

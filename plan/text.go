@@ -26,6 +26,7 @@ func (p *Plan) Text() string {
 			row(t.Action.mark(), t.Name, t.text())
 		}
 	})
+	objectSection(&b, "Columns", p.Columns)
 	section(&b, "Indexes of the mirror", len(p.Indexes), func(row func(cells ...string)) {
 		for _, ix := range p.Indexes {
 			what := "built from " + about(ix.Rows, "row", "rows")

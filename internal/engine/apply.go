@@ -22,6 +22,7 @@ import (
 func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progress *applyProgress) error {
 	r.state.update(func(next *state) { next.applying = true })
 	defer r.steps.Wake()
+	defer r.columns.endApply()
 	defer r.state.update(func(next *state) {
 		next.applying = false
 		for _, v := range next.views {

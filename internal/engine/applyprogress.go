@@ -19,6 +19,7 @@ import (
 // The kinds of httpapi.Step.
 const (
 	kindTable     = "table"
+	kindColumn    = "column"
 	kindIndex     = "index"
 	kindProjector = "projector"
 	kindObject    = "object"
@@ -50,6 +51,9 @@ func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatu
 	}
 	for _, t := range p.Tables {
 		add(t.Action, kindTable, t.Name)
+	}
+	for _, c := range p.Columns {
+		add(c.Action, kindColumn, c.Name)
 	}
 	for _, ix := range p.Indexes {
 		add(ix.Action, kindIndex, fmt.Sprintf("%s %v", ix.Table, ix.Columns))
@@ -108,6 +112,8 @@ func (a *applyProgress) update() {
 		case !a.begun:
 		case s.Kind == kindTable && s.Action == plan.Add:
 			a.updateTable(s, a.plan.Tables[i].OID)
+		case s.Kind == kindColumn:
+			setStep(s, true, !a.lacksColumn(s.Subject), nil)
 		case s.Kind == kindIndex:
 			done := !slices.ContainsFunc(now.views, func(v deployedView) bool { return v.wanted != nil && !v.indexed })
 			setStep(s, true, done, failures[stepIndexes])
@@ -199,6 +205,9 @@ func (a *applyProgress) filling() (bool, error) {
 		if t.Action == plan.Add && !a.stores.Mirror.Loaded(t.OID) {
 			return true, nil
 		}
+	}
+	if slices.ContainsFunc(a.plan.Columns, func(c plan.ObjectChange) bool { return a.lacksColumn(c.Name) }) {
+		return true, nil
 	}
 	if a.isReloading() || slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
 		return true, nil

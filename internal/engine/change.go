@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -29,17 +30,18 @@ import (
 
 // target is the deployment that a changed configuration describes.
 type target struct {
-	names   []string      // of the captured tables, in the form of cdc.Config.Tables
-	tables  []*row.Schema // that match names; not registered
-	defs    []*views.Definition
-	wanted  *plan.Deployment
-	sinks   *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
-	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
-	renewed []string             // settings whose new login needs no restart
-	config  *config.Config       // for state.config
-	objects []deployedObject
-	files   *shared.NodeFiles // of the node that was asked; nil without a cluster
-	hash    string            // shared.FilesHash; in a cluster, of that node
+	names    []string      // of the captured tables, in the form of cdc.Config.Tables
+	tables   []*row.Schema // that match names; not registered
+	defs     []*views.Definition
+	compiled []*views.View // those of defs that do not wait
+	wanted   *plan.Deployment
+	sinks    *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
+	restart  []plan.SettingChange // changes of files and secrets, which the settings do not show
+	renewed  []string             // settings whose new login needs no restart
+	config   *config.Config       // for state.config
+	objects  []deployedObject
+	files    *shared.NodeFiles // of the node that was asked; nil without a cluster
+	hash     string            // shared.FilesHash; in a cluster, of that node
 
 	awaited  []string // entries of source.tables that wait for a migration
 	waiting  waitingFiles
@@ -63,6 +65,9 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.state.get()
 	deployed := n.reconciler.recorder.deployed(now)
 	addBacklogs(deployed, now, n.stores.Letters)
+	for _, s := range now.tables.captured() {
+		deployed.Unused = append(deployed.Unused, used.Omitted(s)...)
+	}
 	inForce := n.stores.Sinks.InForce(cmp.Or(now.config, n.cfg))
 	if n.options.access.Authority() != nil { // also after the section was removed
 		inForce.Access = &config.Access{}
@@ -123,7 +128,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	change := n.changeOf(a)
 	change.Begin = func(ctx context.Context) error {
 		defer n.reconciler.steps.Wake()
-		err := n.begin(ctx, t, p)
+		err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, p) })
 		if err == nil && !capture.SameExclusions(n.cfg, t.sinks) {
 			n.options.carried.Store(a)
 		}
@@ -236,6 +241,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(problems) > 0 {
 		return nil, problems
 	}
+	t.compiled = compiled
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
@@ -258,7 +264,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	t.wanted, t.objects, t.restart = wanted, objects, append(t.restart, n.host.rules.ChangedFiles(running)...)
 	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
-		sensitiveTexts(&merged, tables, n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled),
+		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled),
 		n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim))
 	return t, problems
 }
@@ -339,8 +345,9 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 	if err != nil {
 		return nil, err
 	}
-	for i, s := range tables {
+	for i, s := range used.Mark(cfg, tables, compiled) {
 		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
+		d.Unused = append(d.Unused, used.Omitted(s)...)
 	}
 	for _, v := range compiled {
 		for _, sink := range sinks.Configured(cfg).Of(v) {

@@ -144,13 +144,15 @@ const storedViewsTimeout = 3 * time.Second
 
 // storedViews returns the definitions of the generations in the sinks. A sink that does not answer is left out; the
 // indexes for its definitions are built when it does.
-func (d *definitions) storedViews(ctx context.Context) (found []*views.View) {
+func (d *definitions) storedViews(ctx context.Context) (found []*views.View, complete bool) {
+	complete = true
 	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
 	defer cancel()
 	for _, v := range d.state.get().wantedViews() {
 		for _, placed := range d.placements(v) {
 			generations, err := placed.Store.Generations(ctx)
 			if err != nil {
+				complete = false
 				d.log.Debug("sink did not say what it holds", "view", v.Name(), "error", err)
 			}
 			for _, info := range generations {
@@ -163,7 +165,7 @@ func (d *definitions) storedViews(ctx context.Context) (found []*views.View) {
 			}
 		}
 	}
-	return found
+	return found, complete
 }
 
 // highestOffset returns the highest offset that a reader may have seen in the documents of views.
@@ -196,7 +198,7 @@ func (d *definitions) highestOffset(ctx context.Context) event.Offset {
 
 // openIndexes gives the mirror the indexes of the configured views, and those of the generations in the sinks.
 func (d *definitions) openIndexes(ctx context.Context) error {
-	d.stored = d.storedViews(ctx)
+	d.stored, _ = d.storedViews(ctx)
 	d.indexes.Add(d.stored...)
 	return d.ensureIndexes(ctx, d.state.get().filter(func(v deployedView) bool { return v.wanted != nil }))
 }

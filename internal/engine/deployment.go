@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
@@ -137,6 +138,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 	return d.source.SetUp(ctx, capture.SetUpOptions{
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
 		OnNames:         func(names []string) { d.state.update(func(next *state) { next.tables.names = names }) },
+		OnTables:        func(tables []*row.Schema) { d.declareFirstColumns(defs, tables) },
 		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
 	})
 }
@@ -152,6 +154,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		version: d.options.Version, state: d.state, embedders: d.options.embedders,
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
+	if d.cfg.Source.Columns == config.ColumnsUsed {
+		r.columns.readers = used.ReadersOf(d.cfg)
+	}
 	d.reconciler, r.host, d.host.OwnTables = r, d.host, ownTables{r}
 	if l := d.options.leader; l != nil {
 		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm

@@ -132,7 +132,7 @@ func (f *FollowerViews) IndexTarget(ctx context.Context, target *shared.Target, 
 	if err != nil {
 		return err
 	}
-	older := (&definitions{log: d.log, stores: d.stores, state: compiled}).storedViews(ctx)
+	older, _ := (&definitions{log: d.log, stores: d.stores, state: compiled}).storedViews(ctx)
 	d.indexes.Add(append(older, compiled.get().wantedViews()...)...)
 	d.indexes.Keep(tables)
 	if err := d.stores.Mirror.KeepSummaries(d.state.get().summaries()); err != nil {

@@ -26,6 +26,7 @@ type reconciler struct {
 	tables  capturedTables // set before reconcile runs
 	host    *host          // of the objects other than views; set before reconcile runs
 
+	columns    columnUse
 	joinRepair *joinRepair
 	placer     Placer      // nil without a cluster
 	deferred   atomic.Bool // a build that waits for an upgrade was logged

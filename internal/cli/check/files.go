@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/processes"
+	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -66,7 +67,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).FollowsNames), f.usable)
 	f.problems = slices.Concat(f.problems,
 		problemsOf("privacy", engine.CheckPrivacy(cfg, f.usable, memory.Personal)),
-		engine.SensitiveColumns(cfg, catalog, memory.Personal),
+		engine.SensitiveColumns(cfg, used.Mark(cfg, catalog, f.compiled), memory.Personal),
 		events.CheckNames(cfg, types, catalog),
 		events.ClearFolds(cfg, declared),
 		processes.CheckTables(cfg, f.usable),

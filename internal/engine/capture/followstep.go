@@ -140,12 +140,34 @@ func (f *Follower) apply(ctx context.Context, to position) error {
 			}
 			f.copier.stop()
 		}
+		if err := f.restartLoads(ctx, b); err != nil {
+			return err
+		}
 		if err := ingest.Apply(m, b); err != nil {
 			return mirrorError{fmt.Errorf("apply batch %d to the mirror: %w", next, err)}
 		}
 	}
 	m.Advance(to.lsn)
 	return nil
+}
+
+// restartLoads drops the unfinished load of a table if a batch begins to add a column that was unused. The load would
+// replace those rows by newer ones without the column.
+func (f *Follower) restartLoads(ctx context.Context, b *journal.Batch) error {
+	if len(b.Parts) == 0 {
+		return nil
+	}
+	note, err := mirror.DoubtNoteOf(&b.Parts[0].Transaction)
+	if err != nil || !slices.Contains(slices.Collect(maps.Values(note.Moved)), 0) {
+		return err
+	}
+	f.checked = time.Time{}
+	if _, err := f.stores.Registry.Follow(ctx); err != nil || f.stores.Mirror.Loaded(note.Tables[0]) {
+		return err
+	}
+	f.copier.stop()
+	f.unsettled = true
+	return f.stores.Mirror.DropTable(note.Tables[0])
 }
 
 // read returns a batch. It first reads the definitions that the batch needs.

@@ -22,6 +22,8 @@ type SetUpOptions struct {
 	UsedTables []string // that views and events need, in the form of cdc.Config.Tables
 	// OnNames is called with the present names of the configured tables, before Deployed is asked for them.
 	OnNames func(names []string)
+	// OnTables is called with the tables of the catalog, before one is registered. It may be nil.
+	OnTables func([]*row.Schema)
 	// CheckFirstStart is called with the tables before a first start creates the slot. Its error is bad input.
 	CheckFirstStart func(tables []*row.Schema) error
 	// Confirm returns nil only while this process is the leader of a cluster. It is called before the publication is
@@ -63,7 +65,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return fmt.Errorf("look at the source: %w", err)
 	}
-	s.logWarnings(report)
+	if s.logWarnings(report); o.OnTables != nil {
+		o.OnTables(report.Tables)
+	}
 	if err := s.dropKnownProblems(ctx, report); err != nil {
 		return err
 	}

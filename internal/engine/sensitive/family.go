@@ -79,7 +79,7 @@ func (f family) columns() (names []string) {
 	seen := map[string]bool{}
 	for _, s := range f.tables {
 		for _, c := range s.Columns {
-			if !seen[c.Name] {
+			if !seen[c.Name] && !c.Unused() {
 				seen[c.Name], names = true, append(names, c.Name)
 			}
 		}

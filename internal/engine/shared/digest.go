@@ -21,7 +21,7 @@ type Digest map[string]string
 // sectionPattern matches the settings that must be equal. The match is the name of their section. These settings decide
 // which data exists, where it is, or when it is deleted.
 var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
-	`source\.(slot|publication|exclude_columns|schema_change_except|schema_change)`,
+	`source\.(slot|publication|columns|exclude_columns|schema_change_except|schema_change)`,
 	`journal\.retention`, `archive\.(url|checkpoints\.keep)`, `cluster\.timeout`,
 	`elasticsearch\.(url|prefix)`, `redis\.(url|prefix)`, `postgres\.(url|schema)`,
 	`projectors\.keep_generations`, `privacy\.(subjects|keys\.key)`,
@@ -64,7 +64,7 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 	lines, secrets := map[string][]string{}, cfg.SecretDigests()
 	for _, s := range settings {
 		section := sectionOf(s.Name)
-		if section == "" {
+		if section == "" || s.Name == "source.columns" && s.Value != config.ColumnsUsed {
 			continue
 		}
 		if isSecretOrAddress(secrets, s.Name) {

@@ -1,0 +1,145 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/schedule"
+	"github.com/lanternist/lanternist/internal/engine/used"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// columnUse is what the registry knows of the used columns. Ingest then loads those that the mirror lacks, and builds
+// wait for them.
+type columnUse struct {
+	mu       sync.Mutex
+	readers  used.Readers
+	coming   *target // of an apply that has begun and not ended; may be nil
+	declared string  // the state.columnUsers that the registry has
+	released string  // likewise, after the other columns were released
+}
+
+// declareFirstColumns declares the columns of the files, before a start registers and loads tables.
+func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row.Schema) {
+	if d.cfg.Source.Columns != config.ColumnsUsed {
+		d.Registry.SetUse(func(*row.Schema) func(*row.Column) bool { return nil })
+		return
+	}
+	// Later steps report errors. A view that compiles only with its earlier names is left to keepColumns.
+	declared, _ := events.DeclaredFolds(d.cfg, d.contracts, tables)
+	tables = slices.Concat(tables, folds.Definitions(declared))
+	var list []*views.View
+	for _, def := range defs {
+		one, _ := views.Compile([]*views.Definition{def.After(views.Precedent{Lenient: true})}, tables)
+		list = append(list, one...)
+	}
+	d.Registry.SetUse(used.ReadersOf(d.cfg).With(list, d.Registry))
+}
+
+// beginWithColumns declares the columns of a target, and calls begin. So its first events and new tables have them.
+func beginWithColumns(r *reconciler, t *target, begin func() error) error {
+	if r.cfg.Source.Columns != config.ColumnsUsed {
+		return begin()
+	}
+	u := &r.columns
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	readers := used.ReadersOf(t.config)
+	readers.Rules = u.readers.Rules // they change only at a start
+	users, _ := r.state.get().columnUsers()
+	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry))
+	r.tables.Look()
+	u.declared, u.released = "", ""
+	err := begin()
+	if err == nil {
+		u.readers, u.coming = readers, t
+	}
+	return err
+}
+
+// endApply leaves the columns to the views of the state.
+func (u *columnUse) endApply() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.coming, u.declared = nil, ""
+}
+
+// columnUsers returns the wanted and the served views, and a text that changes with them, their generations and tables.
+func (s *state) columnUsers() (list []*views.View, version string) {
+	list, version = s.wantedViews(), s.tables.version()
+	for _, p := range s.projectors() {
+		if v := p.view(); !slices.Contains(list, v) {
+			list = append(list, v)
+		}
+		for _, g := range p.Status().Generations {
+			version += fmt.Sprint(" ", g.Number)
+		}
+	}
+	for _, v := range list {
+		version += v.Hash() + v.Binding()
+	}
+	return list, version
+}
+
+// isAtRest reports whether no view or object is changing, and the generations of all projectors are known.
+func (s *state) isAtRest() bool {
+	return !s.applying && !slices.ContainsFunc(s.views, func(v deployedView) bool { return v.switching != nil || v.ahead != nil }) &&
+		!slices.ContainsFunc(s.objects, func(o deployedObject) bool { return !o.isSettled() }) &&
+		!slices.ContainsFunc(s.projectors(), func(p *runner) bool { return p.Status().Generation == 0 })
+}
+
+// keepColumns declares the columns that are used. While nothing changes, it releases the others.
+func keepColumns(r *reconciler, _ *state) []schedule.Step {
+	if r.cfg.Source.Columns != config.ColumnsUsed {
+		return nil
+	}
+	return []schedule.Step{{Name: "keep used columns", Periodic: true, Background: true, Run: func(ctx context.Context) error {
+		u, registry, m := &r.columns, r.stores.Registry, r.stores.Mirror
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		now := r.state.get()
+		users, version := now.columnUsers()
+		if u.coming != nil {
+			users = append(users, u.coming.compiled...)
+		}
+		if u.declared != version {
+			u.declared = version
+			registry.SetUse(u.readers.With(users, registry))
+			r.tables.Look()
+		}
+		if u.released == version || u.coming != nil || !now.isAtRest() {
+			return nil
+		}
+		kept, complete := r.definitions.storedViews(ctx) // a rollback needs their columns
+		if !complete {
+			return nil
+		}
+		registry.SetUse(u.readers.With(append(users, kept...), registry))
+		for _, s := range now.tables.captured() {
+			if !m.Loaded(s.OID) || m.Doubt(s.OID).Open {
+				version = "" // its load or comparison would begin again
+			} else if err := registry.Release(ctx, s.OID); err != nil {
+				return err
+			}
+		}
+		u.released = version
+		return nil
+	}}}
+}
+
+// lacksColumn reports whether the mirror still lacks a column of the plan, which has a qualified name.
+func (a *applyProgress) lacksColumn(name string) bool {
+	tables := a.state.get().tables
+	return slices.ContainsFunc(tables.captured(), func(s *row.Schema) bool {
+		column, ok := strings.CutPrefix(name, s.QualifiedName()+".")
+		at := s.Column(column)
+		return ok && at >= 0 && !s.Columns[at].Unused() && tables.problems[s.QualifiedName()] == "" && a.stores.Mirror.Doubt(s.OID).Lacks(&s.Columns[at])
+	})
+}
