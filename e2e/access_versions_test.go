@@ -35,7 +35,7 @@ type projectVersion struct {
 	rules []projectRule
 }
 
-func ifElse(condition bool, yes, no string) string {
+func ifElse[T any](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}

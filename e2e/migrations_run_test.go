@@ -83,6 +83,9 @@ snapshot: {workers: 1, rate: %d}
 projectors: {backoff_max: 1s, rebuild_rate: %[7]d}
 views: [views/*.yaml]
 `, migrationEngine(t), cache.Prefix(), address, hashOfKey(r.user.credential), migrationRegion, hook.URL, rate)
+	if s.Has(migrationgen.Used) {
+		r.sections = strings.NewReplacer("events:", "# events:", "projectors: {", "projectors: {keep_generations: 0, ").Replace("  columns: used\n" + r.sections)
+	}
 	if r.blocks = script.Has(migrationgen.Block); r.blocks {
 		r.sections += "journal: {retention: {size: 1MiB}}\n"
 		db.Exec("CREATE TABLE ballast (id uuid PRIMARY KEY, body text)")
@@ -163,6 +166,8 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 		return r.fillJournal()
 	case migrationgen.Apply:
 		return r.apply(a.Files)
+	case migrationgen.Interrupt:
+		return r.interruptApply(a.Files)
 	case migrationgen.Start:
 		return r.start()
 	case migrationgen.Rebuild:
@@ -284,6 +289,18 @@ func (r *migrationRun) apply(f migrationgen.Files) error {
 		return fmt.Errorf("%w: apply exited with %d:\n%s%s", faultFailedFix, code, stdout, stderr)
 	}
 	return nil
+}
+
+func (r *migrationRun) interruptApply(f migrationgen.Files) error {
+	r.writeFiles(f)
+	if code, stdout, stderr := r.in.run("apply"); code != 0 {
+		return fmt.Errorf("%w: apply exited with %d:\n%s%s", faultFailedFix, code, stdout, stderr)
+	}
+	r.daemon.Kill()
+	if err := r.start(); err != nil {
+		return err
+	}
+	return r.apply(f)
 }
 
 // rebuild asks for rebuilds. The daemon may refuse them, because a view is paused or is being built.

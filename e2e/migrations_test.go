@@ -30,7 +30,8 @@ import (
 // These variables control it. Their names begin with LANTERNIST_MIGRATIONS_, which `make migrations` adds.
 //
 //	COUNT     the number of sequences. Without it, the test runs those of testdata/migrations.txt and a few seeds
-//	KINDS     the steps: all (the default), or a list such as columns,daemon,-retype-column. all,source adds gaps
+//	KINDS     the steps: all (the default), or a list such as columns,daemon,-retype-column. all,source adds gaps,
+//	          and all,uses runs with source.columns: used
 //	SEQUENCE  sequences to run instead, one on each line, as a failure prints them
 //	SEARCH    the engine for searches: postgres (the default) or elasticsearch
 //	PATIENCE  how long the daemon may take to catch up; 2m by default
@@ -39,13 +40,17 @@ import (
 func TestMigrations(t *testing.T) {
 	testplan.Subject(t, "migrations")
 	t.Parallel()
+	judgeMigrations(t, "testdata/migrations.txt", "all")
+}
+
+func judgeMigrations(t *testing.T, file, kinds string) {
 	counts := &migrationCounts{}
 	t.Cleanup(func() {
 		devstack.Cases(t, int(counts.sequences.Load()), fmt.Sprintf(
 			"sequences of migrations with %d transactions; %d reads with a token equalled SQL, and %d were errors; %d pauses",
 			counts.commits.Load(), counts.answers.Load(), counts.refusals.Load(), counts.pauses.Load()))
 	})
-	eachSequence(t, "testdata/migrations.txt", defaultMigrationCount, func(name string, s migrationgen.Sequence) {
+	eachSequence(t, file, kinds, defaultMigrationCount, func(name string, s migrationgen.Sequence) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			t.Log(s)
@@ -58,7 +63,7 @@ func TestMigrations(t *testing.T) {
 
 // eachSequence calls run with the sequences that the variables select. By default these are those of a file, and
 // defaultCount generated ones.
-func eachSequence(t *testing.T, file, defaultCount string, run func(name string, s migrationgen.Sequence)) {
+func eachSequence(t *testing.T, file, kinds, defaultCount string, run func(name string, s migrationgen.Sequence)) {
 	stored, count := migrationSetting("SEQUENCE", ""), migrationSetting("COUNT", "")
 	if stored != "" {
 		count = "0"
@@ -78,7 +83,7 @@ func eachSequence(t *testing.T, file, defaultCount string, run func(name string,
 	seeds, err := strconv.ParseUint(count, 10, 64)
 	check(t, err)
 	for i := range seeds {
-		s, err := migrationgen.Generate(first+i, migrationSetting("KINDS", "all"))
+		s, err := migrationgen.Generate(first+i, migrationSetting("KINDS", kinds))
 		check(t, err)
 		run(fmt.Sprint("seed-", first+i), s)
 	}

@@ -27,7 +27,7 @@ func TestPredictions(t *testing.T) {
 	t.Parallel()
 	counts := &predictionCounts{byOutcome: map[string]int{}}
 	t.Cleanup(func() { counts.report(t) })
-	eachSequence(t, "testdata/predictions.txt", testsize.Pick("0", "6"), func(name string, s migrationgen.Sequence) {
+	eachSequence(t, "testdata/predictions.txt", "all", testsize.Pick("0", "6"), func(name string, s migrationgen.Sequence) {
 		for _, mode := range []string{"follow", "evolve", "halt"} {
 			t.Run(name+"-"+mode, func(t *testing.T) {
 				t.Parallel()

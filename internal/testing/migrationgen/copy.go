@@ -32,7 +32,7 @@ type Event struct {
 }
 
 func (m *model) expectedTables() (all []Table) {
-	for _, t := range filter(m.tables, func(t *table) bool { return t.names != nil && !t.dropped }) {
+	for _, t := range filter(m.tables, func(t *table) bool { return t.names != nil && !t.dropped && !m.sequence.Has(Used) }) {
 		expected := Table{names: slices.Clone(t.names), columns: map[string][]string{}}
 		var defaults []string
 		for _, c := range filter(t.columns, func(c *column) bool { return t.role(c) != "secret" }) {

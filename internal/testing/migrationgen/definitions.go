@@ -16,6 +16,7 @@ type branch struct {
 	name          string
 	from          clause // its SQL has the alias r
 	fields, where []clause
+	leftOut       []clause // fields that changeFields may add
 }
 
 // clause is a part of a view. The YAML of a field begins with its name.

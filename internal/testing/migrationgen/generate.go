@@ -21,7 +21,7 @@ type recipe struct {
 var recipes = map[string][]recipe{
 	"columns": columnRecipes, "keys": keyRecipes, "tables": tableRecipes, "types": typeRecipes,
 	"partitions": partitionRecipes, "tenants": tenantRecipes, "frameworks": frameworkRecipes, daemonKind: daemonRecipes,
-	sourceKind: sourceRecipes,
+	sourceKind: sourceRecipes, usesKind: useRecipes,
 }
 
 const daemonKind = "daemon"
@@ -29,7 +29,9 @@ const daemonKind = "daemon"
 // selectRecipes returns the recipes that a word names: "all", a kind, or a recipe.
 func selectRecipes(word string) (selected []recipe) {
 	for _, kind := range slices.Sorted(maps.Keys(recipes)) {
-		named := func(r recipe) bool { return word == "all" && kind != sourceKind || word == kind || word == r.name }
+		named := func(r recipe) bool {
+			return word == "all" && kind != sourceKind && kind != usesKind || word == kind || word == r.name
+		}
 		selected = append(selected, filter(recipes[kind], named)...)
 	}
 	return selected
@@ -75,12 +77,19 @@ func draw(random *rand.Rand, allowed []recipe) (s Sequence) {
 	}
 	s.options = filter(options, func(string) bool { return random.IntN(4) == 0 })
 	disturbances := filter(allowed, func(r recipe) bool { return r.in(daemonRecipes) || r.in(sourceRecipes) })
+	uses := filter(allowed, func(r recipe) bool { return r.in(useRecipes) })
+	if len(uses) > 0 {
+		s.options = append(s.options, Used)
+	}
 	m, length := newModel(s), 5+random.IntN(8)
 	favorite := pick(random, m.tables...) // most faults need several migrations of one table
 	for i := 0; i < attempts && len(s.steps) < length; i++ {
 		r, t := pick(random, allowed...), pick(random, favorite, pick(random, m.tables...))
 		if len(disturbances) > 0 && random.IntN(8) == 0 {
 			r = pick(random, disturbances...)
+		}
+		if len(uses) > 0 && random.IntN(6) == 0 {
+			r = pick(random, uses...)
 		}
 		if st := drawStep(random, r, t); m.run(st) {
 			s.steps = append(s.steps, st)

@@ -34,7 +34,10 @@ func newModel(s Sequence) *model {
 	for _, name := range s.views {
 		m.views = append(m.views, definitions()[name])
 	}
-	m.createSchema()
+	if m.createSchema(); s.Has(Used) {
+		m.random = rand.New(rand.NewPCG(uint64(len(m.pending)), 1))
+		m.exchangeFields()
+	}
 	m.script.Create, m.pending, m.script.Files = m.pending, "", m.files()
 	m.start()
 	if !s.Has(Loading) {

@@ -34,6 +34,8 @@ const (
 	Kill    Verb = "kill"    // send it SIGKILL
 	Rebuild Verb = "rebuild" // begin to rebuild Views
 
+	Interrupt Verb = "interrupt" // like Apply, but kill and start the daemon after the apply has begun
+
 	// The daemon is stopped during these.
 	Edit     Verb = "edit"      // write Files
 	DropSlot Verb = "drop slot" // drop the daemon's slot
@@ -86,7 +88,7 @@ func (s Script) String() string {
 		switch a.Verb {
 		case Commit:
 			text += "BEGIN;\n" + a.SQL + "COMMIT;\n"
-		case Apply, Edit:
+		case Apply, Interrupt, Edit:
 			text += a.Files.comment() + "-- " + string(a.Verb) + "\n"
 		default:
 			text += "-- " + string(a.Verb) + "\n"

@@ -13,6 +13,7 @@ const (
 	Loading   = "loading"   // the steps begin during the first load
 	Throttled = "throttled" // loads and rebuilds are slow, so that later steps meet them
 	Unwatched = "unwatched" // source.schema_check is long
+	Used      = "used"      // source.columns is used, and there is no relay, which would need all columns
 	byList    = "by-list"   // partitions have lists as their bounds, instead of ranges
 )
 
@@ -62,7 +63,7 @@ func Parse(text string) (s Sequence, err error) {
 	parts := strings.Split(text, ";")
 	for word := range strings.FieldsSeq(parts[0]) {
 		switch {
-		case slices.Contains(options, word):
+		case slices.Contains(options, word), word == Used:
 			s.options = append(s.options, word)
 		case definitions()[word] != nil:
 			s.views = append(s.views, word)

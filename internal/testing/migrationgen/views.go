@@ -135,7 +135,7 @@ func (m *model) files() Files {
 	if len(m.tenants()) > 0 {
 		f.Tables = append(f.Tables, "tenant_*.*")
 	}
-	if m.table("owners") != nil {
+	if m.table("owners") != nil && !m.sequence.Has(Used) {
 		f.Excluded = []string{"public.owners.secret"}
 	}
 	f.Excluded = append(f.Excluded, m.excluded...)
