@@ -162,6 +162,7 @@ func (m *model) settle() {
 	m.start()
 	judge()
 	if m.restoreEssentials() {
+		m.commit()
 		judge()
 	}
 	if slices.ContainsFunc(m.expectedViews(), func(v View) bool { return len(v.Causes) > 0 }) {
