@@ -50,17 +50,17 @@ func (s *Store) get(ctx context.Context, id string, moved bool) (Document, State
 		return Document{}, Missing, err
 	}
 	trust := s.lossCheck(ctx, p)
-	values, err := s.readKeys(ctx, p.keys.documents+id, s.liveKey(), p.keys.writes)
+	got, err := s.byID.Read(ctx, p, id, s.fetch)
 	if err != nil {
 		return Document{}, Missing, err
 	}
-	if err := s.follow(p, values[1]); err != nil {
+	if err := s.follow(p, got.live); err != nil {
 		return Document{}, Missing, err
 	}
-	if err := trust.check(values[2]); err != nil {
+	if err := trust.check(got.writes); err != nil {
 		return Document{}, Missing, err
 	}
-	text, ok := values[0].(string)
+	text, ok := got.document.(string)
 	if !ok {
 		return Document{ID: id}, Missing, s.trustAbsence(ctx, p)
 	}
@@ -72,6 +72,26 @@ func (s *Store) get(ctx context.Context, id string, moved bool) (Document, State
 		return Document{ID: id, Version: v.version}, Deleted, nil
 	}
 	return Document{ID: id, Version: v.version, Body: []byte(v.body), Definition: p.record.Hash}, Found, nil
+}
+
+// fetched has the value of a document's key, and those of the keys that validate it. A missing key has nil.
+type fetched struct{ document, live, writes any }
+
+// fetch reads documents with one command.
+func (s *Store) fetch(ctx context.Context, p *pointer, ids []string) ([]fetched, error) {
+	keys := make([]string, len(ids), len(ids)+2)
+	for i, id := range ids {
+		keys[i] = p.keys.documents + id
+	}
+	values, err := s.readKeys(ctx, append(keys, s.liveKey(), p.keys.writes)...)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]fetched, len(ids))
+	for i := range all {
+		all[i] = fetched{document: values[i], live: values[len(ids)], writes: values[len(ids)+1]}
+	}
+	return all, nil
 }
 
 // pointer returns the live generation as it was seen last. After a move it asks Redis, because a slower read may have

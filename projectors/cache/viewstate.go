@@ -3,6 +3,8 @@ package cache
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/lanternist/lanternist/internal/base/sharedread"
 )
 
 // viewState is what this process knows about a view in Redis. The stores of all definitions of the view share it.
@@ -11,6 +13,7 @@ type viewState struct {
 	// peeked is set if another process writes the view: see PeekCheckpoint.
 	peeked atomic.Bool
 	term   atomic.Uint64 // see UseTerm
+	byID   sharedread.Group[*pointer, fetched]
 
 	checked  atomic.Pointer[evictionCheck] // the last one; nil before the first
 	checking chan struct{}                 // has an element while a check runs

@@ -7,6 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
@@ -111,22 +114,45 @@ func (s *Store) get(ctx context.Context, r *record, id string) (d stored, ok boo
 	if storable(id) != id {
 		return d, false, nil
 	}
+	found, err := s.byID.Read(ctx, r, id, s.getAll)
+	if found == nil {
+		return d, false, err
+	}
+	return *found, true, nil
+}
+
+// getAll reads documents with one statement. A result is nil if the table has never had the document.
+func (s *Store) getAll(ctx context.Context, r *record, ids []string) ([]*stored, error) {
 	ignored := "NULL::text[]"
 	if r.Searched {
 		ignored = "t._ignored"
 	}
+	table := s.client.table(r.table)
+	from, wanted := `(SELECT 1 AS n) AS wanted LEFT JOIN `+table+` AS t ON t._id = $1`, any(ids[0])
+	if len(ids) > 1 {
+		// The inner SELECT hides the number of ids, so that Postgres keeps one plan. LIMIT prevents a hash join.
+		from, wanted = `unnest((SELECT $1::text[])) WITH ORDINALITY AS wanted (id, n)
+			LEFT JOIN LATERAL (SELECT * FROM `+table+` WHERE _id = wanted.id LIMIT 1) AS t ON true`, ids
+	}
+	rows, err := s.client.pool.Query(ctx, `SELECT `+s.client.stillLive(2)+`, wanted.n, t._version, t._doc, `+ignored+` FROM `+from, wanted, r.identity)
+	if err != nil {
+		return nil, err
+	}
+	found := make([]*stored, len(ids))
 	var live bool
-	var version *int64
-	err = s.client.pool.QueryRow(ctx, `SELECT `+s.client.stillLive(2)+`, t._version, t._doc, `+ignored+
-		` FROM (SELECT) AS one LEFT JOIN `+s.client.table(r.table)+` AS t ON t._id = $1`, id, r.identity).Scan(&live, &version, &d.body, &d.ignored)
-	if err == nil && !live {
-		err = errMoved
-	}
-	if err != nil || version == nil {
-		return d, false, err
-	}
-	d.version = *version
-	return d, true, nil
+	var n int64
+	var version pgtype.Int8
+	var d stored
+	_, err = pgx.ForEachRow(rows, []any{&live, &n, &version, &d.body, &d.ignored}, func() error {
+		if !live {
+			return errMoved
+		}
+		if version.Valid {
+			found[n-1] = &stored{version: version.Int64, body: d.body, ignored: d.ignored}
+		}
+		return nil
+	})
+	return found, err
 }
 
 // Documents reads documents by id and by lookup, as package cache does.

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/base/sharedread"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -27,6 +28,8 @@ type Store struct {
 	hash        string            // of the definition
 	sourceTypes map[string]string // by path
 	*shared
+
+	byID sharedread.Group[*record, *stored]
 }
 
 // shared is what the stores of one view have in common, whatever the definition of each.
