@@ -137,8 +137,6 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
-	defer cancel()
 	outdated, err := r.outdatedHeader(ctx, in.ID, got)
 	if err != nil {
 		return nil, err

@@ -71,11 +71,16 @@ func (r *viewReader) markOutdated(ctx context.Context, p Projector, n int, entry
 // outdatedHeader returns the value of Lanternist-Outdated for a document that was read by its id, or is missing. Its
 // error is a Problem.
 func (r *viewReader) outdatedHeader(ctx context.Context, id string, got readResult) (string, error) {
-	if got.from != fromSink {
+	if got.from != fromSink || r.restricted() {
 		return "", nil
 	}
-	e := DocumentEntry{ID: id, Version: got.docs[0].Version}
-	if _, _, err := r.markOutdated(ctx, r.projector(), 1, func(int) *DocumentEntry { return &e }); !e.Outdated {
+	u, err := r.unwritten(r.projector())
+	if err != nil || u.Empty() {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.views.cfg.ReadTimeout)
+	defer cancel()
+	if outdated, err := r.isOutdated(ctx, u, id, got.docs[0].Version); !outdated {
 		return "", err
 	}
 	return "true", nil

@@ -39,8 +39,9 @@ type (
 	definedProjector interface{ Definition() projectors.Definition }
 )
 
-// traitsOf is the only place that asks for the type of a projector. p may be nil.
-func traitsOf(p Replayer) (t traits) {
+// traitsOf is the only place that asks for the type of a projector. It may be nil.
+func traitsOf(projector Replayer) (t traits) {
+	p := any(projector) // assertions on a value that was converted from another interface miss the runtime's cache
 	if v, ok := p.(byVectors); ok {
 		return traits{marked: v, stale: traitsOf(v.vectorProjector).stale}
 	}
