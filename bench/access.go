@@ -80,7 +80,7 @@ func (d *daemon) readNotes(ctx context.Context, view string) (p phase, err error
 	defer disconnect()
 	connections, bodies := make([]*connection, queryClients), make([]bytes.Buffer, queryClients)
 	for i := range connections {
-		if connections[i], err = d.connect(ctx, new(net.Dialer)); err != nil {
+		if connections[i], err = connectHTTP(ctx, new(net.Dialer), d.base); err != nil {
 			return p, err
 		}
 	}

@@ -59,7 +59,7 @@ func (a *audience) subscribe(ctx context.Context, user int) error {
 	if isStalled(user) {
 		dialer.Control = shrinkSocket
 	}
-	c, err := a.connect(ctx, dialer)
+	c, err := connectHTTP(ctx, dialer, a.base)
 	if err != nil {
 		return err
 	}

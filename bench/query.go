@@ -26,9 +26,16 @@ func measureQueries(ctx context.Context, r *round) (samples []sample, err error)
 	if err != nil {
 		return nil, fmt.Errorf("url of Redis: %w", err)
 	}
-	options.DisableIdentity = true
+	options.DisableIdentity, options.PoolSize = true, idClients
 	server := redis.NewClient(options)
 	defer func() { err = errors.Join(err, server.Close()) }()
+	for _, sink := range []string{sinkPostgres, sinkRedis} {
+		byID, err := r.measureByID(ctx, sink, server)
+		if err != nil {
+			return nil, fmt.Errorf("get from %s: %w", sink, err)
+		}
+		samples = append(samples, byID...)
+	}
 	for _, q := range r.queries(server) {
 		d, err := r.ordersIn(ctx, q.sink)
 		if err != nil {
@@ -74,15 +81,10 @@ func measureQueries(ctx context.Context, r *round) (samples []sample, err error)
 func (r *round) queries(server *redis.Client) []query {
 	documents := r.place(sinkRedis, orders).at
 	lookups := strings.TrimSuffix(documents, "d:") + "l:customer_id:"
-	id := func(n int) int { return 1 + n*strideFor(r.options.orders)%r.options.orders }
 	customer := func(n int) int { return 3 + n%max(1, r.options.orders/ordersOfOther-3) } // without many orders
 	status := func(n int) string { return []string{"new", "packed", "shipped"}[n%3] }
 	index := r.place(sinkElasticsearch, orders).at
 	return []query{
-		{
-			name: "get", sink: sinkRedis, path: func(n int) string { return fmt.Sprint("/", id(n)) },
-			direct: func(ctx context.Context, n int) error { return server.Get(ctx, documents+fmt.Sprint(id(n))).Err() },
-		},
 		{
 			name: "lookup", sink: sinkRedis, path: func(n int) string { return fmt.Sprint("?customer_id=", customer(n)) },
 			direct: func(ctx context.Context, n int) error {

@@ -128,9 +128,9 @@ type connection struct {
 	request []byte
 }
 
-// connect opens a connection, which is closed when ctx ends.
-func (d *daemon) connect(ctx context.Context, dialer *net.Dialer) (*connection, error) {
-	socket, err := dialer.DialContext(ctx, "tcp", strings.TrimPrefix(d.base, "http://"))
+// connectHTTP opens a connection, which is closed when ctx ends.
+func connectHTTP(ctx context.Context, dialer *net.Dialer, base string) (*connection, error) {
+	socket, err := dialer.DialContext(ctx, "tcp", strings.TrimPrefix(base, "http://"))
 	if err != nil {
 		return nil, err
 	}

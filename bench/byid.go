@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/redis/go-redis/v9"
+)
+
+// idClients is the number of connections that read by id.
+const idClients = 32
+
+// measureByID measures reads by id. A request needs the sink and an HTTP server, which share the processors, so the
+// limit adds their times.
+func (r *round) measureByID(ctx context.Context, sink string, server *redis.Client) ([]sample, error) {
+	d, err := r.ordersIn(ctx, sink)
+	if err != nil {
+		return nil, err
+	}
+	from, stride := r.place(sink, orders), strideFor(r.options.orders)
+	id := func(n int) string { return strconv.Itoa(1 + n*stride%r.options.orders) }
+	read := func(n int) ([]byte, error) { return server.Get(ctx, from.at+id(n)).Bytes() }
+	if sink == sinkPostgres {
+		cfg, err := pgxpool.ParseConfig(from.url)
+		if err != nil {
+			return nil, err
+		}
+		cfg.MaxConns = idClients
+		pool, err := pgxpool.NewWithConfig(ctx, cfg)
+		if err != nil {
+			return nil, err
+		}
+		defer pool.Close()
+		read = func(n int) (body []byte, err error) {
+			err = pool.QueryRow(ctx, from.at, id(n)).Scan(&body)
+			return body, err
+		}
+	}
+	body, err := read(0)
+	if err != nil {
+		return nil, err
+	}
+	bare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Write(body)
+	}))
+	defer bare.Close()
+	stored, sinkErr := r.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) {
+		_, err := read(n)
+		return 0, err
+	})
+	served, bareErr := r.getOrders(ctx, bare.URL, id)
+	watch, err := d.watch()
+	if err := errors.Join(sinkErr, bareErr, err); err != nil {
+		return nil, err
+	}
+	own, err := r.getOrders(ctx, d.base, id)
+	if err != nil {
+		return nil, err
+	}
+	used, err := watch.stop("", 0)
+	own.usage, own.Latency = used.usage, nil // rates are compared
+	ofSink, ofServer := sample{phase: stored}.rate(), sample{phase: served}.rate()
+	name := "get " + sink
+	return []sample{
+		{
+			Name: "limit " + name, Sink: name, Limit: "limit", Apart: true, phase: phase{Operations: 1, Seconds: 1/ofSink + 1/ofServer},
+			About: fmt.Sprintf("%d clients: the sink %s/s, a bare HTTP server %s/s", idClients, thousands(ofSink), thousands(ofServer)),
+		},
+		{Name: "query " + name, Sink: name, Apart: true, phase: own, About: "the same through the API"},
+	}, err
+}
+
+// getOrders reads orders from an HTTP server as fast as possible.
+func (r *round) getOrders(ctx context.Context, base string, id func(n int) string) (p phase, err error) {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	connections := make([]*connection, idClients)
+	for i := range connections {
+		if connections[i], err = connectHTTP(ctx, new(net.Dialer), base); err != nil {
+			return p, err
+		}
+	}
+	return r.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) {
+		res, err := connections[n%idClients].get("/v1/views/"+orders.Name+"/"+id(n), "")
+		if err != nil {
+			return 0, err
+		}
+		_, err = io.Copy(io.Discard, res.Body)
+		return 0, errors.Join(err, res.Body.Close())
+	})
+}
