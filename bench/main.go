@@ -24,6 +24,7 @@ import (
 
 // options are the flags.
 type options struct {
+	usedColumns     bool
 	changes         int
 	rows            int
 	loadRows        int
@@ -117,6 +118,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.daemon, "daemon", "", "binary of the daemon to measure, such as one of another version; default: it is built")
 	f.StringVar(&o.profiles, "profiles", "", "folder for CPU profiles of all that is measured; they cost a few percent")
 	f.StringVar(&o.plots, "plots", "", "folder for plots (SVG) of what changes cost as views, tables, documents and fan-out grow")
+	f.BoolVar(&o.usedColumns, "used-columns", false, "give the daemon source.columns: used")
 	f.BoolVar(&o.json, "json", false, "print JSON")
 	f.BoolVar(&o.verbose, "v", false, "show what the daemons log")
 	if err := f.Parse(args); err != nil {

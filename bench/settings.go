@@ -52,6 +52,10 @@ func (s *session) findSettings(ctx context.Context) error {
 			return fmt.Errorf("try the setting %s: %w\n%s", tried.Path, err, out)
 		}
 	}
+	if s.options.usedColumns { // a daemon without the setting then fails
+		s.ofConfig = append(edition, harness.Setting{Path: "source.columns", Value: "used"})
+		return nil
+	}
 	if s.known["edition"] != "" {
 		s.ofConfig = edition
 		return nil
