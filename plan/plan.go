@@ -231,6 +231,8 @@ func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 			}
 			if slices.Contains(wanted.Respelled, name) {
 				reason = reasonRespelled
+			} else if onlyIndexesDiffer(now, next) {
+				reason = reasonReindexed
 			}
 			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: reason})
 			c.note(differences)

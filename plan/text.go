@@ -166,7 +166,7 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 		case Add:
 			what += ": built from " + about(c.Rows, "row", "rows")
 		case Rebuild:
-			if reason != reasonRespelled {
+			if reason != reasonRespelled && reason != reasonReindexed {
 				what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
 			}
 		case Remove:

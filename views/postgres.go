@@ -1,6 +1,8 @@
 package views
 
 import (
+	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -29,6 +31,17 @@ type postgresDef struct {
 
 // Postgres returns the view's postgres section; nil if it has none.
 func (v *View) Postgres() *PostgresOptions { return v.postgres }
+
+// reindexes reports whether the hashes of two views differ only by postgres.indexes.
+func (v *View) reindexes(earlier *View) bool {
+	without := func(v View) string {
+		if v.def.searched() {
+			v.postgres = &PostgresOptions{Language: cmp.Or(v.postgres, &PostgresOptions{}).Language}
+		}
+		return hashOf(&v, v.def)
+	}
+	return !reflect.DeepEqual(v.postgres, earlier.postgres) && without(*v) == without(*earlier)
+}
 
 // postgres reads the postgres section. Empty means defaults.
 func (p *parser) postgres(n *yaml.Node) *postgresDef {

@@ -57,3 +57,15 @@ func TestPostgresSectionRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherIndexesRenewAView(t *testing.T) {
+	earlier, err := compilePostgres(t, "{indexes: [note]}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for section, want := range map[string]bool{"{}": true, "{indexes: [id, note]}": true, "{language: english}": false, "{}\nwhere: row.id > 1": false} {
+		if v, err := compilePostgres(t, section); err != nil || v.Renews(earlier) != want {
+			t.Errorf("%s: want %t, error %v", section, want, err)
+		}
+	}
+}

@@ -10,9 +10,9 @@ import (
 
 // Renews reports whether all documents of an earlier compilation are also those of v. Unlike Same, it allows that an
 // enum has new labels, or a column has a collation on which no document depends. The earlier one cannot continue then,
-// and v takes its place without a build.
+// and v takes its place without a build. It also allows other postgres.indexes.
 func (v *View) Renews(earlier *View) bool {
-	return v.hash == earlier.hash && v.binding == earlier.binding && v.sameTypes(earlier, keepsLabelOrder)
+	return v.binding == earlier.binding && (v.hash == earlier.hash || v.reindexes(earlier)) && v.sameTypes(earlier, keepsLabelOrder)
 }
 
 // labelsRule begins the dependency of a view that uses the order of an enum's labels.
