@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -85,6 +86,7 @@ type definitions struct {
 	*projector
 	wanted   atomic.Pointer[definition] // of the next generation
 	served   atomic.Pointer[definition] // of the documents that readers see
+	serving  broadcast.Signal           // notified when a generation was opened, promoted or continued
 	compiled compiled
 	// firstHead is the journal's head when the sink first confirmed a generation; nil before. No document that an
 	// earlier process has written is newer.
@@ -215,6 +217,7 @@ func (d *definitions) serve(def *definition) {
 		d.compiled.put(built, compilation{refusal: errOtherRules.Error()})
 	}
 	d.compiled.keep(def)
+	d.serving.Notify()
 	if !was.is(def) && d.cfg.Serving != nil {
 		d.cfg.Serving(def.Definition)
 	}

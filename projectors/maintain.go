@@ -2,7 +2,10 @@ package projectors
 
 import (
 	"context"
+	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/backoff"
 )
 
 // maintained is implemented by a Store that offers its documents in a second form, which users can damage.
@@ -31,6 +34,42 @@ func (gs *generationSet) maintain(ctx context.Context) {
 			return
 		case <-ticks.C:
 		}
+	}
+}
+
+// indexer is implemented by a Store that changes the indexes of the live generation after Continuer.Relabel.
+type indexer interface {
+	KeepIndexes(ctx context.Context, owned func(live Info) error) error
+}
+
+// keepIndexes repeats the store's KeepIndexes until it succeeds. It begins again whenever a generation is served; served
+// is the channel of the first time.
+func (gs *generationSet) keepIndexes(ctx context.Context, served <-chan struct{}) {
+	var work sync.WaitGroup
+	for stop := func() {}; ; {
+		select {
+		case <-ctx.Done():
+		case <-served:
+		}
+		stop()
+		work.Wait()
+		served = gs.serving.Next()
+		store, ok := gs.served.Load().Store.(indexer)
+		if !ok || ctx.Err() != nil {
+			return
+		}
+		current, cancel := context.WithCancel(ctx)
+		stop = cancel
+		work.Go(func() {
+			pauses := backoff.New(backoff.Config{Min: time.Second, Max: 5 * time.Minute})
+			for {
+				err := store.KeepIndexes(current, gs.owned)
+				if err == nil || pauses.Wait(current) != nil {
+					return
+				}
+				gs.log.Debug("indexes are examined again", "error", err)
+			}
+		})
 	}
 }
 

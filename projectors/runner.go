@@ -69,6 +69,8 @@ func (r *Runner) Serve(ctx context.Context) error {
 	defer cancel()
 	watching.Go(func() { p.watchStalls(ctx) })
 	watching.Go(func() { r.generations.maintain(ctx) })
+	served := r.generations.serving.Next()
+	watching.Go(func() { r.generations.keepIndexes(ctx, served) })
 	var again switchRequest
 	pauses := backoff.New(p.cfg.Backoff)
 	for {

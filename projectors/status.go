@@ -70,7 +70,8 @@ type Status struct {
 	Pending string `json:"pending,omitempty"`
 	// Refused is the error that prevented the promotion after the last change. It is nil if nothing was refused.
 	Refused *MissingError `json:"refused,omitempty"`
-	// Warnings say where an SQL view or an index differs from the documents, or why tokens or vectors wait.
+	// Warnings say where an SQL view or an index differs from the documents, why tokens or vectors wait, or which
+	// index a search has lacked.
 	Warnings []string `json:"warnings,omitempty"`
 	// Paused says why the projector is paused, each reason with file and line of the view; empty when it is not.
 	Paused []string `json:"paused,omitempty"`

@@ -6,8 +6,10 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -23,6 +25,10 @@ type Client struct {
 	pushbacks atomic.Uint64
 	writers   chan int // slots of _writers that no write uses
 
+	slow       time.Duration       // slowSearch, except in tests
+	reindexing *semaphore.Weighted // one view at a time changes its indexes
+	layouts    sync.RWMutex        // keeps Open from giving writers a layout that storeLayout has replaced
+
 	mu   sync.Mutex
 	open map[string]*generation // by identity, those that this process writes
 }
@@ -30,7 +36,7 @@ type Client struct {
 // NewClient checks the configuration. It connects when it is first used.
 func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 	cfg = cfg.withDefaults()
-	c := &Client{cfg: cfg, log: orDiscard(log), open: map[string]*generation{}}
+	c := &Client{cfg: cfg, log: orDiscard(log), open: map[string]*generation{}, slow: slowSearch, reindexing: semaphore.NewWeighted(1)}
 	c.writers = make(chan int, max(1, cfg.Connections/2))
 	for slot := range cap(c.writers) {
 		c.writers <- slot

@@ -18,18 +18,20 @@ const (
 
 // encoder turns documents into the arrays of a write statement, one for each column. It is not safe for concurrent use.
 type encoder struct {
-	record    *record
-	extractor *extractor
-	indexes   []fieldIndex
-	lists     []array
-	arguments []any  // points to lists
-	vector    []byte // text of the last vector
-	next      int    // the list of the next value of a row
+	record         *record
+	insert, upsert string // see writeStatements
+	long           bool   // see marksLong
+	extractor      *extractor
+	indexes        []fieldIndex
+	lists          []array
+	arguments      []any  // points to lists
+	vector         []byte // text of the last vector
+	next           int    // the list of the next value of a row
 }
 
 func newEncoder(r *record) *encoder {
 	names, _ := r.writtenColumns()
-	e := &encoder{record: r, extractor: newExtractor(r), indexes: r.fieldIndexes(), lists: make([]array, len(names))}
+	e := &encoder{record: r, long: r.marksLong(), extractor: newExtractor(r), indexes: r.fieldIndexes(), lists: make([]array, len(names))}
 	if r.Embedding != nil {
 		e.lists = append(e.lists, array{}, array{}) // see addVector
 	}
@@ -54,7 +56,7 @@ func (l *layout) writtenColumns() (names, types []string) {
 	if l.hasFieldWords() {
 		add(fieldWordsColumn, "tsvector")
 	}
-	if l.HasLong {
+	if l.marksLong() {
 		add("_long", "boolean")
 	}
 	if l.HasPacked {
@@ -130,7 +132,7 @@ func (e *encoder) addSearched(doc *views.Document, stored extent) error {
 	if e.record.hasFieldWords() {
 		e.list().addBytes(row.fieldWords)
 	}
-	if e.record.HasLong {
+	if e.long {
 		e.list().add(strconv.FormatBool(slices.ContainsFunc(e.indexes, func(x fieldIndex) bool { return !x.fits(doc.ID, row.columns) })))
 	}
 	if e.record.HasPacked {

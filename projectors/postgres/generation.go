@@ -28,8 +28,8 @@ type generation struct {
 	table  string // as SQL
 	term   uint64 // of its writes; 0 without a cluster
 
-	insert, upsert string // see writeStatements
-	encoders       sync.Pool
+	written  *writtenLayout
+	encoders sync.Pool
 	// filling is set from the creation until the first checkpoint, or until an id is written twice.
 	filling atomic.Bool
 
@@ -59,11 +59,12 @@ func (c *Client) opened(s *Store, r *record) *generation {
 	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table), writes: make([]atomic.Int64, cap(c.writers))}
 	g.term = s.term.Load()
 	g.uncounted.Store(true)
-	g.insert, g.upsert = g.writeStatements()
-	g.encoders.New = func() any { return newEncoder(r) }
+	g.written = &writtenLayout{}
+	g.written.record.Store(r)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if before := c.open[r.identity]; before != nil {
+		g.written = before.written // the earlier one may still be in use
 		g.highest.Store(before.highest.Load())
 		if g.awaited.Store(before.awaited.Load()); before.lost.Load() {
 			g.awaited.Store(before.highest.Load())

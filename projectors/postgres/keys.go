@@ -78,7 +78,7 @@ func (l *layout) addKeys() {
 		// No other key of _packed begins with two dots.
 		key := column{Path: ".." + c.Path, Type: sqlText, List: c.List, Nest: c.Nest, Hidden: true, KeyRules: c.SQL.Comparer().Rules()}
 		if key.Packed = room <= 0; !key.Packed {
-			key.Name, key.Indexed = "_key"+strconv.Itoa(i), c.Indexed
+			key.Name = "_key" + strconv.Itoa(i)
 			room--
 		}
 		c.Key = len(l.Columns)

@@ -31,7 +31,7 @@ type layout struct {
 	Columns  []column `json:"columns"`
 	Searched bool     `json:"searched"` // it has words, and indexes for filters
 	Lookups  []string `json:"lookups"`  // names; each has a column
-	// Indexes are the indexes that the view names, as lists of columns.
+	// Indexes are the indexes that the view names, as lists of columns. During a change, it has the old and the new ones.
 	Indexes [][]string `json:"indexes,omitempty"`
 	// Language is the language for stemming words; "" if they are not stemmed.
 	Language string `json:"language,omitempty"`
@@ -89,14 +89,32 @@ func layoutOf(view View) layout {
 	}
 	l.placeColumns()
 	l.addKeys()
-	l.addIndexes(indexes)
-	l.addKeyIndexes()
 	if l.Text != nil && !l.Text.IsFirstFormat() {
 		l.Format = secondTermsFormat
 	}
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
-	l.HasLong = slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
-	return l
+	return l.withIndexes(indexes)
+}
+
+// withIndexes returns the layout with other entries of postgres.indexes. All values stay in their columns.
+func (l *layout) withIndexes(indexes [][]string) layout {
+	next, named := *l, slices.Concat(indexes...)
+	next.Columns, next.Indexes = slices.Clone(l.Columns), nil
+	for i := range next.Columns {
+		c := &next.Columns[i]
+		c.Indexed = slices.Contains(named, c.Path) || c.isKey() && !c.Packed && slices.Contains(named, c.Path[len(".."):])
+	}
+	next.addIndexes(indexes)
+	next.addKeyIndexes()
+	next.HasLong = next.marksLong()
+	return next
+}
+
+// reindexed is withIndexes for a generation.
+func (r *record) reindexed(indexes [][]string) *record {
+	next := *r
+	next.layout = r.withIndexes(indexes)
+	return &next
 }
 
 // indexColumnsMax is how many fields an index has. Postgres allows 32 columns, and the last is the id.

@@ -77,7 +77,7 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 }
 
 // Warnings returns what is wrong with the SQL view, as of the last call of Promote or Maintain. It also names terms of
-// an earlier format. It does no I/O.
+// an earlier format, a change of indexes, and missing indexes. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
 	if list := s.warnings.Load(); list != nil {
 		warnings = slices.Clone(*list)
@@ -85,7 +85,10 @@ func (s *Store) Warnings() (warnings []string) {
 	if r := s.live.Load(); r != nil && r.Text != nil && r.Text.IsFirstFormat() {
 		warnings = append(warnings, terms.FirstFormatWarning(s.view))
 	}
-	return warnings
+	if text := s.indexing.Load(); text != nil {
+		warnings = append(warnings, *text)
+	}
+	return append(warnings, s.hints()...)
 }
 
 // showAndWarn calls show and publishes its warnings. The caller has the lock of the SQL view, so that no older warnings

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -23,8 +25,21 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 		return false
 	}
 	own := s.layout
+	if !s.client.hasUnranked(s.view) {
+		own = own.withIndexes(other.section.Indexes)
+		own.HasLong = other.layout.HasLong
+	}
 	own.definition, own.Labels = other.layout.definition, other.layout.Labels
 	return reflect.DeepEqual(own, other.layout)
+}
+
+// hasUnranked reports whether an open generation of a view has a format whose indexes KeepIndexes does not change.
+func (c *Client) hasUnranked(view string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.open)), func(g *generation) bool {
+		return g.store.view == view && g.Searched && g.Format < rankedFormat
+	})
 }
 
 // Relabel implements projectors.Continuer.

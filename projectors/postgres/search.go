@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -45,9 +46,15 @@ func (d Searcher) Get(ctx context.Context, id string) (hit query.Hit, ok bool, e
 	return hit, ok, err
 }
 
+// layoutAgeMax is how long searches use a layout. Another process may have changed its indexes.
+const layoutAgeMax = 5 * time.Second
+
 // Search returns a page of the documents that match a query.
 func (d Searcher) Search(ctx context.Context, asked query.Query) (result *query.Result, err error) {
 	began := time.Now()
+	if r := d.store.live.Load(); r != nil && began.Sub(r.readAt) > layoutAgeMax {
+		d.store.live.CompareAndSwap(r, nil)
+	}
 	err = d.store.read(ctx, "search", func(ctx context.Context, r *record) error {
 		q, err := r.plan(asked, &d.store.layout, began)
 		if err != nil {
@@ -55,6 +62,9 @@ func (d Searcher) Search(ctx context.Context, asked query.Query) (result *query.
 		}
 		if result, err = q.answer(ctx, d.store.client, r); refusesData(err) {
 			return q.refused(err)
+		}
+		if errors.Is(err, context.DeadlineExceeded) || time.Since(began) >= d.store.client.slow && (err == nil || ctx.Err() != nil) {
+			d.store.adviseIndex(ctx, r, q)
 		}
 		return err
 	})

@@ -106,6 +106,15 @@ func order(st *statement, keys []sortKey) string {
 	return strings.Join(list, ", ")
 }
 
+// sortsByIndex reports whether the search is sorted by a column in a way that an index can serve.
+func (q *request) sortsByIndex() bool {
+	if len(q.sorts) != 1 {
+		return false
+	}
+	c := q.sorts[0].column
+	return c != nil && !c.many() && !c.Narrow && c.Type != sqlInet && c != q.place && q.sorts[0].labels == nil
+}
+
 // page selects the ids of a page in their order, with the values that the next page begins after.
 func (q *request) page(st *statement, base matches) string {
 	keys := q.keys()
@@ -117,7 +126,7 @@ func (q *request) page(st *statement, base matches) string {
 	limit := fmt.Sprintf(" LIMIT %d", q.query.Offset+q.query.Size+1)
 	// An index has nulls at one end. So the documents with a value are read first, in the order of an index, and the
 	// others only if the page has room. Postgres does not run parts with LIMIT in parallel, so they keep their order.
-	if c := keys[0].column; len(keys) == 2 && c != nil && !c.many() && !c.Narrow && c.Type != sqlInet && c != q.place && keys[0].labels == nil {
+	if c := keys[0].column; q.sortsByIndex() {
 		name, direction := "t."+quote(c.Name), ""
 		if keys[0].descending {
 			direction = " DESC"

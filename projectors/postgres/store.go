@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -24,9 +25,10 @@ import (
 type Store struct {
 	client      *Client
 	view        string
-	layout      layout            // of generations that it creates
-	hash        string            // of the definition
-	sourceTypes map[string]string // by path
+	layout      layout                 // of generations that it creates
+	hash        string                 // of the definition
+	sourceTypes map[string]string      // by path
+	section     *views.PostgresOptions // not nil
 	*shared
 
 	byID sharedread.Group[*record, *stored]
@@ -39,7 +41,9 @@ type shared struct {
 	admit atomic.Pointer[func(projectors.Info) error]
 	// warnings are about the SQL view; nil until it was examined.
 	warnings atomic.Pointer[[]string]
-	term     atomic.Uint64 // see UseTerm
+	term     atomic.Uint64             // see UseTerm
+	indexing atomic.Pointer[string]    // the warning of KeepIndexes; nil unless a change is due
+	advised  atomic.Pointer[time.Time] // see hintPause
 }
 
 var (
@@ -57,7 +61,7 @@ func newStore(c *Client, view View) *Store {
 // Redefined returns a store of the same documents with another definition of the view.
 func (s *Store) Redefined(view View) *Store {
 	return &Store{
-		client: s.client, view: s.view, layout: layoutOf(view), hash: view.Hash(),
+		client: s.client, view: s.view, layout: layoutOf(view), hash: view.Hash(), section: cmp.Or(view.Postgres(), &views.PostgresOptions{}),
 		sourceTypes: sourceTypes(map[string]string{}, view.Fields()), shared: s.shared,
 	}
 }
@@ -74,6 +78,7 @@ type record struct {
 	layout
 	identity string // random, to distinguish generations of the same number
 	table    string
+	readAt   time.Time
 	stem     func(word string) string // by layout.Language; nil when words are not stemmed
 }
 
@@ -127,7 +132,7 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		case r.Format < firstFormat:
 			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s has no format", number, s.view)
 		}
-		r.Number, r.Live, r.table = number, live, tableName(s.view, number)
+		r.Number, r.Live, r.table, r.readAt = number, live, tableName(s.view, number), time.Now()
 		return &r, r.findStem()
 	})
 }
@@ -229,11 +234,14 @@ func (s *Store) dropTables(ctx context.Context, tx *pgx.Conn, tables []string) e
 
 // Open implements projectors.Store.
 func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, error) {
+	s.client.layouts.RLock()
+	defer s.client.layouts.RUnlock()
 	r, err := s.record(ctx, s.client.pool, number)
 	if err != nil {
 		return nil, fmt.Errorf("open generation %d of %s: %w", number, s.view, classify(err))
 	}
 	g := s.client.opened(s, r)
+	g.written.set(r)
 	if err := g.begin(ctx); err != nil {
 		return nil, fmt.Errorf("open generation %d of %s: %w", number, s.view, classify(err))
 	}

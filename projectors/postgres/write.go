@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 
@@ -17,6 +19,21 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
+// writtenLayout is the layout by which a generation is written. Its indexes can change while the generation is open.
+type writtenLayout struct {
+	inUse  sync.RWMutex
+	record atomic.Pointer[record]
+}
+
+// set returns when no write uses other indexes than those of r.
+func (w *writtenLayout) set(r *record) {
+	if was := w.record.Load(); was.HasLong != r.HasLong || !slices.EqualFunc(was.Indexes, r.Indexes, slices.Equal) {
+		w.inUse.Lock()
+		defer w.inUse.Unlock()
+		w.record.Store(r)
+	}
+}
+
 // writeStatements returns two statements that write many documents at once and count the write in the same
 // transaction. insert fails if the table has one of the ids; upsert replaces older versions. Their parameters are the
 // generation's identity, the slot of _writers, the number of writes that the slot must have at least, the version, and
@@ -24,8 +41,8 @@ import (
 //
 // If the server has fewer writes than that, or the slot has another term, the statements insert nothing and return
 // no row.
-func (g *generation) writeStatements() (insert, upsert string) {
-	names, types := g.writtenColumns()
+func (g *generation) writeStatements(r *record) (insert, upsert string) {
+	names, types := r.writtenColumns()
 	var values, arrays, updates []string
 	for i, name := range names {
 		sent := "text"
@@ -136,16 +153,24 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 	}
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
+	g.written.inUse.RLock()
+	defer g.written.inUse.RUnlock()
 	encoder, _ := g.encoders.Get().(*encoder)
+	if r := g.written.record.Load(); encoder == nil || encoder.record != r {
+		encoder = newEncoder(r)
+		encoder.insert, encoder.upsert = g.writeStatements(r)
+	}
 	defer g.encoders.Put(encoder)
 	arrays, err := encoder.arrays(b.docs, order, stored)
 	if err != nil {
 		return err
 	}
 	arguments := append([]any{g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version)}, arrays...)
-	writes, err := g.execute(ctx, arguments)
+	writes, err := g.execute(ctx, encoder, arguments)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows), isMissing(err), g.term != 0 && code(err) == codeUndefinedColumn && g.lacksTerms(ctx):
+		return g.refusal(ctx)
+	case code(err) == codeUndefinedColumn && encoder.long && !g.marksLong(): // a failover has undone addLongColumn
 		return g.refusal(ctx)
 	case err != nil:
 		if !refusesData(err) {
@@ -160,15 +185,15 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 // execute runs a write statement and returns the number of writes of the slot. While a generation is filled, its ids
 // are new unless a write is repeated. A plain insert then saves a search of the index and a record of WAL for each
 // document.
-func (g *generation) execute(ctx context.Context, arguments []any) (writes int64, err error) {
+func (g *generation) execute(ctx context.Context, e *encoder, arguments []any) (writes int64, err error) {
 	if g.filling.Load() {
-		err = g.store.client.pool.QueryRow(ctx, g.insert, arguments...).Scan(&writes)
+		err = g.store.client.pool.QueryRow(ctx, e.insert, arguments...).Scan(&writes)
 		if code(err) != codeUniqueViolation {
 			return writes, err
 		}
 		g.filling.Store(false)
 	}
-	err = g.store.client.pool.QueryRow(ctx, g.upsert, arguments...).Scan(&writes)
+	err = g.store.client.pool.QueryRow(ctx, e.upsert, arguments...).Scan(&writes)
 	return writes, err
 }
 
