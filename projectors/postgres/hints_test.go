@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -60,8 +61,15 @@ SELECT i, 1, json_build_object('pad', repeat('x', 200)), false, 's' || i % 3, i 
 		t.Errorf("warnings: %q", l.Warnings())
 	}
 
+	sorted := l.relabeled(view("postgres: {indexes: [[status, total]]}"))
+	succeeds(t, sorted.KeepIndexes(t.Context(), ownsAll))
+	if plan := sorted.explain("filter=status:s1&sort=-total"); !regexp.MustCompile(`Limit\s+->  Index (Only )?Scan Backward using _t_1_i`).MatchString(plan) {
+		t.Errorf("the page is not read in the order of the index:\n%s", plan)
+	}
+	succeeds(t, sorted.relabeled(base).KeepIndexes(t.Context(), ownsAll))
+
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
-	filters := strings.Fields("status:s1 status:s1,s2 -status:s0 total<200 total>100 customer:7 customer:7,8 customer>400 name:n5 name:n1* gift:true tags:7 day:2003 day>2001 own<500")
+	filters := strings.Fields("status:s1 status:s1,s2 -status:s0 total<200 total>100 customer:7 customer:7,8 customer<100 name:n5 name:n1* gift:true tags:7 day:2003 day>2001 own<500")
 	sorts := strings.Fields("total -total name -day customer status total,name tags")
 	for range 25 {
 		random.Shuffle(len(filters), func(i, j int) { filters[i], filters[j] = filters[j], filters[i] })

@@ -131,9 +131,20 @@ func (c *Client) documents(r *record) matches {
 		return all
 	}
 	return matches{
-		from:  fmt.Sprintf("(SELECT *, false AS _part FROM %s UNION ALL SELECT *, true FROM %[1]s) AS t", c.table(r.table)),
+		from:  fmt.Sprintf(dividedBegin+"%s UNION ALL SELECT *, true FROM %[1]s) AS t", c.table(r.table)),
 		where: all.where + " AND CASE WHEN t._part THEN t._long ELSE NOT t._long END",
 	}
+}
+
+const dividedBegin = "(SELECT *, false AS _part FROM "
+
+// firstOfParts is sql for the id and a column of the first rows in an order. It limits each part by itself. Otherwise the
+// planner prices the sort of the long rows as one of the whole table, and prefers to sort all matches of a filter.
+func (m matches) firstOfParts(column, orderAndLimit string) string {
+	if !strings.HasPrefix(m.from, dividedBegin) {
+		return m.sql()
+	}
+	return fmt.Sprintf("((%s AND NOT t._part%s) UNION ALL (%[1]s AND t._part%[2]s)) AS t", "SELECT t._id, "+column+" FROM "+m.sql(), orderAndLimit)
 }
 
 // undivided returns the documents of a generation for a statement that needs no partial index.

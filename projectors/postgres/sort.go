@@ -122,7 +122,8 @@ func (q *request) page(st *statement, base matches) string {
 	for i, key := range keys {
 		values[i] = sendable(key.expression(st), key.sqlType())
 	}
-	selected := fmt.Sprintf("SELECT t._id, ARRAY[%s] AS after FROM %s", strings.Join(values, ", "), base.sql())
+	head := fmt.Sprintf("SELECT t._id, ARRAY[%s] AS after FROM ", strings.Join(values, ", "))
+	selected := head + base.sql()
 	limit := fmt.Sprintf(" LIMIT %d", q.query.Offset+q.query.Size+1)
 	// An index has nulls at one end. So the documents with a value are read first, in the order of an index, and the
 	// others only if the page has room. Postgres does not run parts with LIMIT in parallel, so they keep their order.
@@ -135,7 +136,8 @@ func (q *request) page(st *statement, base matches) string {
 		if c.hasNaN() {
 			missing = "(" + missing + " OR " + name + " = 'NaN')"
 		}
-		valued := fmt.Sprintf("%s AND %s AND %s ORDER BY %s%s, t._id%[5]s", selected, c.present(name), q.afterValue(st, name, keys[0]), name, direction)
+		byValue := fmt.Sprintf(" ORDER BY %s%s, t._id%[2]s", name, direction)
+		valued := head + base.and(c.present(name)).and(q.afterValue(st, name, keys[0])).firstOfParts(name, byValue+limit) + byValue
 		others := fmt.Sprintf("%s AND %s AND %s ORDER BY t._id%s", selected, missing, q.afterNull(st, keys), direction)
 		selected = fmt.Sprintf("SELECT * FROM ((%s%s) UNION ALL (%s%[2]s)) AS both_parts%[2]s", valued, limit, others)
 	} else {
