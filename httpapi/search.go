@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/journal"
@@ -71,7 +73,18 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
+	var hint query.Hint
+	if p := access.FromContext(ctx); p != nil && !p.Restricted() && (p.Has(access.Monitor) || p.Has(access.Operate)) && r.view.frozen() == nil {
+		ctx = query.WithHint(ctx, &hint)
+	}
 	result, err := r.search(ctx, request, s.cfg.searchBox(r.name()))
+	if text := hint.Load(); text != nil {
+		if p, failed := errors.AsType[*Problem](err); failed {
+			p.Detail += "; " + *text
+		} else if err == nil {
+			result.Notes = append(result.Notes, *text)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

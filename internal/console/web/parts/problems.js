@@ -10,18 +10,19 @@ import { Message } from "./layout.js";
  *   tone?: string}} Problem
  */
 
-/** @returns {Problem[]} the problem of a projector, if it has one */
+/** @returns {Problem[]} the problems and warnings of a projector */
 export function projectorProblems(p) {
   const why = (p.paused ?? [p.error, p.pending]).filter(Boolean).join("\n");
-  const refused = p.refused ? [refusalProblem(p)] : [];
-  if (!why) return refused;
+  const warnings = (p.warnings ?? []).map((why) => ({ tone: "warn", what: `${p.projector} has a warning`, why }));
+  if (p.refused) warnings.unshift(refusalProblem(p));
+  if (!why) return warnings;
   const problem = { what: `${p.projector} is ${p.state}`, since: p.retrying_since, why, hint: p.hint };
   if (p.state === "retrying")
     problem.hint ??= "It continues by itself when the cause is corrected. To test the connections:";
   if (p.error && !p.hint && !p.paused) problem.command = cli("check");
   if (p.paused && p.view) problem.open = ["Review the table", link(["schemas"])];
   if (p.pending) problem.command = cli("rebuild", p.view);
-  return [problem, ...refused];
+  return [problem, ...warnings];
 }
 
 /** @returns {Problem} the problem of a generation that was not promoted */
