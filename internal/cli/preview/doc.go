@@ -11,4 +11,6 @@
 //   - Rows are visited in the order of their encoded keys, as in the mirror.
 //   - No document is made of a part of its rows. A limit or row-level security causes an error.
 //   - Only the keys and the columns that the view uses are selected.
+//
+// The samples of sample.go serve only estimates of sizes. They read all captured columns, and may guess joined rows.
 package preview

@@ -30,31 +30,37 @@ type finder struct {
 	rows, bytes int // used so far
 }
 
-func newFinder(s *snapshot, v *views.View, limits Limits) *finder {
-	f := &finder{snapshot: s, tables: map[uint32]*table{}, limits: limits}
+// scanError refuses a lookup for which the source would read too many rows. The snapshot stays usable.
+type scanError struct{ error }
+
+func tablesOf(v *views.View) map[uint32]*table {
+	tables := map[uint32]*table{}
 	for _, schema := range v.Schemas() {
-		f.tables[schema.OID] = newTable(v, schema)
+		tables[schema.OID] = newTable(schema, v.UsesColumn)
 	}
-	return f
+	return tables
 }
 
 // find is a views.Finder.
 func (f *finder) find(ctx context.Context, declared mirror.Index, values []byte, visit func([]byte, mirror.Record) error) error {
-	t := f.tables[declared.OID]
-	ix := t.index(declared)
+	keys, err := f.keys(ctx, declared, values)
+	if err != nil {
+		return err
+	}
+	return f.tables[declared.OID].visit(keys, visit)
+}
+
+// keys returns the sorted keys of the rows that have some values.
+func (f *finder) keys(ctx context.Context, declared mirror.Index, values []byte) ([]string, error) {
+	ix := f.tables[declared.OID].index(declared)
 	keys, ok := ix.known(values)
 	if !ok {
 		if err := f.lookUp(ctx, ix, values); err != nil {
-			return fmt.Errorf("find rows by %s: %w", ix, err)
+			return nil, fmt.Errorf("find rows by %s: %w", ix, err)
 		}
 		keys, _ = ix.known(values)
 	}
-	for _, key := range keys {
-		if err := visit([]byte(key), mirror.Record{Schema: t.schema, Row: t.rows[key]}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return keys, nil
 }
 
 // lookUp reads the rows that have some values into an index.
@@ -76,8 +82,8 @@ func (f *finder) lookUp(ctx context.Context, ix *index, values []byte) error {
 		ix.scanned = t.whole.Rows * min(1, plan.Cost/t.whole.Cost)
 	}
 	if int(ix.scanned) > f.limits.Scan {
-		return fmt.Errorf("this scans about %s rows of %s, and a preview may scan %s; create an index, or use a smaller database",
-			output.Thousands(int(ix.scanned)), t.schema.QualifiedName(), output.Thousands(f.limits.Scan))
+		return scanError{fmt.Errorf("this scans about %s rows of %s, and a preview may scan %s; create an index, or use a smaller database",
+			output.Thousands(int(ix.scanned)), t.schema.QualifiedName(), output.Thousands(f.limits.Scan))}
 	}
 	keys, err := f.read(ctx, t, sql, params, func(r row.Row) bool { return ix.has(r, values) })
 	slices.Sort(keys)
@@ -98,8 +104,8 @@ func (f *finder) prefersWhole(ix *index) bool {
 func (f *finder) readWhole(ctx context.Context, ix *index) error {
 	t := ix.table
 	if rows := int(t.whole.Rows); rows > f.limits.Rows {
-		return fmt.Errorf("this reads all of about %s rows of %s, and a preview may read %s; use a smaller database",
-			output.Thousands(rows), t.schema.QualifiedName(), output.Thousands(f.limits.Rows))
+		return scanError{fmt.Errorf("this reads all of about %s rows of %s, and a preview may read %s; use a smaller database",
+			output.Thousands(rows), t.schema.QualifiedName(), output.Thousands(f.limits.Rows))}
 	}
 	keys, err := f.read(ctx, t, t.selectSQL, nil, nil)
 	if err != nil {

@@ -87,7 +87,7 @@ func (r *Result) fill(ctx context.Context, req Request) error {
 		return err
 	}
 	r.View = v.Name()
-	rows := newFinder(s, v, req.Limits)
+	rows := &finder{snapshot: s, tables: tablesOf(v), limits: req.Limits}
 	if err := s.checkRights(ctx, rows.tables); err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
 // table has the rows of one table that were read so far.
@@ -25,12 +24,12 @@ type table struct {
 	indexes []*index
 }
 
-func newTable(v *views.View, s *row.Schema) *table {
+func newTable(s *row.Schema, uses func(oid uint32, column int16) bool) *table {
 	t := &table{schema: s, rows: map[string]row.Row{}}
 	list := make([]string, len(s.Columns))
 	for i, c := range s.Columns {
 		list[i] = "NULL"
-		if slices.Contains(s.Key, i) || v.UsesColumn(s.OID, c.Number) {
+		if slices.Contains(s.Key, i) || uses(s.OID, c.Number) {
 			list[i], t.used = t.quotedColumn(i), append(t.used, c.Name)
 		}
 	}
@@ -52,11 +51,31 @@ func (t *table) quotedColumn(i int) string {
 
 // orderedSQL selects all rows in the order of the primary key.
 func (t *table) orderedSQL() string {
-	var key []string
-	for _, i := range t.schema.Key {
-		key = append(key, t.quotedColumn(i))
+	return t.selectSQL + " ORDER BY " + t.quotedColumns(t.schema.Key)
+}
+
+func (t *table) quotedColumns(columns []int) string {
+	var names []string
+	for _, i := range columns {
+		names = append(names, t.quotedColumn(i))
 	}
-	return t.selectSQL + " ORDER BY " + strings.Join(key, ", ")
+	return strings.Join(names, ", ")
+}
+
+// put stores a row, and returns its key.
+func (t *table) put(r row.Row) string {
+	key, _ := t.schema.AppendKey(nil, r) // the columns of a key are not null
+	t.rows[string(key)] = r
+	return string(key)
+}
+
+func (t *table) visit(keys []string, visit func([]byte, mirror.Record) error) error {
+	for _, key := range keys {
+		if err := visit([]byte(key), mirror.Record{Schema: t.schema, Row: t.rows[key]}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // index has the known entries of an index of the mirror.
