@@ -90,6 +90,9 @@ func printReport(out io.Writer, r *check.Report) {
 	if r.Plan != nil {
 		fmt.Fprintf(out, "%s\n\n%s\n", r.Heading(), r.Plan.Text())
 	}
+	if r.Estimate != nil {
+		fmt.Fprintln(out, r.Estimate.Text())
+	}
 	printFindings(out, r, " Next: "+r.NextStep())
 }
 

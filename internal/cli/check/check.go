@@ -50,7 +50,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	fit := checkFit(ctx, cfg, daemon, defs, report)
 	problems, notes = append(problems, fit.problems...), append(notes, fit.notes...)
 	if source != nil {
-		source.pgvector = needsPgvector(cfg, defs, fit.compiled)
+		source.compiled, source.pgvector = fit.compiled, needsPgvector(cfg, defs, fit.compiled)
 	}
 	if compiled := fit.compiled; fit.compiles {
 		problems = append(problems, checkSearch(ctx, cfg, compiled)...)

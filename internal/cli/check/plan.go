@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/cli/sizing"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
@@ -27,6 +28,8 @@ type Report struct {
 	Plan     *plan.Plan     `json:"plan,omitempty"`          // absent if a problem must be solved first
 	Against  string         `json:"compared_with,omitempty"` // what the plan is compared with
 	SQL      string         `json:"sql,omitempty"`           // with --sql
+
+	Estimate *sizing.Estimate `json:"estimate,omitempty"` // absent without a plan, and with --sql
 
 	Views []engine.Prediction `json:"views,omitzero"`  // with --before
 	Saved string              `json:"saved,omitempty"` // the file that --save has written
@@ -57,6 +60,9 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 	r.Problems = append(r.Problems, problems...)
 	if withSQL && source != nil {
 		r.SQL = source.sql(ctx)
+	} else if r.Plan != nil && source != nil {
+		r.Estimate = source.estimate(ctx)
+		r.Notes = append(r.Notes, recommendUsed(r.Estimate)...)
 	}
 	return r
 }

@@ -8,12 +8,14 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/views"
 )
 
 // examinedSource is what a check has found in the source of a configuration.
 type examinedSource struct {
 	cfg      *config.Config
 	report   *cdc.Report
+	compiled []*views.View
 	pgvector bool // a view needs it
 }
 

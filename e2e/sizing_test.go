@@ -1,0 +1,186 @@
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/cli/sizing"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+)
+
+// TestEstimates compares the sizes that check estimates with those after a load.
+func TestEstimates(t *testing.T) {
+	testplan.Subject(t, "applications")
+	t.Parallel()
+	compareEstimates(t, "1", "postgres+cache")
+}
+
+// TestEstimatesAtScale logs the figures of docs/operation/sizing.md.
+func TestEstimatesAtScale(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_SCALE", "LANTERNIST_SCALE=10 go test ./e2e -v -run TestEstimatesAtScale")
+	compareEstimates(t, os.Getenv("LANTERNIST_SCALE"), "postgres", "cache", "search")
+}
+
+// compareEstimates loads each schema once for each list of sinks.
+func compareEstimates(t *testing.T, scale string, loads ...string) {
+	for _, schema := range []string{"orders", "forum", "oscar"} {
+		t.Run(schema, func(t *testing.T) {
+			read := func(path ...string) string {
+				text, err := os.ReadFile(filepath.Join(path...))
+				check(t, err)
+				return string(text)
+			}
+			var db *devstack.Database
+			views, tables := map[string]string{}, "  tables: [public.*]\n"
+			if schema == "oscar" { // with the tables, exclusions and views of init
+				shop := newOscarShop(t)
+				shop.initialize()
+				db, tables = shop.database, strings.Join(regexp.MustCompile(`(?m)^  (tables|exclude_columns):.*\n(    .*\n)*`).FindAllString(shop.configuration(), -1), "")
+				for _, name := range shop.views {
+					views[name] = read(shop.dir, "views", name+".yaml")
+				}
+			} else {
+				db, views[schema] = devstack.Postgres(t), read("testdata/sizing", schema+".yaml")
+			}
+			db.Exec("CREATE FUNCTION scaled(n int) RETURNS int LANGUAGE sql AS 'SELECT n * "+scale+"'",
+				read("testdata/sizing/functions.sql")+read("testdata/sizing", schema+".sql"))
+			for i, sinks := range loads {
+				t.Run(sinks, func(t *testing.T) {
+					in := &installation{t: t, dir: t.TempDir(), database: db, slot: fmt.Sprint(db.Name(), "_", i), base: "http://" + harness.Address(t)}
+					sizeIn := in.installForSizes(tables, views, strings.Split(sinks, "+"))
+					in.compareSizes(sizeIn)
+				})
+			}
+		})
+	}
+}
+
+// installForSizes writes the files. For each sink, it returns the function that measures a view.
+func (in *installation) installForSizes(tables string, views map[string]string, sinks []string) map[string]func(view string) int64 {
+	sizeIn := map[string]func(string) int64{}
+	text := fmt.Sprintf("source:\n  url: ${DATABASE_URL}\n  slot: %s\n  publication: %[1]s\n%shttp: {listen: %q}\nviews: [views/*.yaml]\n",
+		in.slot, tables, strings.TrimPrefix(in.base, "http://"))
+	in.environment = append(os.Environ(), "DATABASE_URL="+in.database.URL())
+	for _, sink := range sinks {
+		var section string
+		section, sizeIn[sink] = map[string]measuredSink{"postgres": measuredPostgres, "cache": measuredRedis, "search": measuredSearch}[sink](in)
+		text += section
+	}
+	in.file = filepath.Join(in.dir, "lanternist.yaml")
+	in.write("lanternist.yaml", []byte(text))
+	for name, view := range views {
+		for _, section := range []string{"search", "cache"} {
+			if !slices.Contains(sinks, section) && !slices.Contains(sinks, "postgres") {
+				view = strings.Replace(view, "\n"+section+":", "\n#", 1)
+			}
+		}
+		in.write("views/"+name+".yaml", []byte(view))
+	}
+	return sizeIn
+}
+
+func (in *installation) compareSizes(sizeIn map[string]func(view string) int64) {
+	t, began := in.t, time.Now()
+	code, out, stderr := in.run("check", "--json")
+	var report struct{ Estimate sizing.Estimate }
+	e := &report.Estimate
+	if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 || e.All == nil || len(e.Views) == 0 {
+		t.Fatalf("check: %v, exit code %d\n%s%s", err, code, out, stderr)
+	}
+	t.Logf("check took %v; mirror of used columns: %d\n%s", time.Since(began), e.Used.MirrorBytes, e.Text())
+	compare := func(what string, estimated, measured int64) {
+		ratio := float64(estimated) / float64(measured)
+		t.Logf("%s: %d bytes, %.2f of the source; the estimate is %.2f of that", what, measured, float64(measured)/float64(e.SourceBytes), ratio)
+		const empty = 256 << 10 // a table and its indexes without rows are smaller
+		if max(ratio, 1/ratio) > 1.5 && max(estimated, measured) > empty {
+			t.Errorf("%s: estimated %d bytes, measured %d", what, estimated, measured)
+		}
+	}
+	began = time.Now()
+	d := in.start()
+	d.ready()
+	t.Logf("first load: %v, estimated %d s", time.Since(began), e.All.LoadSeconds)
+	d.nothingParked()
+	d.stop()
+	files, err := filepath.Glob(filepath.Join(in.dir, "data/mirror/*"))
+	check(t, err)
+	var mirrored int64
+	for _, file := range files {
+		info, err := os.Stat(file)
+		check(t, err)
+		mirrored += info.Size()
+	}
+	compare("mirror", e.All.MirrorBytes, mirrored)
+	for _, v := range e.Views {
+		for sink, size := range sizeIn {
+			compare(v.Name+"."+sink, v.Bytes[sink], size(v.Name))
+		}
+	}
+}
+
+// measuredSink returns the section of a new sink, and a function that asks its server for the bytes of a view.
+type measuredSink func(*installation) (section string, size func(view string) int64)
+
+func measuredPostgres(in *installation) (string, func(string) int64) {
+	t, db := in.t, devstack.Postgres(in.t)
+	in.environment = append(in.environment, "SINK_URL="+db.URL())
+	return "postgres: {url: '${SINK_URL}'}\n", func(view string) (size int64) {
+		check(t, db.Conn(t.Context()).QueryRow(t.Context(),
+			"SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND starts_with(relname, $1)", "_"+view+"_1").Scan(&size))
+		return size
+	}
+}
+
+func measuredRedis(in *installation) (string, func(string) int64) {
+	t, space := in.t, devstack.Redis(in.t)
+	in.environment = append(in.environment, "REDIS_URL="+space.URL())
+	return fmt.Sprintf("redis: {url: '${REDIS_URL}', prefix: %q}\n", space.Prefix()), func(view string) (size int64) {
+		opts, err := redis.ParseURL(space.URL())
+		check(t, err)
+		db := redis.NewClient(opts)
+		defer db.Close()
+		keys := db.Scan(t.Context(), 0, space.Prefix()+"{"+view+"}:*", 1000).Iterator()
+		for keys.Next(t.Context()) {
+			n, err := db.MemoryUsage(t.Context(), keys.Val()).Result()
+			check(t, err)
+			size += n
+		}
+		check(t, keys.Err())
+		return size
+	}
+}
+
+func measuredSearch(in *installation) (string, func(string) int64) {
+	t, cluster := in.t, devstack.Elasticsearch(in.t)
+	return fmt.Sprintf("elasticsearch: {url: %q, prefix: %q}\n", cluster.URL(), cluster.Prefix()), func(view string) (size int64) {
+		index := &installation{t: t, base: cluster.URL() + "/"}
+		_, err := index.ask(http.MethodPost, cluster.Prefix()+view+"/_refresh", nil)
+		check(t, err)
+		var segments []struct {
+			Size       int64 `json:",string"`
+			Searchable bool  `json:",string"`
+		}
+		a, err := index.ask(http.MethodGet, "_cat/segments/"+cluster.Prefix()+view, url.Values{"format": {"json"}, "bytes": {"b"}})
+		check(t, errors.Join(err, json.Unmarshal(a.body, &segments)))
+		for _, s := range segments {
+			if s.Searchable { // the others were merged
+				size += s.Size
+			}
+		}
+		return size
+	}
+}

@@ -1,0 +1,43 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/sizing"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// savingMin is the least saving for which source.columns: used is recommended. It must also be a quarter of the mirror.
+const savingMin = 100 << 20
+
+// estimate returns the cost of the deployment that the files describe.
+func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
+	return sizing.Run(ctx, sizing.Request{
+		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !s.cfg.Mirror.IndexColumns},
+		Tables: s.report.Tables, Views: s.compiled, SinksOf: sinks.Configured(s.cfg).Of,
+		IsUsed: func(table *row.Schema, column string) bool {
+			number := table.Columns[table.Column(column)].Number
+			return slices.ContainsFunc(s.compiled, func(v *views.View) bool { return v.UsesColumn(table.OID, number) })
+		},
+	})
+}
+
+// recommendUsed returns a note if unused columns are a large part of the mirror.
+func recommendUsed(e *sizing.Estimate) []kind.Problem {
+	if e.All == nil || e.All.MirrorBytes-e.Used.MirrorBytes < max(savingMin, e.All.MirrorBytes/4) {
+		return nil
+	}
+	return []kind.Problem{{
+		Where: "source", Code: "unused-columns",
+		What: fmt.Sprintf("without the columns that nothing uses, the mirror would have %s instead of %s", output.Bytes(e.Used.MirrorBytes), output.Bytes(e.All.MirrorBytes)),
+		Fix:  "set source.columns: used, unless later readers must replay whole rows",
+	}}
+}

@@ -1,0 +1,140 @@
+package sizing
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func database(t *testing.T, sql ...string) *devstack.Database {
+	if testing.Short() {
+		t.Skip("needs real services; run without -short")
+	}
+	db := devstack.Postgres(t)
+	db.Exec(sql...)
+	return db
+}
+
+// request has all tables, and views in Postgres. Columns named unused are not used.
+func request(t *testing.T, db *devstack.Database, excluded []string, definitions ...string) Request {
+	req := Request{
+		Source: cdc.Config{URL: db.URL(), Tables: []string{"*.*"}, ExcludeColumns: excluded}, SinksOf: sinks.Names{sinks.Postgres}.Of,
+		IsUsed: func(_ *row.Schema, column string) bool { return column != "unused" },
+	}
+	var err error
+	req.Tables, err = cdc.LoadConfigured(t.Context(), db.Conn(t.Context()), req.Source)
+	must(t, err)
+	for _, text := range definitions {
+		defs, err := views.Parse("v.yaml", []byte("{view: v, search: {}, "+text+"}"))
+		must(t, err)
+		compiled, err := views.Compile(defs, req.Tables)
+		must(t, err)
+		req.Views = append(req.Views, compiled...)
+	}
+	return req
+}
+
+func estimate(t *testing.T, req Request) *Estimate {
+	t.Helper()
+	e := Run(t.Context(), req)
+	if text, _ := json.Marshal(e); strings.Contains(string(text), `"error"`) {
+		t.Fatal(e.Text())
+	}
+	return e
+}
+
+func wantAbout(t *testing.T, what string, got, want int64) {
+	t.Helper()
+	if 2*got > 3*want || 3*got < 2*want {
+		t.Errorf("%s: %d, want about %d", what, got, want)
+	}
+}
+
+func TestNumbersOfDocuments(t *testing.T) {
+	db := database(t, `CREATE TABLE empty (id int PRIMARY KEY); CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
+		CREATE TABLE emptied (id int PRIMARY KEY); INSERT INTO emptied VALUES (1); ANALYZE emptied; DELETE FROM emptied;
+		CREATE TABLE sales (id int PRIMARY KEY, basket int, shop int);
+		INSERT INTO sales SELECT n, n / 4, n % 7 FROM generate_series(1, 80000) n; CREATE INDEX ON sales (basket); ANALYZE sales`,
+		`DO $$ BEGIN FOR n IN 1..60 LOOP EXECUTE format('CREATE SCHEMA t%s; CREATE TABLE t%1$s.notes (id int PRIMARY KEY);
+			INSERT INTO t%1$s.notes SELECT generate_series(1, %1$s * 20)', n); END LOOP; END $$`)
+	cases := map[string]int64{
+		"from: empty, fields: [id]":                                       0,
+		"from: parts, fields: [id]":                                       0,
+		"from: emptied, fields: [id]":                                     0,
+		"from: sales, fields: [id, shop], cache: {lookups: [shop]}":       80000,
+		"from: sales, fields: [id], where: row.shop == 0":                 80000 / 7,
+		"from: sales, group_by: {shop: }, fields: {n: {count: rows}}":     7,
+		"from: sales, group_by: {basket: }, fields: {n: {count: rows}}":   20000,
+		"from: notes, schemas: {like: 't*', field: tenant}, fields: [id]": 36600,
+
+		"union: {a: {from: t50.notes, fields: [id]}, b: {from: t60.notes, fields: [id]}}": 2200,
+	}
+	for definition, want := range cases {
+		e := estimate(t, request(t, db, nil, definition))
+		wantAbout(t, definition, e.Views[0].Documents, want)
+		wantAbout(t, "rows", e.Rows, 80000+36600)
+	}
+}
+
+func TestColumnsInTOAST(t *testing.T) {
+	const size = 300 * 32000
+	db := database(t, `CREATE TABLE files (id int PRIMARY KEY, unused text);
+		INSERT INTO files SELECT n, (SELECT string_agg(md5(n || '.' || i), '') FROM generate_series(1, 1000) i) FROM generate_series(1, 300) n`)
+	e := &estimator{Request: request(t, db, nil), tables: map[uint32]*table{}}
+	all, err := e.run(t.Context())
+	must(t, err)
+	wantAbout(t, "all columns", all.All.MirrorBytes, size)
+	wantAbout(t, "bytes that were read", int64(len(e.bySize[0].Rows))*32000, 2<<20)
+	without := estimate(t, request(t, db, []string{"public.files.unused"}))
+	wantAbout(t, "used columns", all.Used.MirrorBytes, without.All.MirrorBytes)
+	if without.All.MirrorBytes > size/100 {
+		t.Errorf("the excluded column is counted:\n%s", without.Text())
+	}
+
+	e.bySize[0].changes, e.bySize[0].updates = 600, 300
+	cost, err := e.cost(func(*row.Schema, string) bool { return true }, 3, 0)
+	must(t, err)
+	wantAbout(t, "journal of a day, after an insert and an update of each row in three days", *cost.JournalBytesPerDay, size)
+}
+
+func TestLockedTable(t *testing.T) {
+	db := database(t, "CREATE TABLE notes (id int PRIMARY KEY)")
+	req := request(t, db, nil)
+	_, err := db.Conn(t.Context()).Exec(t.Context(), "BEGIN; LOCK notes")
+	must(t, err)
+	if text := Run(t.Context(), req).Text(); !strings.HasPrefix(text, "No estimate") || !strings.Contains(text, "lock timeout") {
+		t.Error(text)
+	}
+}
+
+func TestText(t *testing.T) {
+	e := Estimate{
+		Rows: 2000, SourceBytes: 3 << 30, CountedSince: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC),
+		Used:  &Cost{MirrorBytes: 1 << 30, JournalBytesPerDay: new(int64(5 << 20)), LoadSeconds: 10000},
+		Views: []View{{Name: "a", Documents: 9, Bytes: map[string]int64{"cache": 2048}, Rough: true}, {Name: "b", Error: "locked"}},
+	}
+	const want = `Estimate for 2,000 rows, 3.0 GiB in the source
+  mirror      1.0 GiB
+  a.cache     2.0 KiB for 9 documents (rough)
+  b           unknown: locked
+  journal     empty after the first load; then 5.0 MiB a day, by the changes since 2026-03-01
+  first load  about 3 hours on two cores
+`
+	if got := e.Text(); got != want {
+		t.Error(got)
+	}
+}
