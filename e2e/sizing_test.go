@@ -35,6 +35,46 @@ func TestEstimatesAtScale(t *testing.T) {
 	compareEstimates(t, os.Getenv("LANTERNIST_SCALE"), "postgres", "cache", "search")
 }
 
+// TestEstimatesOfUsedColumns compares mirror and journal with source.columns: used.
+func TestEstimatesOfUsedColumns(t *testing.T) {
+	testplan.Subject(t, "applications")
+	t.Parallel()
+	db := devstack.Postgres(t)
+	db.Exec(`CREATE TABLE notes (id int PRIMARY KEY, title text, unused text);
+		INSERT INTO notes SELECT n, sha256(int4send(n)), sha512(int4send(n)) FROM generate_series(1, 10000) n`)
+	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + harness.Address(t), views: []string{"notes"}}
+	in.installForSizes("  tables: [public.notes]\n  columns: used\n", map[string]string{"notes": "{view: notes, from: notes, fields: [title], search: {}}"}, []string{"postgres"})
+	countedAfter := func(journalBytes int64) (c *sizing.Cost) { // Postgres counts changes with a delay
+		devstack.Eventually(t, readyWithin, func() error {
+			if c = in.estimate().Used; c.JournalBytes <= journalBytes {
+				return errors.New("the changes are not counted")
+			}
+			return nil
+		})
+		return c
+	}
+	before := countedAfter(0)
+	d := in.start()
+	d.ready()
+	mirrored := in.storeBytes("mirror")
+	db.Exec("UPDATE notes SET title = reverse(title)")
+	d.reach()
+	d.stop()
+	journal := len(strings.ReplaceAll(filesIn(t, filepath.Join(in.dir, "data/journal")), strings.Repeat("\x00", 64), "")) // without preallocated space
+	wantEstimate(t, "mirror", before.MirrorBytes, mirrored)
+	wantEstimate(t, "journal", countedAfter(before.JournalBytes*3/2).JournalBytes-before.JournalBytes, int64(journal))
+}
+
+func wantEstimate(t *testing.T, what string, estimated, measured int64) {
+	t.Helper()
+	const empty = 256 << 10 // a table and its indexes without rows are smaller
+	ratio := float64(estimated) / float64(measured)
+	t.Logf("%s has %d bytes; the estimate is %.2f of that", what, measured, ratio)
+	if max(ratio, 1/ratio) > 1.5 && max(estimated, measured) > empty {
+		t.Errorf("%s: estimated %d bytes, measured %d", what, estimated, measured)
+	}
+}
+
 // compareEstimates loads each schema once for each list of sinks.
 func compareEstimates(t *testing.T, scale string, loads ...string) {
 	for _, schema := range []string{"orders", "forum", "oscar"} {
@@ -93,41 +133,42 @@ func (in *installation) installForSizes(tables string, views map[string]string, 
 	return sizeIn
 }
 
-func (in *installation) compareSizes(sizeIn map[string]func(view string) int64) {
-	t, began := in.t, time.Now()
+func (in *installation) estimate() *sizing.Estimate {
 	code, out, stderr := in.run("check", "--json")
 	var report struct{ Estimate sizing.Estimate }
 	e := &report.Estimate
-	if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 || e.All == nil || len(e.Views) == 0 {
-		t.Fatalf("check: %v, exit code %d\n%s%s", err, code, out, stderr)
+	if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 || e.Used == nil || len(e.Views) == 0 {
+		in.t.Fatalf("check: %v, exit code %d\n%s%s", err, code, out, stderr)
 	}
+	return e
+}
+
+// storeBytes returns the size of the files in a folder of data.
+func (in *installation) storeBytes(name string) (size int64) {
+	files, err := filepath.Glob(filepath.Join(in.dir, "data", name, "*"))
+	check(in.t, err)
+	for _, file := range files {
+		info, err := os.Stat(file)
+		check(in.t, err)
+		size += info.Size()
+	}
+	return size
+}
+
+func (in *installation) compareSizes(sizeIn map[string]func(view string) int64) {
+	t, began := in.t, time.Now()
+	e := in.estimate()
 	t.Logf("check took %v; mirror of used columns: %d\n%s", time.Since(began), e.Used.MirrorBytes, e.Text())
-	compare := func(what string, estimated, measured int64) {
-		ratio := float64(estimated) / float64(measured)
-		t.Logf("%s: %d bytes, %.2f of the source; the estimate is %.2f of that", what, measured, float64(measured)/float64(e.SourceBytes), ratio)
-		const empty = 256 << 10 // a table and its indexes without rows are smaller
-		if max(ratio, 1/ratio) > 1.5 && max(estimated, measured) > empty {
-			t.Errorf("%s: estimated %d bytes, measured %d", what, estimated, measured)
-		}
-	}
 	began = time.Now()
 	d := in.start()
 	d.ready()
 	t.Logf("first load: %v, estimated %d s", time.Since(began), e.All.LoadSeconds)
 	d.nothingParked()
 	d.stop()
-	files, err := filepath.Glob(filepath.Join(in.dir, "data/mirror/*"))
-	check(t, err)
-	var mirrored int64
-	for _, file := range files {
-		info, err := os.Stat(file)
-		check(t, err)
-		mirrored += info.Size()
-	}
-	compare("mirror", e.All.MirrorBytes, mirrored)
+	wantEstimate(t, "mirror", e.All.MirrorBytes, in.storeBytes("mirror"))
 	for _, v := range e.Views {
 		for sink, size := range sizeIn {
-			compare(v.Name+"."+sink, v.Bytes[sink], size(v.Name))
+			wantEstimate(t, v.Name+"."+sink, v.Bytes[sink], size(v.Name))
 		}
 	}
 }

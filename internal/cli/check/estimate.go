@@ -3,16 +3,16 @@ package check
 import (
 	"context"
 	"fmt"
-	"slices"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/sizing"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
 // savingMin is the least saving for which source.columns: used is recommended. It must also be a quarter of the mirror.
@@ -20,13 +20,15 @@ const savingMin = 100 << 20
 
 // estimate returns the cost of the deployment that the files describe.
 func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
+	use := used.ReadersOf(s.cfg).With(s.compiled, nil)
 	return sizing.Run(ctx, sizing.Request{
 		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !s.cfg.Mirror.IndexColumns},
 		Tables: s.report.Tables, Views: s.compiled, SinksOf: sinks.Configured(s.cfg).Of,
 		IsUsed: func(table *row.Schema, column string) bool {
-			number := table.Columns[table.Column(column)].Number
-			return slices.ContainsFunc(s.compiled, func(v *views.View) bool { return v.UsesColumn(table.OID, number) })
+			selects := use(table)
+			return selects == nil || selects(&table.Columns[table.Column(column)])
 		},
+		OnlyUsed: s.cfg.Source.Columns == config.ColumnsUsed,
 	})
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// timeout limits an estimate. Tables get a fifth of it and views another, before their samples are reduced.
-const timeout = 15 * time.Second
+// timeout limits an estimate. Tables get a third of it and views another, before their samples are reduced.
+const timeout = 30 * time.Second
 
 // Request describes a deployment.
 type Request struct {
@@ -81,7 +81,7 @@ func (e *estimator) run(ctx context.Context) (_ *Estimate, err error) {
 	}
 	building := 0.0
 	for _, v := range e.Views {
-		view, seconds := e.view(ctx, v, timeout/5/time.Duration(len(e.Views)))
+		view, seconds := e.view(ctx, v, timeout/3/time.Duration(len(e.Views)))
 		result.Views, building = append(result.Views, view), building+seconds
 	}
 	for _, t := range e.bySize {

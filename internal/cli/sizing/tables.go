@@ -95,7 +95,7 @@ func (e *estimator) readCatalog(ctx context.Context) (since time.Time, err error
 }
 
 func (e *estimator) sampleLargest(ctx context.Context) error {
-	left, enough := sampledTables, time.Now().Add(timeout/5)
+	left, enough := sampledTables, time.Now().Add(timeout/3)
 	for _, t := range e.bySize {
 		if t.model == t && left > 0 && time.Now().Before(enough) {
 			if _, err := e.sample(ctx, t.Schema.OID); err != nil {
@@ -157,7 +157,7 @@ func (e *estimator) cost(isStored func(*row.Schema, string) bool, days, seconds 
 	return c, nil
 }
 
-// narrow returns the sample with nulls in the columns that are not stored, and its size without them.
+// narrow returns the sample with nulls in the columns that are not stored, and its size.
 func (t *table) narrow(isStored func(*row.Schema, string) bool) (rows []row.Row, size float64) {
 	var dropped []int
 	for i, c := range t.Schema.Columns {
@@ -171,7 +171,7 @@ func (t *table) narrow(isStored func(*row.Schema, string) bool) (rows []row.Row,
 			values[i] = row.Value{Kind: row.Null}
 		}
 		r = row.New(values...)
-		rows, size = append(rows, r), size+float64(len(r)-len(dropped))
+		rows, size = append(rows, r), size+float64(len(r))
 	}
 	return rows, size
 }

@@ -19,7 +19,7 @@ import (
 const (
 	redisKeyBytes  = 130 // for a document or a lookup: the key, its entry, and the header of its value
 	redisRounding  = 1.1 // by the allocator
-	searchPerFlate = 3.5 // bytes of an index for each byte of its documents after DEFLATE
+	searchPerFlate = 3.9 // bytes of an index for each byte of its documents after DEFLATE
 )
 
 // buildSeconds is the time on two cores for each document, and for each byte in the sink.
