@@ -70,7 +70,11 @@ func wantEstimate(t *testing.T, what string, estimated, measured int64) {
 	const empty = 256 << 10 // a table and its indexes without rows are smaller
 	ratio := float64(estimated) / float64(measured)
 	t.Logf("%s has %d bytes; the estimate is %.2f of that", what, measured, ratio)
-	if max(ratio, 1/ratio) > 1.5 && max(estimated, measured) > empty {
+	factor := 1.5
+	if strings.HasSuffix(what, ".search") { // as the manual states
+		factor = 2
+	}
+	if max(ratio, 1/ratio) > factor && max(estimated, measured) > empty {
 		t.Errorf("%s: estimated %d bytes, measured %d", what, estimated, measured)
 	}
 }
