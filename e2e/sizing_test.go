@@ -26,7 +26,7 @@ import (
 func TestEstimates(t *testing.T) {
 	testplan.Subject(t, "applications")
 	t.Parallel()
-	compareEstimates(t, "1", "postgres+cache")
+	compareEstimates(t, "1", "postgres+cache", "search")
 }
 
 // TestEstimatesAtScale logs the figures of docs/operation/sizing.md.
@@ -70,11 +70,7 @@ func wantEstimate(t *testing.T, what string, estimated, measured int64) {
 	const empty = 256 << 10 // a table and its indexes without rows are smaller
 	ratio := float64(estimated) / float64(measured)
 	t.Logf("%s has %d bytes; the estimate is %.2f of that", what, measured, ratio)
-	factor := 1.5
-	if strings.HasSuffix(what, ".search") { // as the manual states
-		factor = 2
-	}
-	if max(ratio, 1/ratio) > factor && max(estimated, measured) > empty {
+	if max(ratio, 1/ratio) > 1.5 && max(estimated, measured) > empty {
 		t.Errorf("%s: estimated %d bytes, measured %d", what, estimated, measured)
 	}
 }

@@ -17,9 +17,12 @@ import (
 )
 
 const (
-	redisKeyBytes  = 130 // for a document or a lookup: the key, its entry, and the header of its value
-	redisRounding  = 1.1 // by the allocator
-	searchPerFlate = 3.9 // bytes of an index for each byte of its documents after DEFLATE
+	redisKeyBytes = 130 // for a document or a lookup: the key, its entry, and the header of its value
+	redisRounding = 1.1 // by the allocator
+
+	// An index of Elasticsearch has the compressed documents and their terms, and entries for each value.
+	searchPerFlate = 1.8 // for each byte of the documents after DEFLATE
+	searchPerByte  = 0.8 // and before it
 )
 
 // buildSeconds is the time on two cores for each document, and for each byte in the sink.
@@ -98,5 +101,5 @@ func sizeIn(sink string, v *views.View, sample []views.Document, count float64) 
 	w, _ := flate.NewWriter(&packed, flate.DefaultCompression) // the level is valid
 	_, err := w.Write(text)
 	err = errors.Join(err, w.Close())
-	return scale * float64(packed.Len()) * searchPerFlate, err
+	return scale * (float64(packed.Len())*searchPerFlate + float64(len(text))*searchPerByte), err
 }
