@@ -62,7 +62,7 @@ groups:
             The slot was lost, or Postgres went back. Views heal by themselves. Consumers get a gap, and may have missed events.
             1. Run `lanternist status`. It shows the reason, the progress and what was found.
             2. Unless there was a failover, a restore or an upgrade, find out why the slot was lost.
-          manual: docs/operation/monitoring.md#recoveries
+          manual: docs/reference/status.md#recoveries
 
       - alert: LanternistSourceHeld
         expr: lanternist_source_held == 1
