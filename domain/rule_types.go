@@ -169,6 +169,9 @@ func (r *rowValue) AppendJSON(dst []byte) ([]byte, error) {
 	dst = append(dst, '{')
 	for i := range r.schema.Columns {
 		c := &r.schema.Columns[i]
+		if c.Unused() {
+			return dst, fmt.Errorf("column %s is not known: the row changed while the column was unused", c.Name)
+		}
 		value := (&placedColumn{at: i}).value(r)
 		if value.Kind == row.Unchanged {
 			continue

@@ -231,6 +231,16 @@ func (c *compiler) compileViews(defs []*views.Definition, catalog []*row.Schema)
 	return compileFor(c.cfg, names, c.stores.Registry, defs, catalog)
 }
 
+// compileText compiles a stored text with the present tables.
+func (c *compiler) compileText(source string) ([]*views.View, error) {
+	defs, err := views.ParseStored(storedFile, source)
+	if err != nil {
+		return nil, err
+	}
+	now := c.state.get()
+	return c.compileViews(withPrecedents(now, c.stores.Registry, defs...), now.tables.of(now.tables.names))
+}
+
 // compileNow compiles a view with the given tables. It uses the text of the running view and not the file, which may
 // have been edited.
 func (c *compiler) compileNow(v *views.View, defs []*views.Definition, tables tableSet) (*views.View, error) {

@@ -96,12 +96,7 @@ func (d *definitions) compileFor(of placement) func(context.Context, projectors.
 
 // ofText compiles a text with the present tables, for the sink of a projector. It also builds the indexes.
 func (d *definitions) ofText(ctx context.Context, c *compiler, p *runner, source string) (def projectors.Definition, err error) {
-	defs, err := views.ParseStored(storedFile, source)
-	if err != nil {
-		return def, err
-	}
-	now := d.state.get()
-	list, err := c.compileViews(withPrecedents(now, d.stores.Registry, defs...), now.tables.of(now.tables.names))
+	list, err := c.compileText(source)
 	if err != nil {
 		return def, err
 	}

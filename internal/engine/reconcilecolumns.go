@@ -68,7 +68,7 @@ func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 func (u *columnUse) endApply() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.coming, u.declared = nil, ""
+	u.coming, u.declared, u.released = nil, "", ""
 }
 
 // columnUsers returns the wanted and the served views, and a text that changes with them, their generations and tables.
@@ -114,18 +114,21 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 			registry.SetUse(u.readers.With(users, registry))
 			r.tables.Look()
 		}
-		if u.released == version || u.coming != nil || !now.isAtRest() {
+		isBusy := func(s *row.Schema) bool { return !m.Loaded(s.OID) || m.Doubt(s.OID).Open } // it would begin again
+		if u.released == version || u.coming != nil || !now.isAtRest() || slices.ContainsFunc(now.tables.captured(), isBusy) {
 			return nil
 		}
 		kept, complete := r.definitions.storedViews(ctx) // a rollback needs their columns
 		if !complete {
 			return nil
 		}
+		for _, v := range now.filter(func(v deployedView) bool { return v.rejected.Source != "" }) {
+			file, _ := r.compiler.compileText(v.rejected.Source) // a rebuild returns to it, or reports the error
+			kept = append(kept, file...)
+		}
 		registry.SetUse(u.readers.With(append(users, kept...), registry))
 		for _, s := range now.tables.captured() {
-			if !m.Loaded(s.OID) || m.Doubt(s.OID).Open {
-				version = "" // its load or comparison would begin again
-			} else if err := registry.Release(ctx, s.OID); err != nil {
+			if err := registry.Release(ctx, s.OID); err != nil {
 				return err
 			}
 		}

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
@@ -11,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -87,6 +90,9 @@ func SchemaOf(registry *schemas.Registry, s *row.Schema) httpapi.TableSchema {
 		}
 		if before != nil {
 			v.Changes = schemas.Diff(before, def)
+			if omitted := used.Omitted(def); !slices.Equal(omitted, used.Omitted(before)) {
+				v.Changes = append(v.Changes, "unused columns: "+cmp.Or(strings.Join(omitted, ", "), "none"))
+			}
 		}
 		before = def
 		t.Versions = append(t.Versions, v)

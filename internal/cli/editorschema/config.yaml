@@ -1143,6 +1143,13 @@ properties:
       batch_bytes:
         $ref: '#/definitions/Size'
         description: 'Approximate size of a batch, which is the unit in which the journal stores changes. 4KiB to 64MiB. Default: 1MiB.'
+      columns:
+        anyOf:
+          - enum:
+              - all
+              - used
+          - $ref: '#/definitions/reference'
+        description: 'Which columns are stored: all or used. See Store only the columns that you use. Default: all.'
       create:
         $ref: '#/definitions/bool'
         description: 'Lanternist creates the slot, and creates or extends the publication. With false, you do. Default: true.'

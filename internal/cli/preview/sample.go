@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -49,7 +50,7 @@ func sampling(ctx context.Context, source cdc.Config, tables map[uint32]*table, 
 	return use(&finder{snapshot: s, tables: tables, limits: sampleLimits})
 }
 
-// Read sets Rows from random pages. It also sets Count, if that is unknown or the table is small.
+// Read sets Rows from random pages. It also sets Count, if that is unknown or outdated, or the table is small.
 func (s *Sample) Read(ctx context.Context, source cdc.Config) error {
 	t := newTable(s.Schema, func(uint32, int16) bool { return true })
 	pages := func(share float64) string {
@@ -61,11 +62,12 @@ func (s *Sample) Read(ctx context.Context, source cdc.Config) error {
 	}
 	return sampling(ctx, source, map[uint32]*table{s.Schema.OID: t}, func(f *finder) error {
 		share := min(1, samplePages/s.Pages)
-		if s.Count == 0 || share == 1 {
-			if err := f.snapshot.conn.QueryRow(ctx, "SELECT count(*) FROM ("+pages(share)+") s").Scan(&s.Count); err != nil {
-				return err
-			}
-			s.Count /= share
+		var count float64
+		if err := f.snapshot.conn.QueryRow(ctx, "SELECT count(*) FROM ("+pages(share)+") s").Scan(&count); err != nil {
+			return err
+		}
+		if count /= share; share == 1 || math.Abs(count-s.Count) > s.Count/4 {
+			s.Count = count
 		}
 		// Whole pages are preferred, because neighbouring rows are compressed together.
 		wanted := min(1, sampleRows/s.Count, max(sampleBytes/s.Bytes, 10/s.Count))
