@@ -39,7 +39,7 @@ predictions: e2e-binary ## compare check --schema-only with the daemon, for COUN
 		LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
 		$(GO) test -count=1 -timeout 0 -v -parallel $(or $(AT_ONCE),4) -run '^TestPredictions$$' ./e2e
 
-# docs/about/reliability.md describes the variables. Runs with different folders can go side by side.
+# e2e/year/README.md describes the variables. Runs with different folders can go side by side.
 YEAR_DIR := build/year/nodes$(or $(NODES),1)$(STATE:%=-%)-seed$(or $(SEED),1)
 
 year: e2e-binary ## EVENTS (default 100) failovers, restores, upgrades and more from SEED, on NODES daemons, under traffic
@@ -48,5 +48,5 @@ year: e2e-binary ## EVENTS (default 100) failovers, restores, upgrades and more 
 		LANTERNIST_YEAR_EVENTS=$(or $(EVENTS),$(if $(KINDS),,100)) LANTERNIST_YEAR_DIR=$(abspath $(YEAR_DIR)) \
 		LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v -run '^TestYear$$' ./e2e/year
 
-year-table: ## write the results of all runs in build/year to docs/about/reliability.md
-	$(GO) run ./internal/tools/doctables year build/year docs/about/reliability.md
+year-table: ## write the results of all runs in build/year to e2e/year/README.md
+	$(GO) run ./internal/tools/doctables year build/year e2e/year/README.md
