@@ -74,7 +74,7 @@ groups:
             Reads return old documents. Postgres sends a change only after the standbys of synchronized_standby_slots have it.
             1. Run `lanternist check`. It shows whether the standby is disconnected or behind.
             2. Bring the standby back, or remove its slot from synchronized_standby_slots and reload Postgres.
-          manual: docs/operation/recovery.md#failover
+          manual: docs/operation/failover.md
 
       - alert: LanternistBehind
         expr: lanternist_projector_lag_seconds > 60
