@@ -138,3 +138,9 @@ func TestText(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOutdatedStatisticsAreNotBelieved(t *testing.T) {
+	db := database(t, `CREATE TABLE notes (id int PRIMARY KEY, title text) WITH (autovacuum_enabled = off)`,
+		`INSERT INTO notes SELECT n, repeat('x', 200) FROM generate_series(1, 20000) n`, `ANALYZE notes`, `DELETE FROM notes WHERE id % 10 > 0`)
+	wantAbout(t, "rows", estimate(t, request(t, db, nil)).Rows, 2000)
+}

@@ -2,7 +2,7 @@
 //
 //	doctables engines FINDINGS docs/views/engines.md
 //	doctables relays REPORTS docs/events/targets.md
-//	doctables year REPORTS docs/about/reliability.md
+//	doctables year REPORTS e2e/year/README.md
 //
 // FINDINGS and REPORTS are the folders that the suites write to. A subcommand has the name of its target in the Makefile.
 package main
