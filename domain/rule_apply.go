@@ -80,7 +80,11 @@ func variablesOf(ev *event.Event) map[string]any {
 		"before": newRow(ev.Schema, ev.Before, ev.BeforeComplete),
 		"after":  newRow(ev.Schema, ev.After, true),
 		"changed": func() ref.Val {
-			names, known := ev.Changed()
+			filled := *ev
+			if ev.After != nil && ev.Before.HasUnchanged() { // a columnTest has refused the columns that were unused
+				filled.Before = row.Fill(nil, ev.Before, ev.After)
+			}
+			names, known := filled.Changed()
 			if !known && ev.Op == event.Update {
 				return types.NewErr("the changed columns are not known: the row changed before its table was loaded")
 			}

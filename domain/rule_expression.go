@@ -62,6 +62,7 @@ type program struct {
 	program  *expr.Program
 	typ      *cel.Type
 	warnings []ruleMistake
+	tests    []columnTest
 	// An expression that only names a column gets its exact value, from here.
 	column   *placedColumn
 	variable string
@@ -81,7 +82,7 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 		}
 		return nil, mistakes
 	}
-	p := &program{program: compiled, typ: compiled.Type()}
+	p := &program{program: compiled, typ: compiled.Type(), tests: columnTestsOf(compiled.Tree())}
 	for _, warning := range slices.Concat(compiled.Warnings(nil), compiled.Findings().Impossible) {
 		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
 	}
@@ -149,6 +150,11 @@ func (s *scope) meant(message string) string {
 
 // eval evaluates the expression of a rule until ctx ends. That is no failure of the rule.
 func (p *program) eval(ctx context.Context, variables expr.Variables) (expr.Result, error) {
+	for _, t := range p.tests {
+		if err := checkStored(variables[t.variable], t.column); err != nil {
+			return expr.Result{}, err
+		}
+	}
 	result, err := p.program.EvalContext(ctx, variables)
 	if err != nil && ctx.Err() != nil {
 		return result, &passingError{ctx.Err()}

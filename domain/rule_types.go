@@ -166,12 +166,12 @@ func newRow(s *row.Schema, r row.Row, complete bool) ref.Val {
 
 // AppendJSON implements celjson.Appender: the whole row is an object of its columns.
 func (r *rowValue) AppendJSON(dst []byte) ([]byte, error) {
+	if err := checkStored(r, ""); err != nil {
+		return dst, err
+	}
 	dst = append(dst, '{')
 	for i := range r.schema.Columns {
 		c := &r.schema.Columns[i]
-		if c.Unused() {
-			return dst, fmt.Errorf("column %s is not known: the row changed while the column was unused", c.Name)
-		}
 		value := (&placedColumn{at: i}).value(r)
 		if value.Kind == row.Unchanged {
 			continue

@@ -238,7 +238,10 @@ rows:
 		}
 		r := &rowValue{schema: w.schema, values: w.row.Values(nil), complete: true}
 		var key []byte
-		for _, column := range columns {
+		for i, column := range columns {
+			if err := checkStored(r, of.on[i].theirs); err != nil {
+				return nil, err
+			}
 			value := column.value(r)
 			if !value.IsText() {
 				continue rows // null belongs to nothing
