@@ -16,6 +16,8 @@ var (
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	dropped = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+
+	listedPage = regexp.MustCompile(`(?m)^ *(?:-|\d+\.) \[[^]]+\]\(([^)]+)\)`)
 )
 
 // TestLinks finds links to files and headings that do not exist.
@@ -40,16 +42,15 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestEveryPageIsListed finds pages that docs/index.md does not link to in the section of their folder.
+// TestEveryPageIsListed finds pages that the lists of docs/index.md, and so the site's sidebar, lack or repeat.
 func TestEveryPageIsListed(t *testing.T) {
-	sections := map[string]string{}
-	for section := range strings.SplitSeq(prose(t, "index.md"), "\n## ") {
-		title, text, _ := strings.Cut(section, "\n")
-		sections[strings.ToLower(title)] = text
+	listed := map[string]int{"index.md": 1}
+	for _, m := range listedPage.FindAllStringSubmatch(prose(t, "index.md"), -1) {
+		listed[m[1]]++
 	}
 	for _, page := range manualPages(t) {
-		if page != "index.md" && !strings.Contains(sections[filepath.Dir(page)], "]("+page+")") {
-			t.Errorf("docs/index.md does not list %s in the section of its folder", page)
+		if listed[page] != 1 {
+			t.Errorf("docs/index.md lists %s %d times, want once", page, listed[page])
 		}
 	}
 }
