@@ -84,6 +84,7 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 	done
 
 include .ci/faults.mk
+include internal/tools/site/site.mk
 
 engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
 	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
