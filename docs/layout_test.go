@@ -12,15 +12,26 @@ import (
 )
 
 var (
-	nextList = regexp.MustCompile(`\n## Next\n\n(- .+\n(  .+\n)*){1,6}- \[All pages\]\(\.\./index\.md\)\n$`)
+	corePage = regexp.MustCompile(`(?m)^\d+\. \[([^]]+)\]\(([^)]+)\)`)
+	footer   = regexp.MustCompile(`(?ms)^(## Next$|Next: \[).*`)
 	yamlKey  = regexp.MustCompile(`\w+:`)
 )
 
-// TestPagesEndWithNext finds pages that lead neither to a further page nor to the index.
-func TestPagesEndWithNext(t *testing.T) {
+// TestFooters checks that each page of the core path leads to the next one, and that no other page has a footer.
+func TestFooters(t *testing.T) {
+	want := map[string]string{}
+	core := corePage.FindAllStringSubmatch(prose(t, "index.md"), -1)
+	for i := 1; i < len(core); i++ {
+		page, title := core[i-1][2], core[i][1]
+		next, err := filepath.Rel(filepath.Dir(page), core[i][2])
+		if err != nil {
+			t.Fatal(err)
+		}
+		want[page] = "Next: [" + title + "](" + next + ")\n"
+	}
 	for _, page := range manualPages(t) {
-		if page != "index.md" && !nextList.MatchString(prose(t, page)) {
-			t.Errorf(`%s must end with "## Next", one to six items, and "- [All pages](../index.md)"`, page)
+		if got := footer.FindString(prose(t, page)); got != want[page] {
+			t.Errorf("%s has the footer %q, want %q", page, got, want[page])
 		}
 	}
 }

@@ -68,7 +68,7 @@ func commandReference(t *testing.T) string {
 		}
 		fmt.Fprintf(&overview, "| %s | %s |\n", group.Heading, strings.Join(links, ", "))
 	}
-	return overview.String() + sections.String() + "\n## Next\n\n- [Configuration](configuration.md)\n- [All pages](../index.md)\n"
+	return overview.String() + sections.String()
 }
 
 var markdownEscapes = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "$", `\$`)
