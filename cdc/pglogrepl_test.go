@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -47,7 +48,7 @@ func throughSpool(dir string, b []byte) (_ []byte, xid uint32, err error) {
 	if err := s.start(1, true); err != nil {
 		return nil, 0, err
 	}
-	if err := s.inBlock(b, 0); err != nil {
+	if err := s.inBlock(context.Background(), b, 0); err != nil {
 		return nil, 0, err
 	}
 	record, _, err := s.block.spool.read(0)
