@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,17 +23,11 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-// TestEstimates compares the sizes that check estimates with those after a load.
+// TestEstimates compares the sizes that check estimates with those after a load. LANTERNIST_SCALE multiplies the rows.
 func TestEstimates(t *testing.T) {
 	testplan.Subject(t, "applications")
 	t.Parallel()
-	compareEstimates(t, "1", "postgres+cache", "search")
-}
-
-// TestEstimatesAtScale logs the figures of docs/operation/sizing.md.
-func TestEstimatesAtScale(t *testing.T) {
-	testplan.Manual(t, "LANTERNIST_SCALE", "LANTERNIST_SCALE=10 go test ./e2e -v -run TestEstimatesAtScale")
-	compareEstimates(t, os.Getenv("LANTERNIST_SCALE"), "postgres", "cache", "search")
+	compareEstimates(t, cmp.Or(os.Getenv("LANTERNIST_SCALE"), "1"), "postgres+cache", "search")
 }
 
 // TestEstimatesOfUsedColumns compares mirror and journal with source.columns: used.
