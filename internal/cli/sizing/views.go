@@ -21,8 +21,8 @@ const (
 	redisRounding = 1.1 // by the allocator
 
 	// An index of Elasticsearch has the compressed documents and their terms, and entries for each value.
-	searchPerFlate = 1.8 // for each byte of the documents after DEFLATE
-	searchPerByte  = 0.8 // and before it
+	searchPerFlate = 3    // for each byte of the documents after DEFLATE
+	searchPerByte  = 0.55 // and before it
 )
 
 // buildSeconds is the time on two cores for each document, and for each byte in the sink.
