@@ -26,7 +26,7 @@ func (r *Reader) SetSieves(open func(ctx context.Context, oid uint32) (Sieve, *r
 }
 
 const (
-	kindSifted = 'u'     // in a spool, an update of which only the table's OID is left
+	kindSifted = 'u'     // marks a spooled update without rows; the table's OID follows
 	siftBytes  = 4 << 20 // how much is sifted at a time
 )
 
