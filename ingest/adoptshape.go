@@ -23,6 +23,7 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 	switched := false
 	if was != nil {
 		task.Moved = movedNames(was.Definition, now.Definition)
+		task = task.withReusedNames(w.registry.Versions(table.OID), was.Definition, now.Definition)
 		task, switched = task.withSwitched(was.Definition, now.Definition)
 	}
 	if task.Why != "" {
@@ -74,6 +75,22 @@ func movedNames(was, now *row.Schema) map[string]int16 {
 		}
 	}
 	return moved
+}
+
+// withReusedNames adds to a task the names that were free in was, and that another column had in an earlier version. A
+// migration then has the same result whether or not a check falls between its statements.
+func (r recoveryTask) withReusedNames(versions []*row.Schema, was, now *row.Schema) recoveryTask {
+	for _, c := range now.Columns {
+		if c.Unused() || was.Column(c.Name) >= 0 {
+			continue
+		}
+		for _, earlier := range versions {
+			if at := earlier.Column(c.Name); at >= 0 && earlier.Columns[at].Number != 0 && earlier.Columns[at].Number != c.Number {
+				r = r.withColumns("column "+c.Name+" has the name of an earlier one", []int16{c.Number}, map[string]int16{c.Name: earlier.Columns[at].Number})
+			}
+		}
+	}
+	return r
 }
 
 // moveWithin limits the wait of moveOffset. A large transaction that delays it moves the offset, too.

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -86,4 +87,14 @@ func Recovering(ctx context.Context, store control.Store) ([]uint32, error) {
 func ComparesAll(ctx context.Context, store control.Store, m *mirror.Mirror, tables []*row.Schema) (bool, error) {
 	tasks, err := storedTasks(ctx, store)
 	return !slices.ContainsFunc(tables, func(table *row.Schema) bool { return !tasks[table.OID].canCompare(m, table) }), err
+}
+
+// withColumns extends a task to some columns of all rows. It keeps and changes moved.
+func (r recoveryTask) withColumns(why string, numbers []int16, moved map[string]int16) recoveryTask {
+	if r.Why == "" || len(r.Columns) > 0 {
+		r.Columns = slices.Compact(slices.Sorted(slices.Values(append(numbers, r.Columns...))))
+	}
+	maps.Copy(moved, r.Moved)
+	r.Why, r.Scope, r.Moved = cmp.Or(r.Why, why), nil, moved
+	return r
 }

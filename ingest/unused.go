@@ -1,7 +1,6 @@
 package ingest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -109,14 +108,9 @@ func (r recoveryTask) withSwitched(was, now *row.Schema) (recoveryTask, bool) {
 	if len(numbers) == 0 {
 		return r, false
 	}
-	if r.Why == "" || len(r.Columns) > 0 {
-		r.Columns = slices.Compact(slices.Sorted(slices.Values(append(numbers, r.Columns...))))
-	}
 	why := "unused columns are removed from the mirror"
 	if len(loaded) > 0 {
 		why = "with source.columns: used, it was stored without " + strings.Join(slices.Sorted(maps.Keys(loaded)), ", ")
 	}
-	maps.Copy(loaded, r.Moved)
-	r.Why, r.Scope, r.Moved = cmp.Or(r.Why, why), nil, loaded
-	return r, true
+	return r.withColumns(why, numbers, loaded), true
 }
