@@ -50,14 +50,14 @@ properties:
           properties:
             audience:
               $ref: '#/definitions/string'
-              description: A value that the claim aud must have. Required without require.
+              description: Needs no restart. A value that the claim aud must have. Required without require.
             ca_file:
               $ref: '#/definitions/string'
-              description: 'PEM file of the CA that signed the server''s certificate. A changed file takes effect with the next request. Default: the system''s CAs.'
+              description: 'Needs no restart. PEM file of the CA that signed the server''s certificate. A changed file takes effect with the next request. Default: the system''s CAs.'
             claims:
               additionalProperties:
                 $ref: '#/definitions/string'
-              description: 'CEL expressions over jwt, by name. Rules see their results as user. Default: none.'
+              description: 'Needs no restart. CEL expressions over jwt, by name. Rules see their results as user. Default: none.'
               type:
                 - object
                 - "null"
@@ -65,7 +65,7 @@ properties:
               description: claims_from adds claims from a document of a view. Default none.
               properties:
                 claims:
-                  description: Up to 64 top-level fields. Each becomes the claim of that name, which must not be in claims. Required with view.
+                  description: Needs no restart. Up to 64 top-level fields. Each becomes the claim of that name, which must not be in claims. Required with view.
                   items:
                     $ref: '#/definitions/string'
                   type:
@@ -73,29 +73,29 @@ properties:
                     - "null"
                 id:
                   $ref: '#/definitions/string'
-                  description: 'The id of the caller''s document: a CEL expression over the claims above. Default: user.id.'
+                  description: 'Needs no restart. The id of the caller''s document: a CEL expression over the claims above. Default: user.id.'
                 view:
                   $ref: '#/definitions/string'
-                  description: 'A view whose documents have further claims. Default: none.'
+                  description: 'Needs no restart. A view whose documents have further claims. Default: none.'
               type:
                 - object
                 - "null"
             issuer:
               $ref: '#/definitions/string'
-              description: The claim iss of its JWTs. Required.
+              description: Needs no restart. The claim iss of its JWTs. Required.
             jwks:
               $ref: '#/definitions/string'
-              description: 'URL of the issuer''s public keys. Default: by OIDC discovery.'
+              description: 'Needs no restart. URL of the issuer''s public keys. Default: by OIDC discovery.'
             require:
               $ref: '#/definitions/string'
-              description: 'A CEL condition over jwt that each JWT must meet. Default: none.'
+              description: 'Needs no restart. A CEL condition over jwt that each JWT must meet. Default: none.'
             secret:
               $ref: '#/definitions/string'
-              description: 'Secret. Instead of jwks: at least 32 bytes, with which your backend signs JWTs by HS256. Default: none.'
+              description: 'Needs no restart. Secret. Instead of jwks: at least 32 bytes, with which your backend signs JWTs by HS256. Default: none.'
           type:
             - object
             - "null"
-        description: 'Up to 32 issuers of JWTs, by name. Default: none.'
+        description: 'Needs no restart. Up to 32 issuers of JWTs, by name. Default: none.'
         type:
           - object
           - "null"
@@ -104,12 +104,12 @@ properties:
           properties:
             claims:
               additionalProperties: {}
-              description: 'Instead of scopes: the key only reads what rules grant. Rules see these values as user. Default: none.'
+              description: 'Needs no restart. Instead of scopes: the key only reads what rules grant. Rules see these values as user. Default: none.'
               type:
                 - object
                 - "null"
             claims_from:
-              description: 'For a key with claims: further claims from a view, as for an issuer. Default: none.'
+              description: 'Needs no restart. For a key with claims: further claims from a view, as for an issuer. Default: none.'
               properties:
                 claims:
                   description: claims lists top-level fields of the document. Each becomes the claim of that name. Required.
@@ -129,9 +129,9 @@ properties:
                 - "null"
             expires:
               $ref: '#/definitions/string'
-              description: 'When the key stops working: 2030-06-30T12:00:00Z, or a date, which stands for its beginning in UTC. Default: never.'
+              description: 'Needs no restart. When the key stops working: 2030-06-30T12:00:00Z, or a date, which stands for its beginning in UTC. Default: never.'
             limits:
-              description: 'The key''s own rate, burst, concurrent and live. Each replaces only that limit. Default: none; with claims, access.limits.'
+              description: 'Needs no restart. The key''s own rate, burst, concurrent and live. Each replaces only that limit. Default: none; with claims, access.limits.'
               properties:
                 burst:
                   $ref: '#/definitions/int'
@@ -149,14 +149,14 @@ properties:
                 - object
                 - "null"
             scopes:
-              description: What the key may do. Required without claims.
+              description: Needs no restart. What the key may do. Required without claims.
               items:
                 $ref: '#/definitions/string'
               type:
                 - array
                 - "null"
             sha256:
-              description: List of up to 8 hashes, from lanternist keys new. A hash may occur only once in the file. Required.
+              description: Needs no restart. List of up to 8 hashes, from lanternist keys new. A hash may occur only once in the file. Required.
               items:
                 $ref: '#/definitions/string'
               type:
@@ -165,7 +165,7 @@ properties:
           type:
             - object
             - "null"
-        description: 'Up to 1,000 keys, by name. Default: none.'
+        description: 'Needs no restart. Up to 1,000 keys, by name. Default: none.'
         type:
           - object
           - "null"
@@ -174,22 +174,22 @@ properties:
         properties:
           burst:
             $ref: '#/definitions/int'
-            description: 'The cost that such a caller may spend at once before the rate applies. With 0, it equals the rate. Default: 200.'
+            description: 'Needs no restart. The cost that such a caller may spend at once before the rate applies. With 0, it equals the rate. Default: 200.'
           concurrent:
             $ref: '#/definitions/int'
-            description: 'How many of its requests may be in flight. 0 sets no limit. Default: 16.'
+            description: 'Needs no restart. How many of its requests may be in flight. 0 sets no limit. Default: 16.'
           live:
             $ref: '#/definitions/int'
-            description: 'How many live queries and tickets it may have. 0 sets no limit. Default: 100.'
+            description: 'Needs no restart. How many live queries and tickets it may have. 0 sets no limit. Default: 100.'
           rate:
             $ref: '#/definitions/int'
-            description: 'The cost of requests per second for each *restricted* caller: a JWT''s subject, or a key with claims. 50 allows 50 reads by id, or 10 searches. More get 429. 0 sets no limit. Default: 50.'
+            description: 'Needs no restart. The cost of requests per second for each *restricted* caller: a JWT''s subject, or a key with claims. 50 allows 50 reads by id, or 10 searches. More get 429. 0 sets no limit. Default: 50.'
         type:
           - object
           - "null"
       max_staleness:
         $ref: '#/definitions/Duration'
-        description: 'How far a view may be behind the source before callers whose rule compares rows get 503. At least 5s; 0s sets no bound. Default: 1m.'
+        description: 'Needs no restart. How far a view may be behind the source before callers whose rule compares rows get 503. At least 5s; 0s sets no bound. Default: 1m.'
     type:
       - object
       - "null"
@@ -238,7 +238,7 @@ properties:
       views:
         additionalProperties:
           $ref: '#/definitions/string'
-        description: 'The preferred node of views, as in {order_summary: b}. A view runs on the leader if it is not listed, or while its node is not ready. Default: none.'
+        description: 'Needs no restart. The preferred node of views, as in {order_summary: b}. A view runs on the leader if it is not listed, or while its node is not ready. Default: none.'
         type:
           - object
           - "null"
@@ -283,7 +283,7 @@ properties:
       - "null"
   edition:
     $ref: '#/definitions/int'
-    description: 'The set of defaults. Write 2027 in a new file. Default: 2026.'
+    description: 'The set of defaults. Write 2027: the defaults on this page are those of that edition. Default: 2026.'
   elasticsearch:
     description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
     properties:
@@ -356,7 +356,7 @@ properties:
       type:
         - object
         - "null"
-    description: 'The services that compute vectors, by name. A view''s embedding section names one. Default: none.'
+    description: 'Needs no restart. The services that compute vectors, by name. A view''s embedding section names one. Default: none.'
     type:
       - object
       - "null"
@@ -380,13 +380,13 @@ properties:
           description: deadletters configures the alert about documents and events that sinks refuse.
         edition:
           $ref: '#/properties/edition'
-          description: 'The set of defaults. Write 2027 in a new file. Default: 2026.'
+          description: 'The set of defaults. Write 2027: the defaults on this page are those of that edition. Default: 2026.'
         elasticsearch:
           $ref: '#/properties/elasticsearch'
           description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
         embedders:
           $ref: '#/properties/embedders'
-          description: 'The services that compute vectors, by name. A view''s embedding section names one. Default: none.'
+          description: 'Needs no restart. The services that compute vectors, by name. A view''s embedding section names one. Default: none.'
         events:
           $ref: '#/properties/events'
           description: events configures which events there are, and what their consumers get.
@@ -625,7 +625,7 @@ properties:
           type:
             - object
             - "null"
-        description: 'The consumers, relays and queues, by name. Default: none.'
+        description: 'Needs no restart. The consumers, relays and queues, by name. Default: none.'
         type:
           - object
           - "null"
@@ -654,7 +654,7 @@ properties:
           - object
           - "null"
       folds:
-        description: 'Files of folds, which derive tables from events. Default: none.'
+        description: 'Needs no restart. Files of folds, which derive tables from events. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
@@ -760,7 +760,7 @@ properties:
               - "null"
         description: 'The outbox table, or a list of them. Default: none.'
       processes:
-        description: 'Files of processes (sagas). Files named *.test.yaml are skipped. Needs events.store.url. Default: none.'
+        description: 'Needs no restart. Files of processes (sagas). Files named *.test.yaml are skipped. Needs events.store.url. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
@@ -792,7 +792,7 @@ properties:
     description: http is the query API.
     properties:
       cors:
-        description: 'Origins of browser applications that may call the API (CORS), or patterns such as https://*.app.example.com. Default: none.'
+        description: 'Needs no restart. Origins of browser applications that may call the API (CORS), or patterns such as https://*.app.example.com. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
@@ -837,7 +837,7 @@ properties:
               - sink
               - mirror
           - $ref: '#/definitions/reference'
-        description: 'What a read by id with a token waits for: sink, or mirror, which composes the document if the sink is behind or unavailable. Default: mirror in the edition 2027.'
+        description: 'What a read by id with a token waits for: sink, or mirror, which composes the document if the sink is behind or unavailable. Default: mirror.'
     type:
       - object
       - "null"
@@ -858,7 +858,7 @@ properties:
             description: 'How long the journal keeps events. Default: 7d.'
           size:
             $ref: '#/definitions/Size'
-            description: 'Most disk space for the journal, at least 1MiB and at most a third of journal.stream_size. Default: 50GiB, in Postgres 5GiB.'
+            description: 'Maximum disk space for the journal, at least 1MiB and at most a third of journal.stream_size. Default: 50GiB, in Postgres 5GiB.'
         type:
           - object
           - "null"
@@ -910,7 +910,7 @@ properties:
         description: 'Directory of the mirror. Default: data/mirror.'
       index_columns:
         $ref: '#/definitions/bool'
-        description: 'With true, the index of a join also holds the columns that views read, so that documents need fewer reads. See the mirror''s indexes. Default: true in the edition 2027.'
+        description: 'With true, the index of a join also holds the columns that views read, so that documents need fewer reads. See the mirror''s indexes. Default: true.'
     type:
       - object
       - "null"
@@ -1011,7 +1011,7 @@ properties:
           type:
             - object
             - "null"
-        description: 'The HTTP services that processes call, by name. Default: none.'
+        description: 'Needs no restart. The HTTP services that processes call, by name. Default: none.'
         type:
           - object
           - "null"
@@ -1023,10 +1023,10 @@ properties:
     properties:
       backoff_first:
         $ref: '#/definitions/Duration'
-        description: 'The pause before a retry is random. This is its first limit, which doubles with each attempt. After a nack in a queue, the edition 2027 has the default 10s. Default: 50ms.'
+        description: 'Longest pause before the first retry. The pause is random, and its maximum doubles with each attempt. After a nack in a queue, the default is 10s. Default: 50ms.'
       backoff_max:
         $ref: '#/definitions/Duration'
-        description: 'The limit of the pause stops growing at this value. Default: 30s.'
+        description: 'Longest pause before any retry. Default: 30s.'
       keep_generations:
         $ref: '#/definitions/int'
         description: 'How many older generations of a view are kept for a rollback. 0 keeps none. Default: 1.'
@@ -1088,7 +1088,7 @@ properties:
           - "null"
       rebuild_rate:
         $ref: '#/definitions/int'
-        description: 'Most documents per second that a rebuild writes to each sink. Default: none.'
+        description: 'Maximum documents per second that a rebuild writes to each sink. Default: none.'
       verify_sample:
         $ref: '#/definitions/int'
         description: 'How many documents of a new generation are read back and compared before it goes live. 0 compares none. Default: 1000.'
@@ -1124,10 +1124,10 @@ properties:
     properties:
       range_rows:
         $ref: '#/definitions/int'
-        description: 'Approximate number of rows in a range, which is the unit that a worker copies. A low rate makes ranges smaller, and so do rows that would take more than about 256 MiB. Large ranges suit random keys. Default: 1000000 in the edition 2027.'
+        description: 'Approximate number of rows in a range, which is the unit that a worker copies. A low rate makes ranges smaller, and so do rows that would take more than about 256 MiB. Large ranges suit random keys. Default: 1000000.'
       rate:
         $ref: '#/definitions/int'
-        description: 'Most rows per second, for all workers together. Default: none.'
+        description: 'Maximum rows per second, for all workers together. Default: none.'
       session:
         $ref: '#/definitions/Duration'
         description: 'How long one snapshot is held before a new one is taken. An open snapshot delays vacuum on the source. Default: 5m.'
@@ -1154,7 +1154,7 @@ properties:
         $ref: '#/definitions/bool'
         description: 'Lanternist creates the slot, and creates or extends the publication. With false, you do. Default: true.'
       exclude_columns:
-        description: 'List of schema.table.column: columns that Lanternist does not store. The schema can be a pattern. Default: none.'
+        description: 'Needs no restart. List of schema.table.column: columns that Lanternist does not store. The schema can be a pattern. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
@@ -1162,7 +1162,7 @@ properties:
           - "null"
       gather:
         $ref: '#/definitions/Duration'
-        description: 'Least time between two batches, at most 100ms. Small transactions then share the cost of a batch, which saves CPU time. Views, events and steps of processes are up to this much later. The first change after a quiet interval is not delayed. A read that waits for a token suspends it for a second. Default: none.'
+        description: 'How long to collect small transactions into one batch, at most 100ms. This saves CPU time, and delays changes by as much. There is no delay after a quiet interval, or for a second after a read with a token. Default: none.'
       on_gap:
         anyOf:
           - enum:
@@ -1170,12 +1170,12 @@ properties:
               - wait
               - recover
           - $ref: '#/definitions/reference'
-        description: 'What the daemon does if changes can no longer be read: exit, wait or recover. See Recovery. Default: recover in the edition 2027.'
+        description: 'What the daemon does if changes can no longer be read: exit, wait or recover. See Recovery. Default: recover.'
       publication:
         $ref: '#/definitions/string'
         description: 'Name of the publication, which tells Postgres the tables to send. Default: lanternist.'
       reviewed_columns:
-        description: 'List in the same form: columns that are captured on purpose, and get no warning. A change needs no restart. Default: none.'
+        description: 'Needs no restart. List in the same form: columns that are captured on purpose, and get no warning. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
@@ -1188,7 +1188,7 @@ properties:
               - halt
               - follow
           - $ref: '#/definitions/reference'
-        description: 'Which views a changed table pauses. follow pauses those that no longer compile, evolve those that use what has changed, and halt all views of the table. Default: follow in the edition 2027.'
+        description: 'Which views a changed table pauses. follow pauses those that no longer compile, evolve those that use what has changed, and halt all views of the table. Default: follow.'
       schema_change_except:
         description: 'Tables that use halt, or evolve if the mode is halt. Default: none.'
         items:
@@ -1206,7 +1206,7 @@ properties:
         $ref: '#/definitions/Size'
         description: 'Disk space for large transactions that arrive before their commit, at least 1MiB. Default: none.'
       tables:
-        description: The tables to capture, as a list of schema.table or schema.*. The schema can be a pattern, as in tenant_*.orders. Required.
+        description: Needs no restart. The tables to capture, as a list of schema.table or schema.*. The schema can be a pattern, as in tenant_*.orders. Required.
         items:
           $ref: '#/definitions/string'
         type:
@@ -1260,7 +1260,7 @@ properties:
             $ref: '#/definitions/bool'
             description: 'The console, and every other client with the scope admin, may write view files. Default: false.'
           files:
-            description: 'Files of views. The short form is views: [views/*.yaml]. Required.'
+            description: 'Needs no restart. Files of views. The short form is views: [views/*.yaml]. Required.'
             items:
               $ref: '#/definitions/string'
             type:

@@ -22,7 +22,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
-var update = flag.Bool("update", false, "write config.yaml")
+var update = flag.Bool("update", false, "write config.yaml, and the marks in the reference")
 
 const updateCommand = "go test ./internal/cli/editorschema -run TestConfigSchemaIsCurrent -update"
 
@@ -182,11 +182,11 @@ func settingOf(t reflect.Type, name string) string {
 }
 
 func manualRows(t *testing.T) map[string]string {
-	page := read(t, "../../../docs/reference/configuration.md")
+	page := markedReference(t)
 	page = regexp.MustCompile(`\[([^][]*)\]\([^)]*\)`).ReplaceAllString(page, "$1")
-	plain := strings.NewReplacer("`", "", "*Secret.*", "Secret.", "Default: required", "Required")
+	plain := strings.NewReplacer("`", "", "*Secret.*", "Secret.", reloadMark, "Needs no restart. ", "Default: required", "Required")
 	rows := map[string]string{}
-	for _, m := range regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([^|]*) \\| (.*) \\|$").FindAllStringSubmatch(page, -1) {
+	for _, m := range settingRow.FindAllStringSubmatch(page, -1) {
 		rows[m[1]] = plain.Replace(m[3] + ". Default: " + m[2] + ".")
 	}
 	return rows

@@ -6,7 +6,8 @@
 // schema of the configuration requires no setting, because an environment may add it.
 //
 // The sources are JSON Schemas in YAML, in which a mapping with properties has no other keys unless it says so.
-// config.yaml is generated from the types of package config, their comments and the manual:
+// config.yaml is generated from the types of package config, their comments and the rows of the manual's reference, so
+// editors and manual have one text. The same command marks the rows that apply can change, by asking package plan:
 //
 //	go test ./internal/cli/editorschema -run TestConfigSchemaIsCurrent -update
 //
