@@ -51,54 +51,41 @@ func TestCommandsPage(t *testing.T) {
 	}
 }
 
-// commandReference returns an overview of all commands, and then a section for each.
+// commandReference returns a section for each command.
 func commandReference(t *testing.T) string {
-	var overview, sections strings.Builder
-	overview.WriteString("\n## Commands by task\n\n| Task | Commands |\n|---|---|\n")
+	var sections strings.Builder
 	for _, group := range newProgram().Sections() {
 		if groupPages[group.Heading] == "" {
 			t.Fatalf("%s has the tag group:%q, which groupPages lacks", group.Commands[0].Path(), group.Heading)
 		}
 		fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", group.Heading, groupPages[group.Heading])
-		var links []string
 		for _, c := range group.Commands {
-			title := strings.TrimPrefix(c.Path(), "lanternist ")
-			links = append(links, fmt.Sprintf("[`%s`](#lanternist-%s)", title, strings.ReplaceAll(title, " ", "-")))
-			sections.WriteString(commandSection(t, c))
+			sections.WriteString(commandSection(c))
 		}
-		fmt.Fprintf(&overview, "| %s | %s |\n", group.Heading, strings.Join(links, ", "))
 	}
-	return overview.String() + sections.String()
+	return sections.String()
 }
 
-var markdownEscapes = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "$", `\$`)
+var markdownEscapes = strings.NewReplacer("<", `\<`, "*", `\*`, "$", `\$`)
 
-// commandSection describes a command. The page explains --config once, so the section only mentions it.
-func commandSection(t *testing.T, c *command.Command) string {
-	var help, rows strings.Builder
-	if err := c.PrintHelp(&help); err != nil {
-		t.Fatal(err)
-	}
-	usage, _, _ := strings.Cut(help.String(), "\n")
-	usage = strings.TrimSuffix(usage, " [flags]")
+// commandSection describes a command. The page explains --config once.
+func commandSection(c *command.Command) string {
+	var rows strings.Builder
 	for _, f := range c.Arguments {
-		fmt.Fprintf(&rows, "| `%s` | %s |\n", f.Usage(), markdownEscapes.Replace(f.Help))
+		fmt.Fprintf(&rows, "- `%s`: %s\n", f.Usage(), markdownEscapes.Replace(f.Help))
 	}
-	fields, hasFlags := flagFields(reflect.TypeOf(c.Value()).Elem()), false
+	fields, help := flagFields(reflect.TypeOf(c.Value()).Elem()), c.Help+" It takes no `--config`."
 	for i, f := range c.Flags {
-		if f.Name == "config" && fields[i].Tag.Get("env") == "LANTERNIST_CONFIG" {
-			usage += " [-c FILE]"
-			continue
+		if f.Name == "config" {
+			help = c.Help
 		}
-		hasFlags = true
-		fmt.Fprintf(&rows, "| %s | %s |\n", flagLabel(f, fields[i]), flagMeaning(c, fields, i))
+		if fields[i].Tag.Get("env") != "LANTERNIST_CONFIG" {
+			fmt.Fprintf(&rows, "- %s: %s\n", flagLabel(f, fields[i]), flagMeaning(c, fields, i))
+		}
 	}
-	if hasFlags {
-		usage += " [flags]"
-	}
-	section := fmt.Sprintf("\n### %s\n\n%s\n\n```text\n%s\n```\n", c.Path(), markdownEscapes.Replace(c.Help), usage)
+	section := fmt.Sprintf("\n### %s\n\n%s\n", c.Path(), markdownEscapes.Replace(help))
 	if rows.Len() > 0 {
-		section += "\n| Argument or flag | Meaning |\n|---|---|\n" + rows.String()
+		section += "\n" + rows.String()
 	}
 	return section
 }
@@ -123,7 +110,7 @@ var valueNames = map[reflect.Type]string{
 func flagLabel(f *command.Field, field reflect.StructField) string {
 	label := "--" + f.Name
 	if !f.IsBool() {
-		label += " " + strings.ReplaceAll(cmp.Or(field.Tag.Get("placeholder"), valueNames[field.Type], "TEXT"), "|", `\|`)
+		label += " " + cmp.Or(field.Tag.Get("placeholder"), valueNames[field.Type], "TEXT")
 	}
 	if f.Short != "" {
 		return "`-" + f.Short + "`, `" + label + "`"
