@@ -47,9 +47,9 @@ func TestCommandsInDocs(t *testing.T) {
 	}
 }
 
-// TestMetricsInDocs finds metrics that docs/operation/monitoring.md does not describe.
+// TestMetricsInDocs finds metrics that docs/reference/metrics.md does not describe.
 func TestMetricsInDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operation/monitoring.md")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestMetricsInDocs(t *testing.T) {
 	}
 	for line := range strings.Lines(string(promised)) {
 		if words := strings.Fields(line); len(words) == 2 && words[0] == "metric" && !strings.Contains(string(page), "`"+words[1]+"`") {
-			t.Errorf("docs/operation/monitoring.md does not describe %s", words[1])
+			t.Errorf("docs/reference/metrics.md does not describe %s", words[1])
 		}
 	}
 }
