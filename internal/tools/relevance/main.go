@@ -28,7 +28,7 @@
 // The folder of a catalogue has one file, products.csv.gz, with the header id,name,brand,category,description,sold.
 // The first and the last column are integers. The command generates queries from the names, and prints the mean
 // reciprocal rank of each engine beside that of Meilisearch, which needs micromamba. With -keystrokes, it measures the
-// time of searches while a name is typed. docs/performance/searches.md describes both methods.
+// time of searches while a name is typed. bench/README.md describes both methods.
 package main
 
 import (
