@@ -175,7 +175,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 		for _, m := range matches {
 			state.record(m, configured[m.Entry])
 		}
-		for _, m := range copies {
+		for _, m := range state.inheritCopies(copies, matches, configured) {
 			applies := configured[m.Entry] && !slices.Contains(named, tableName{m.Namespace, m.Relation})
 			if applies && slices.Contains(oids, m.Table) {
 				x.copies = append(x.copies, m)

@@ -64,6 +64,42 @@ func findCopies(ctx context.Context, conn *pgx.Conn, originals []match, earlier 
 	return slices.DeleteFunc(copies, func(m match) bool { return isOriginal[column{m.Table, m.Number}] }), err
 }
 
+// inheritCopies moves the copies of a removed entry to the configured entry that matches the same column, so that
+// correcting an entry after a rename releases no copy. It changes the stored copies, and returns those found now.
+func (s *columnState) inheritCopies(found, matches []match, configured map[string]bool) (copies []match) {
+	entryOf := func(m match) string {
+		for _, o := range matches {
+			if configured[o.Entry] && o.Table == m.Table && o.Number == m.Number {
+				return o.Entry
+			}
+		}
+		return ""
+	}
+	heirs := map[string]string{}
+	for _, m := range matches {
+		if !configured[m.Entry] && heirs[m.Entry] == "" {
+			heirs[m.Entry] = entryOf(m)
+		}
+	}
+	for removed, heir := range heirs {
+		for _, c := range slices.Clone(s.Excluded[removed]) {
+			if c.Copy && heir != "" {
+				s.record(match{Entry: removed, Table: c.Table, Number: c.Number}, false)
+				for _, name := range c.Names {
+					s.record(match{Entry: heir, Table: c.Table, Number: c.Number, Name: name, Copy: true}, true)
+				}
+			}
+		}
+	}
+	for _, m := range found {
+		if heir := heirs[m.Entry]; heir != "" && entryOf(m) == "" {
+			m.Entry = heir
+		}
+		copies = appendNew(copies, m)
+	}
+	return copies
+}
+
 // namedTables returns the names and patterns that a person has written.
 func (c Config) namedTables() ([]tableName, error) {
 	if c.NamedTables != nil {

@@ -90,6 +90,25 @@ func TestColumnOfACopyIsExcluded(t *testing.T) {
 	s.expectColumns("backup(id,nick,old,bio,extra)")
 }
 
+func TestCorrectedEntryKeepsItsCopies(t *testing.T) {
+	s := excludingPassword(t, users)
+	s.cfg.NamedTables = []string{"public.*", "users"}
+	s.Exec(`CREATE TABLE a (LIKE users INCLUDING ALL); CREATE TABLE later (LIKE users INCLUDING ALL); ALTER TABLE users RENAME password TO hash`)
+	s.cfg.Tables = []string{"a", "users"}
+	s.expectColumns("a(id,nick,bio) users(id,nick,bio)")
+	s.cfg.ExcludeColumns = []string{"public.users.hash"}
+	s.expectColumns("a(id,nick,bio) users(id,nick,bio)")
+
+	// No check falls between this migration and the correction.
+	s.Exec(`CREATE TABLE b (LIKE users INCLUDING ALL); ALTER TABLE users RENAME hash TO digest`)
+	s.cfg.Tables, s.cfg.ExcludeColumns = []string{"public.*"}, []string{"public.users.digest"}
+	for range 2 {
+		s.expectColumns("a(id,nick,bio) b(id,nick,bio) later(id,nick,bio) users(id,nick,bio)")
+	}
+	s.cfg.ExcludeColumns = nil
+	s.expectColumns("a(id,nick,password,bio) b(id,nick,hash,bio) later(id,nick,password,bio) users(id,nick,digest,bio)")
+}
+
 func TestPartitionThatWasNeverSeenAttachedIsACopy(t *testing.T) {
 	s := excludingPassword(t, users+` PARTITION BY RANGE (id)`, `CREATE PUBLICATION lanternist FOR ALL TABLES WITH (publish_via_partition_root = true)`)
 	s.setup()
