@@ -92,23 +92,23 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	var problems []string
 	add := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	refusal := func() error { return fmt.Errorf("%w: %s", ErrBadQuery, strings.Join(problems, "; ")) }
-	limit := func(value *int, name string, standard, most int) {
+	limit := func(value *int, name string, standard, least, most int) {
 		if *value == 0 {
 			*value = standard
 		}
 		if *value < 1 || *value > most {
-			add("%s is %d, want 1 to %d", name, *value, most)
+			add("%s is %d, want %d to %d", name, *value, least, most)
 		}
 	}
 	if q.NoHits {
 		p.Query.Size, p.Query.SinglePage = 0, true
 	} else {
-		limit(&p.Query.Size, "size", sizeDefault, sizeMax)
+		limit(&p.Query.Size, "size", sizeDefault, 0, sizeMax)
 	}
 	if q.NoHits && q.Cursor != "" {
 		add("a page after the first has documents: leave out size=0 or the cursor")
 	}
-	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, facetSizeMax)
+	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, 1, facetSizeMax)
 	problems = slices.Concat(problems, p.planWindow(), p.planWords(), p.planBoost())
 	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)

@@ -64,6 +64,15 @@ func readCursor(text string) (c cursor, err error) {
 	return c, err
 }
 
+// isOfPostgres reports whether a cursor is from Postgres, which may have served the view before.
+func isOfPostgres(text string) bool {
+	var c struct {
+		After []*string `json:"pg"`
+	}
+	raw, err := base64Cursor(text)
+	return err == nil && json.Unmarshal(raw, &c) == nil && c.After != nil
+}
+
 // decodeCursor reads a cursor and checks that it belongs to the query.
 func decodeCursor(text string, p *plan) (cursor, error) {
 	var c cursor

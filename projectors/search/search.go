@@ -26,6 +26,9 @@ func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error)
 }
 
 func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
+	if isOfPostgres(q.Cursor) {
+		return nil, fmt.Errorf("%w: the view is served by another sink now", ErrCursorExpired)
+	}
 	if q.Cursor != "" && q.Restriction == nil && q.Step() == typed.AllWords {
 		owner, err := s.ofCursor(s, q.Cursor)
 		if err != nil {
