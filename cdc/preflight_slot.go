@@ -13,7 +13,7 @@ func (p *preflight) existingSlot(slot *Slot) {
 	switch {
 	case errors.Is(err, ErrSlotLost):
 		p.block("slot-lost", fmt.Sprintf("replication slot %s lost WAL that it needs: the changes since then can only be recovered by loading all tables again", slot.Name),
-			"lanternist source accept-gap   (creates a new slot, records the gap in the journal and loads all tables)")
+			"lanternist source accept-gap   (creates a new slot, records the gap in the journal and reads all tables)")
 	case err != nil:
 		p.block("slot-unusable", err.Error(), "-- choose another name for source.slot")
 	case slot.ActivePID != 0:

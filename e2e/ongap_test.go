@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -267,6 +269,30 @@ func TestKilledRecoveryLosesNothing(t *testing.T) {
 	c.send("taken")
 	c.onIdleSlot("pg_replication_slot_advance($1, pg_current_wal_lsn())")
 	n.want(t, 2, "slot-ahead", "run")
+}
+
+// Without the old slot, only the sinks show that the folders are a backup.
+func TestBackupDoesNotRevertDocuments(t *testing.T) {
+	testplan.Subject(t, "recovery")
+	t.Parallel()
+	c := startGapCluster(t, clusterOptions{alone: true})
+	n, backup := c.nodes[0], t.TempDir()
+	data := filepath.Join(n.dir, "data")
+	n.stop()
+	check(t, os.CopyFS(backup, os.DirFS(data)))
+	n.start()
+	c.moveBooks()
+	c.reach()
+	n.stop()
+	check(t, os.RemoveAll(data))
+	check(t, os.CopyFS(data, os.DirFS(backup)))
+
+	c.withoutSource(func() { n.want(t, 2, "is an older copy", "run") })
+	c.loseSlot()
+	n.want(t, 2, "is an older copy", "run")
+	n.want(t, 0, "Accepted", "source", "accept-gap")
+	n.start()
+	c.wantHealed()
 }
 
 // startOnServer starts a gapCluster whose source has a standby.

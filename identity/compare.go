@@ -343,11 +343,11 @@ func (f *Facts) reading() Findings {
 	case now == nil:
 		all = append(all, Finding{Code: PublicationMissing, Gap: true,
 			What: fmt.Sprintf("publication %s (OID %d) no longer exists: transactions committed without it are not sent", f.Publication, was.PublicationOID),
-			Next: AcceptCommand + "   (creates a new publication and slot and loads all tables)"})
+			Next: AcceptCommand + "   (creates a new publication and slot and reads all tables)"})
 	case now.OID != was.PublicationOID && !f.upgraded():
 		all = append(all, Finding{Code: PublicationReplaced, Gap: true,
 			What: fmt.Sprintf("publication %s was dropped and created again (OID %d, was %d): transactions committed in between are not sent", f.Publication, now.OID, was.PublicationOID),
-			Next: AcceptCommand + "   (creates a new slot and loads all tables)"})
+			Next: AcceptCommand + "   (creates a new slot and reads all tables)"})
 	case now.Owner != was.PublicationOwner:
 		all = append(all, Finding{Code: PublicationOwner, Heals: true,
 			What: fmt.Sprintf("publication %s now belongs to role %q, before to %q", f.Publication, now.Owner, was.PublicationOwner),
