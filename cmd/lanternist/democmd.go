@@ -15,7 +15,7 @@ import (
 type demoCmd struct {
 	Once      bool          `help:"Run for a limited time, then compare every document with the source, and exit."`
 	For       time.Duration `default:"20s" help:"How long the traffic of --once lasts."`
-	Rate      int           `default:"300" help:"Transactions per second. There are fewer if documents are more than a second late. 0 means as many as the database can process."`
+	Rate      int           `default:"300" help:"Transactions per second. The demo slows down while documents lag by more than a second. 0 means as many as the database can process."`
 	Workers   int           `default:"4" help:"Number of connections with traffic."`
 	Customers int           `default:"8000" help:"Number of customers at the start."`
 	Products  int           `default:"2000" help:"Number of products at the start."`
