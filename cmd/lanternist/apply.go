@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -83,7 +85,7 @@ func (c *applyCmd) Run(a *app) error {
 			return err
 		}
 	}
-	return c.printResult(a, answer)
+	return c.printResult(a, cfg, answer)
 }
 
 // start asks the daemon to apply its own file, which may not be the given one. It refuses a plan that removes what the
@@ -206,7 +208,7 @@ func isImmediate(p *plan.Plan) bool {
 }
 
 // printResult prints the result, or that the daemon continues. It returns an error if a part failed.
-func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
+func (c *applyCmd) printResult(a *app, cfg *config.Config, answer applyAnswer) error {
 	var refusals []*projectors.MissingError
 	for _, s := range answer.Steps {
 		if s.Refused != nil {
@@ -243,7 +245,16 @@ func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
 		fmt.Fprintln(a.stdout, "\nThe daemon carries it out; wait for it: "+again)
 	}
 	if !c.JSON && len(answer.Plan.Restart) > 0 {
-		fmt.Fprintln(a.stdout, "\nRestart the daemon for the settings marked with ! to take effect.")
+		fmt.Fprintln(a.stdout, "\n"+restartAdvice(cfg, answer.Plan.Restart))
 	}
 	return nil
+}
+
+// restartAdvice returns how settings take effect that apply cannot change. If all nodes of a cluster were only restarted
+// with other shared settings, none would lead.
+func restartAdvice(cfg *config.Config, settings []plan.SettingChange) string {
+	if cfg.Cluster != nil && slices.ContainsFunc(settings, func(s plan.SettingChange) bool { return shared.MustBeEqual(cfg, s.Name) }) {
+		return "For the settings marked with !, restart a follower, run `lanternist step-down --to FOLLOWER --adopt`, and restart the other nodes."
+	}
+	return "Restart the daemon for the settings marked with ! to take effect."
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/plan"
 )
@@ -20,8 +21,13 @@ Restart the daemon for the settings marked with ! to take effect.
 	for _, c := range []*applyCmd{{}, {Wait: true}} {
 		var out strings.Builder
 		out.WriteString(p.Text())
-		if err := c.printResult(&app{stdout: &out}, applyAnswer{Plan: p}); err != nil || out.String() != want {
+		if err := c.printResult(&app{stdout: &out}, &config.Config{}, applyAnswer{Plan: p}); err != nil || out.String() != want {
 			t.Errorf("wait %t: error %v, output:\n%s", c.Wait, err, out.String())
+		}
+	}
+	for setting, want := range map[string]string{"log.level": "Restart the daemon", "source.slot": "--adopt"} {
+		if got := restartAdvice(&config.Config{Cluster: &config.Cluster{}}, []plan.SettingChange{{Name: setting}}); !strings.Contains(got, want) {
+			t.Errorf("the advice for %s in a cluster is %q", setting, got)
 		}
 	}
 	if got := (&check.Report{Plan: p, Against: check.AgainstDaemon}).NextStep(); got != "restart the daemon" {
