@@ -46,12 +46,12 @@ func sameFields(a, b []Field) bool {
 	})
 }
 
-// equalFields reports whether two lists of fields have the same names and types. Bases, labels and collations do not
-// count, because a view that does not depend on them may have older ones.
+// equalFields reports whether two lists of fields have the same names and types. Sizes, bases, labels and collations
+// do not count, because a view that does not depend on them may have older ones.
 func equalFields(a, b []Field) bool {
 	return slices.EqualFunc(a, b, func(a, b Field) bool {
-		return a.Name == b.Name && a.Type.OID == b.Type.OID && a.Type.Mod == b.Type.Mod && a.Type.Name == b.Type.Name &&
-			equalFields(a.Children, b.Children)
+		sameType := a.Type.OID == b.Type.OID && a.Type.Mod == b.Type.Mod && a.Type.Name == b.Type.Name
+		return a.Name == b.Name && (sameType || resizesFreely(&a.Type) && resizesFreely(&b.Type)) && equalFields(a.Children, b.Children)
 	}) && sameFields(a, b)
 }
 

@@ -27,7 +27,11 @@ func (h hasher) view(v *View, def *Definition) string {
 			h.add("key", o.schema.Columns[i].Name)
 		}
 		for _, s := range o.declaredSlots() {
-			h.add("column", s.name, shownAs(&s.typ), s.typ.Mod, s.typ.Class)
+			name, size := shownAs(&s.typ), s.typ.Mod
+			if _, ok := h.Hash.(masked); ok && resizesFreely(&s.typ) {
+				name, size = "", 0
+			}
+			h.add("column", s.name, name, size, s.typ.Class)
 			for e := s.typ.Elem; e != nil; e = e.Elem {
 				if e.Class > row.Network { // newer than the hash; older classes differ by name
 					h.add("element", e.Class)

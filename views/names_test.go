@@ -151,6 +151,19 @@ func TestDroppedColumn(t *testing.T) {
 	}
 }
 
+func TestRespellsAfterAWiderType(t *testing.T) {
+	m := newMigrations(t)
+	m.set(1, "public.old", "id name$")
+	m.latest[1].Columns[1].Type = row.Type{OID: 1043, Mod: 34, Name: "character varying", Class: row.String}
+	v := m.must("from: old\nfields: [name]", nil)
+	for columns, want := range map[string]bool{"id name$": true, "id name": false} {
+		m.set(1, "public.fresh", columns)
+		if got := m.must("from: fresh\nfields: [name]", v).Respells(v); got != want {
+			t.Errorf("with the columns %s: %t, want %t", columns, got, want)
+		}
+	}
+}
+
 func TestRespellsKeepsLiterals(t *testing.T) {
 	m := newMigrations(t)
 	m.set(1, "public.t", "id old$")

@@ -6,6 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // Respells reports whether v differs from an earlier view only in the names by which it refers to the same tables and
@@ -33,7 +37,13 @@ func (v *View) Respells(earlier *View) bool {
 	return len(renamed) > 0 && slices.Equal(v.Branches(), earlier.Branches()) && hashWithout(renamed, v) == hashWithout(renamed, earlier)
 }
 
-// hashWithout returns a hash of the view in which some names are all the same.
+// resizesFreely reports whether the length or precision of a type has no effect on how a stored value is shown. A
+// running view keeps the size with which it was compiled.
+func resizesFreely(t *row.Type) bool {
+	return slices.Contains([]uint32{pgtype.TextOID, pgtype.VarcharOID, pgtype.NumericOID, pgtype.TimestampOID, pgtype.TimestamptzOID}, t.OID)
+}
+
+// hashWithout returns a hash of the view in which some names are all the same, and so are the sizes of most types.
 func hashWithout(names map[string]bool, v *View) string {
 	return hasher{masked{sha256.New(), names}}.view(v, v.def)
 }
