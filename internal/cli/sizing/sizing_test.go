@@ -90,6 +90,18 @@ func TestNumbersOfDocuments(t *testing.T) {
 	}
 }
 
+func TestViewWithAFormerName(t *testing.T) {
+	req := request(t, database(t, `CREATE TABLE fresh (id int PRIMARY KEY)`), nil)
+	defs, err := views.Parse("v.yaml", []byte("{view: v, search: {}, from: old, fields: [id]}"))
+	must(t, err)
+	defs[0] = defs[0].After(views.Precedent{Names: views.Names{"public.old": {Last: "public.fresh"}}})
+	req.Views, err = views.Compile(defs, req.Tables)
+	must(t, err)
+	if text := Run(t.Context(), req).Text(); !strings.Contains(text, "correct the file") {
+		t.Error(text)
+	}
+}
+
 func TestColumnsInTOAST(t *testing.T) {
 	const size = 300 * 32000
 	db := database(t, `CREATE TABLE files (id int PRIMARY KEY, unused text);

@@ -46,6 +46,9 @@ func (e *estimator) view(ctx context.Context, v *views.View, allowed time.Durati
 	if slices.ContainsFunc(v.Tables(), func(oid uint32) bool { return e.tables[oid] == nil }) {
 		return View{Name: v.Name(), Error: "it reads a table that is not in the source, such as a fold"}, 0
 	}
+	if len(v.Aliases()) > 0 {
+		return View{Name: v.Name(), Error: "its file names a table or column that was renamed or dropped; correct the file"}, 0
+	}
 	result = View{Name: v.Name(), Bytes: map[string]int64{}}
 	sampled, scale := e.largestTenant(v)
 	roots := sampled.RootIndexes()
