@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -275,24 +273,28 @@ func TestKilledRecoveryLosesNothing(t *testing.T) {
 func TestBackupDoesNotRevertDocuments(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true})
-	n, backup := c.nodes[0], t.TempDir()
-	data := filepath.Join(n.dir, "data")
-	n.stop()
-	check(t, os.CopyFS(backup, os.DirFS(data)))
-	n.start()
-	c.moveBooks()
-	c.reach()
-	n.stop()
-	check(t, os.RemoveAll(data))
-	check(t, os.CopyFS(data, os.DirFS(backup)))
+	w := newWard(t, options{})
+	w.begin()
+	w.d.stop()
+	backup := w.copyOf("")
+	w.d = w.start()
+	w.meanwhile()
+	w.d.ready()
+	w.right()
+	w.d.stop()
+	w.replace("", backup)
 
-	c.withoutSource(func() { n.want(t, 2, "is an older copy", "run") })
-	c.loseSlot()
-	n.want(t, 2, "is an older copy", "run")
-	n.want(t, 0, "Accepted", "source", "accept-gap")
-	n.start()
-	c.wantHealed()
+	source := proxyTo(t, w.database.URL())
+	w.sourceURL(w.database, throughProxy(t, w.database.URL(), source))
+	check(t, source.Refuse())
+	w.want(t, 2, "is an older copy", "run")
+	check(t, source.Heal())
+	w.database.Exec(`SELECT pg_drop_replication_slot('` + w.slot + `')`)
+	w.want(t, 2, "is an older copy", "run")
+	w.want(t, 0, "Accepted", "source", "accept-gap")
+	w.d = w.start()
+	w.d.ready()
+	w.right()
 }
 
 // startOnServer starts a gapCluster whose source has a standby.
