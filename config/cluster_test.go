@@ -41,6 +41,7 @@ func TestNodeAddress(t *testing.T) {
 
 func TestJournalAndClusterProblems(t *testing.T) {
 	for text, want := range map[string]string{
+		"journal: {retention: {size: 1KB}}":                                         "want at least 1MiB",
 		"journal: {stream_size: 1GiB}":                                              "applies only to a journal on NATS",
 		"journal: {url: 'nats://a', stream_size: 1MiB}":                             "want at least 3MiB",
 		"journal: {url: 'nats://a', stream_size: 3GiB, retention: {size: 2GiB}}":    "want at most 1GiB",

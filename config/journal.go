@@ -45,6 +45,9 @@ func (p *parser) validateJournal(c *Config) {
 	if p.refused["journal.url"] {
 		return // it is unknown which settings apply
 	}
+	if size := j.Retention.Size; size > 0 && size < 1<<20 {
+		p.add(p.line("journal.retention.size"), "journal.retention.size is %s; want at least 1MiB", size)
+	}
 	p.validateStreamSize(j)
 	if !j.InPostgres() {
 		p.atLeast("journal.replicas", j.Replicas, 1)
