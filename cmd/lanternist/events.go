@@ -36,7 +36,7 @@ type eventsFilter struct {
 	configFlag
 	Table         []string `help:"Only changes of this table: schema.table, or schema.* for all tables of a schema. May be repeated." placeholder:"TABLE"`
 	Type          []string `help:"Only events of this type: order.placed, or order.* for all that begin like this. May be repeated." placeholder:"TYPE"`
-	Subject       string   `help:"Only events about this: public.orders/42." placeholder:"SUBJECT"`
+	Subject       string   `help:"Only events with this subject, such as public.orders/42." placeholder:"SUBJECT"`
 	Key           string   `help:"Only events of rows with this primary key: 42." placeholder:"KEY"`
 	CorrelationID string   `help:"Only events with this correlation id." placeholder:"ID"`
 	Consumer      string   `help:"Only the events of this configured consumer, in its versions." placeholder:"NAME"`
@@ -72,7 +72,7 @@ func (f *eventsFilter) validate() error {
 
 type eventsExportCmd struct {
 	eventsFilter
-	From string `help:"The first event: its offset, or the position (0/16B3748) or time (2026-01-31T12:00:00Z) of its commit. Default: the oldest." placeholder:"OFFSET|LSN|TIME"`
+	From string `help:"Where to start: an event's offset, or the position (0/16B3748) or time (2026-01-31T12:00:00Z) of its commit. Default: the oldest." placeholder:"OFFSET|LSN|TIME"`
 	To   string `help:"The last event, as for --from, with the rest of its transaction. Default: the newest." placeholder:"OFFSET|LSN|TIME"`
 	// Audit needs a running daemon.
 	Audit bool `help:"Read from the index of events, which has older events than the journal and finds rare ones quickly. The daemon must run."`

@@ -15,7 +15,7 @@ import (
 type replayCmd struct {
 	configFlag
 	Projector string `arg:"" help:"The projector, as in the output of status: order_summary.search."`
-	From      string `required:"" help:"The first event: its offset (53215233 or 812.1), the position (0/16B3748) or time (2026-01-31T12:00:00Z) of its commit, or beginning." placeholder:"OFFSET|LSN|TIME"`
+	From      string `required:"" help:"Where to start: an event's offset (53215233 or 812.1), the position (0/16B3748) or time (2026-01-31T12:00:00Z) of its commit, or beginning." placeholder:"OFFSET|LSN|TIME"`
 	To        string `help:"The last event, as for --from. Default: the end of the journal." placeholder:"OFFSET|LSN|TIME"`
 	DryRun    bool   `help:"Count the events and the documents that they affect; write nothing."`
 	JSON      bool   `help:"Print the outcome as JSON."`
