@@ -287,12 +287,14 @@ func TestBackupDoesNotRevertDocuments(t *testing.T) {
 	source := proxyTo(t, w.database.URL())
 	w.sourceURL(w.database, throughProxy(t, w.database.URL(), source))
 	check(t, source.Refuse())
-	w.want(t, 2, "is an older copy", "run")
-	check(t, source.Heal())
-	w.database.Exec(`SELECT pg_drop_replication_slot('` + w.slot + `')`)
-	w.want(t, 2, "is an older copy", "run")
-	w.want(t, 0, "Accepted", "source", "accept-gap")
 	w.d = w.start()
+	w.stopped("parcels.cache", "is an older copy")
+	var parcel struct{ State string }
+	if err := w.get("/v1/views/parcels/5", &parcel); err != nil || parcel.State != "lost" {
+		t.Errorf("the document has the state %q, want lost: %v", parcel.State, err)
+	}
+	w.database.Exec(`SELECT pg_drop_replication_slot('` + w.slot + `')`)
+	check(t, source.Heal())
 	w.d.ready()
 	w.right()
 }

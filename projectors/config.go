@@ -29,6 +29,9 @@ type Config struct {
 	// Gap is the offset of the last gap in the journal. A generation with an older checkpoint is built again. Default
 	// 0: none.
 	Gap event.Offset
+	// MayBeBackup reports that journal and mirror may be an old copy, which was not compared with the source. If the live
+	// generation is ahead of them, the runner stops, because a build would replace its documents by older ones.
+	MayBeBackup bool
 	// Deployments are the present and the earlier names of this deployment, the present one first. The runner replaces
 	// a live generation of another deployment only if a Rebuild requests that. Default none: every generation counts as
 	// this deployment's.

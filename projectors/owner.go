@@ -89,12 +89,15 @@ func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
 	if cp.JournalID != p.journalID {
 		return nil
 	}
-	gap := p.cfg.Gap
-	if err := p.beyondEnd(cp); err != nil || cp.Repaired >= gap || cp.Offset < gap {
+	gap, err := p.cfg.Gap, p.beyondEnd(cp)
+	if err != nil && p.cfg.MayBeBackup {
+		return errors.New("the live generation " + err.Error() + "; its documents stay until the source answers and the gap is accepted")
+	}
+	if err != nil || cp.Repaired >= gap || cp.Offset < gap {
 		return err
 	}
 	var resumed pglogrepl.LSN
-	err := p.repeat(ctx, "read journal", func() error {
+	err = p.repeat(ctx, "read journal", func() error {
 		if gap.Sequence() < p.journal.Retained() {
 			return nil
 		}

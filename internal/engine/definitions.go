@@ -163,9 +163,8 @@ func (d *definitions) storedViews(ctx context.Context) (found []*views.View, com
 	return found, complete
 }
 
-// highestOffset returns the highest offset that a reader may have seen in the documents of views. An empty
-// journalID stands for all journals.
-func (d *definitions) highestOffset(ctx context.Context, journalID string) event.Offset {
+// highestOffset returns the highest offset that a reader may have seen in the documents of views.
+func (d *definitions) highestOffset(ctx context.Context) event.Offset {
 	var highest event.Offset
 	for _, v := range d.state.get().wantedViews() {
 		for _, placed := range d.placements(v) {
@@ -183,7 +182,7 @@ func (d *definitions) highestOffset(ctx context.Context, journalID string) event
 					d.log.Warn("generation not opened", "view", v.Name(), "generation", info.Number, "error", err)
 					continue
 				}
-				if cp, ok, err := g.Checkpoint(ctx); err == nil && ok && (journalID == "" || cp.JournalID == journalID) {
+				if cp, ok, err := g.Checkpoint(ctx); err == nil && ok {
 					highest = max(highest, cp.Offset)
 				}
 			}

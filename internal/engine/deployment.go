@@ -206,11 +206,6 @@ func (d *Deployment) openJournal(ctx context.Context) error {
 	if err := d.source.OpenJournal(ctx, d.options.Version, captured(), func() event.Offset { return d.highestOffset(ctx) }); err != nil {
 		return err
 	}
-	if !d.options.again {
-		if err := d.source.RefuseBackup(ctx, d.reconciler.definitions.highestOffset); err != nil {
-			return err
-		}
-	}
 	d.host.StartedOver = d.source.StartedOver
 	if err := d.folds.Attach(d.Mirror, func() *row.Schema { return events.StoreTable(captured()) }); err != nil {
 		return err
@@ -220,7 +215,7 @@ func (d *Deployment) openJournal(ctx context.Context) error {
 
 // highestOffset returns the highest offset that a reader may have seen in the sinks.
 func (d *Deployment) highestOffset(ctx context.Context) event.Offset {
-	highest := d.reconciler.definitions.highestOffset(ctx, "")
+	highest := d.reconciler.definitions.highestOffset(ctx)
 	if d.cfg.Events.Audit != nil {
 		last, err := audit.New(events.AuditConfig(d.cfg.Events.Audit), audit.Parts{Client: d.Sinks.Elasticsearch()}).Last(ctx)
 		if err != nil {

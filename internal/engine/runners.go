@@ -103,7 +103,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 	p = &runner{sink: sink, owner: rs, state: rs.state, duty: rs.dutyOf(name), added: added, access: rs.access, registry: rs.stores.Registry}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
-		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
+		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments, MayBeBackup: rs.lineage.MayBeBackup,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
 		InPlace: healing.Of(rs.cfg).ContinuesInPlace, Repair: healing.Of(rs.cfg).RepairsSinks,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,

@@ -89,7 +89,7 @@ export interface HistoryOptions extends ReadOptions {
 
 /** A search. S has the kind of each path. */
 export interface SearchQuery<S> {
-  /** Words to search for, with operators. It may be what a user has typed. */
+  /** Words to search for, with operators. For what a user has typed, prefer text. */
   q?: string | undefined;
   /** What a user has typed, without operators. It needs a view with a text section, and excludes q. */
   text?: string | undefined;

@@ -2,15 +2,12 @@ package capture
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
@@ -75,28 +72,6 @@ func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 
 // ofOtherReaders has the findings that another daemon can cause. Its documents must not be replaced by older ones.
 var ofOtherReaders = []identity.Code{identity.SlotInUse, identity.SlotAhead}
-
-// askSinksWithin limits the delay that an unavailable sink adds to a detached start.
-const askSinksWithin = 5 * time.Second
-
-// RefuseBackup ends a detached start if journal and mirror are an older copy, whose rows would replace newer documents.
-// Other starts learn that from the slot, and a shared state from its nodes. seen returns the highest offset of a journal
-// that the views have.
-func (s *Source) RefuseBackup(ctx context.Context, seen func(context.Context, string) event.Offset) error {
-	if !s.isDetached() || s.cfg.Journal.InPostgres() || s.cfg.Cluster != nil {
-		return nil
-	}
-	if accepted, err := readPending(ctx, s.stores.Control); err != nil || accepted != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, askSinksWithin)
-	defer cancel()
-	if at, head := seen(ctx, s.stores.Journal.Identity()), s.stores.Journal.Head().Offset; at > head {
-		return badinput.Mark(fmt.Errorf("the journal in %s is an older copy: it ends at %s, and a view has reached %s; restore a newer one or, when the source answers, run: %s",
-			stores.JournalPlace(s.cfg), head, at, identity.AcceptCommand))
-	}
-	return nil
-}
 
 // areUsable reports whether the stores belong together.
 func areUsable(facts identity.Facts) bool {

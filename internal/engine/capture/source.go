@@ -117,6 +117,7 @@ type Lineage struct {
 	Gap         event.Offset             // of the last gap in the journal
 	Deployment  string                   // the present name of the deployment
 	Deployments []string                 // the present and the earlier names
+	MayBeBackup bool                     // neither the slot nor the nodes of a shared state show whether the journal is current
 }
 
 // Lineage returns the lineage. It is complete after OpenJournal, and then stays the same.
@@ -127,6 +128,7 @@ func (s *Source) Lineage() Lineage {
 	return Lineage{
 		Source: r.EventSource(), Epoch: s.epoch(), Epochs: r.Epochs, Gap: r.Gap,
 		Deployment: identity.Deployment(&r.Source, r.Slot.Name), Deployments: r.Deployments,
+		MayBeBackup: s.isDetached() && !s.cfg.Journal.InPostgres() && s.cfg.Cluster == nil,
 	}
 }
 
