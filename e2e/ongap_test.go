@@ -274,6 +274,8 @@ func TestBackupDoesNotRevertDocuments(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
 	w := newWard(t, options{})
+	source := proxyTo(t, w.database.URL())
+	w.sourceURL(w.database, throughProxy(t, w.database.URL(), source))
 	w.begin()
 	w.d.stop()
 	backup := w.copyOf("")
@@ -284,8 +286,6 @@ func TestBackupDoesNotRevertDocuments(t *testing.T) {
 	w.d.stop()
 	w.replace("", backup)
 
-	source := proxyTo(t, w.database.URL())
-	w.sourceURL(w.database, throughProxy(t, w.database.URL(), source))
 	check(t, source.Refuse())
 	w.d = w.start()
 	w.stopped("parcels.cache", "is an older copy")
