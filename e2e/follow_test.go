@@ -138,6 +138,19 @@ func testFollowMigrations(t *testing.T, stopped bool) {
 	f.d.stop()
 }
 
+func TestCorrectedNameAfterAWiderType(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	f := startFollowing(t, "follow", strings.Replace(followedTables, "name text", "name varchar(1)", 1), followedView, "public.*")
+	f.database.Exec("ALTER TABLE brands RENAME TO makers", "ALTER TABLE makers ALTER name TYPE varchar(9)", "UPDATE makers SET name = 'wider'")
+	f.shows("1", "wider")
+	f.put("v", strings.Replace(followedView, "one: brands", "one: makers", 1))
+	f.restart("UPDATE makers SET name = 'later'")
+	f.shows("1", "later")
+	f.want(t, 0, "Done", "apply", "--wait")
+	f.wantGeneration(1)
+}
+
 // The stored definition is served with the rules of the file, until the migration has run.
 func TestFileAheadOfItsMigration(t *testing.T) {
 	testplan.Subject(t, "migrations")

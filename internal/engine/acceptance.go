@@ -152,7 +152,7 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
 	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).FollowsNames, c.stores.Registry)
-	v = deployedView{name: def.Name, accepted: was, startNames: p.Names}
+	v = deployedView{name: def.Name, accepted: was, atStart: earlier, startNames: p.Names}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
 		return v, nil

@@ -65,6 +65,10 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 		if found := follow.Reproduce(built.Hash, built.Binding, all, now.tables.usable(), follow.Definitions(v.accepted.Next, registry)); found != nil {
 			return found, nil
 		}
+		// A view continues across a wider type, so the present tables may give its text another hash.
+		if was := v.atStart; was != nil && was.Hash() == built.Hash && was.Binding() == built.Binding && now.tables.fit(was) {
+			return was, nil
+		}
 	}
 	list, err := views.Compile(defs, d.state.get().tables.usable())
 	if err != nil {

@@ -33,7 +33,8 @@ type deployedView struct {
 	checked  string // the result of tableSet.definitions when its tables were last checked
 
 	unfit      map[string]string // see views.View.Unfit
-	startNames views.Names       // of the definition that was accepted before the start
+	atStart    *views.View       // the definition that was accepted before the start; may be nil
+	startNames views.Names       // of atStart
 	ahead      *follow.Ahead     // nil unless its file waits for a migration
 	awaited    string            // the text of the last file that has waited, once it fits
 	rejected   shared.Rejected   // the definition of the file, while wanted is an older one

@@ -231,3 +231,8 @@ func (t tableSet) isUsedBy(v *views.View, name string) bool {
 		return s.QualifiedName() == name || now != nil && now.QualifiedName() == name
 	})
 }
+
+// fit reports whether all tables of a view are captured, and it follows their changes without a new compilation.
+func (t tableSet) fit(v *views.View) bool {
+	return !slices.ContainsFunc(v.Tables(), func(oid uint32) bool { return t.latest[oid] == nil }) && len(v.Stale(t.latest)) == 0
+}
