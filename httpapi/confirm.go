@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -161,6 +162,6 @@ func (m mirrored) Watermark() (mirror.Progress, <-chan struct{}) { return m.mirr
 func pausedProblem(view, reason string) *Problem {
 	p := problem(codeViewPaused, "view %s is paused, and has not reached the position in time", view)
 	p.public = p.Detail
-	p.Detail += ": " + reason + "; see: lanternist status"
+	p.Detail += ": " + strings.TrimSuffix(reason, ";") + "; see: lanternist status"
 	return p
 }
