@@ -59,6 +59,13 @@ func (m *ColumnMemory) SaveWith(ctx context.Context, save func(context.Context, 
 	return m.update(ctx, func(*columnState) { m.save = save })
 }
 
+// Saved returns the state that the function of SaveWith has last made durable, or nil if that is not known.
+func (m *ColumnMemory) Saved() []byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return bytes.Clone(m.stored)
+}
+
 // LogTo makes the memory log each column that is excluded because its table is a copy, when it is first found.
 func (m *ColumnMemory) LogTo(log *slog.Logger) {
 	m.mu.Lock()

@@ -58,7 +58,7 @@ func TestExcludeColumns(t *testing.T) {
 	w.d.ready()
 	w.right()
 	w.says("run", w.d.Log(), "is now public.parcels.code, and stays excluded")
-	w.want(t, 0, "the running daemon still excludes it", "check")
+	w.want(t, 0, "is now public.parcels.code, and stays excluded", "check")
 	w.d.stop()
 	_, events, _ := w.run("journal", "dump", "--events", "--json")
 	if !strings.Contains(events, `"open"`) || strings.Contains(events+w.d.Log(), after) {

@@ -26,6 +26,9 @@ func TestExcludeColumnsOfACopy(t *testing.T) {
 	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/views/b/1", "changed") })
 	in.put("b", "view: b\nfrom: backup\nfields: {id: , pw: }\ncache: {}\n")
 	in.want(t, 2, "name its table in source.tables and restart", "check")
+	// Only the daemon's memory still shows that the table is a copy.
+	in.database.Exec(`ALTER TABLE u RENAME pw TO pw2`)
+	in.want(t, 2, `column "pw" of public.backup is excluded like public.u.pw`, "check")
 	d.stop()
 	if n := strings.Count(d.Log(), "column of a copied table excluded"); n != 1 {
 		t.Errorf("the copy is logged %d times", n)

@@ -74,7 +74,9 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
-	deployed.Names = memoryOf(n.cfg, now, n.stores.Registry).Text()
+	memory := memoryOf(n.cfg, now, n.stores.Registry)
+	memory.Withheld = n.source.Config().Columns.Saved()
+	deployed.Names = memory.Text()
 	return deployed
 }
 

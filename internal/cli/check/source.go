@@ -21,27 +21,31 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 	defer cancel()
 	var err error
 	source.Columns, err = capture.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
-	running := errors.Is(err, control.ErrLocked)
+	unknown := errors.Is(err, control.ErrLocked)
+	if unknown {
+		source.Columns, err = cdc.ReadColumnMemory(daemon.memory(ctx, cfg).Withheld)
+		unknown = err != nil // the daemon does not answer, or is of an older release
+	}
 	// This comes first, because lookAtSource adds to the memory what the entries match.
-	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, running)
+	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, unknown)
 
 	problems, notes, report = lookAtSource(ctx, cdc.Preflight, source, used)
 	if err != nil && len(report.Tables) > 0 { // else the problems explain it
 		excluded = append(excluded, kind.Problem{Where: "source", What: err.Error()})
 	}
 	for i := range problems {
-		if running && problems[i].Code == "publication-tables" {
+		if unknown && problems[i].Code == "publication-tables" {
 			problems[i].Fix += "\n-- if a table had a column list, take the statement from `lanternist status`, which has the list"
 		}
 	}
 	return slices.Concat(problems, excluded, differences), append(notes, excludedNotes...), report
 }
 
-// checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its
-// entries were right at its start, so that their problems are only warnings.
-func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, running bool) (problems, notes []kind.Problem, err error) {
+// checkExclusions checks the entries of source.exclude_columns. If the memory of a running daemon is unknown, the
+// problems of its entries are only warnings, because they were right at its start.
+func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, unknown bool) (problems, notes []kind.Problem, err error) {
 	var accepted []string
-	if running && len(source.ExcludeColumns) > 0 {
+	if unknown && len(source.ExcludeColumns) > 0 {
 		accepted = daemon.exclusions(ctx, cfg)
 	}
 	entries := source.ExcludeColumns

@@ -22,6 +22,7 @@ type Memory struct {
 	Views    map[string]Remembered `json:"views,omitempty"`
 	Outboxes Outboxes              `json:"outboxes,omitempty"`
 	Personal Personal              `json:"personal,omitzero"`
+	Withheld json.RawMessage       `json:"withheld,omitempty"` // the state of a cdc.ColumnMemory; only a running daemon sets it
 }
 
 // Remembered is a deployed view.
@@ -68,7 +69,7 @@ func (m Memory) WithOutboxes(cfg *config.Config, registry *schemas.Registry) Mem
 
 // Text returns the memory as JSON, or "" if it knows nothing.
 func (m Memory) Text() string {
-	if len(m.Tables) == 0 && len(m.Views) == 0 && len(m.Outboxes) == 0 && len(m.Personal.Tables) == 0 {
+	if len(m.Tables) == 0 && len(m.Views) == 0 && len(m.Outboxes) == 0 && len(m.Personal.Tables) == 0 && len(m.Withheld) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(m) // texts and numbers do not fail
