@@ -11,8 +11,10 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-// kills is the number of times that the daemon is killed.
-const kills = 20
+const (
+	kills          = 20            // the number of times that the daemon is killed
+	firstReadyKill = kills * 3 / 4 // this kill and the later ones wait until the daemon is ready
+)
 
 // TestFaultKilledAtRandomMoments kills the daemon at random moments under traffic: while it loads, while it
 // builds views, while it starts and while it follows.
@@ -36,7 +38,8 @@ func TestFaultKilledAtRandomMoments(t *testing.T) {
 		d := in.start()
 		d.killAtRandom(random, i, loaded)
 		text := d.Log()
-		loaded = loaded || strings.Contains(text, `msg="load finished"`)
+		// A kill can come after the last table is stored, and before that is logged.
+		loaded = loaded || i >= firstReadyKill || strings.Contains(text, `msg="load finished"`)
 		moments[moment(text, loaded)]++
 	}
 	t.Logf("killed while: %v", moments)
@@ -73,7 +76,7 @@ func (d *daemon) killAtRandom(random *rand.Rand, kill int, loaded bool) {
 	case kill < kills/2:
 		d.AwaitLog(readyWithin, `msg="generation created"`, `msg="generation opened"`)
 		further = 200 * time.Millisecond
-	case kill >= kills*3/4:
+	case kill >= firstReadyKill:
 		d.ready()
 		further = 1500 * time.Millisecond
 	}
