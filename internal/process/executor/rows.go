@@ -23,6 +23,9 @@ const (
 	maxRowBytes = 1 << 20
 )
 
+// errRowLimit is wrapped by the error for columns above maxRowBytes. Reading them can take longer than rowsTimeout.
+var errRowLimit = fmt.Errorf("a call may read %d", maxRowBytes)
+
 // fixQuery stores a request with the values of its rows, unless another attempt has done that. It returns the stored
 // request, and is durable before that is sent.
 const fixQuery = `UPDATE lanternist.pending SET content = CASE WHEN content ? 'rows' THEN $3::text::jsonb ELSE content END
@@ -36,7 +39,7 @@ func (x *Executor) fixRows(ctx context.Context, c *call) (o outcome, fixed bool)
 	ctx, cancel := context.WithTimeout(ctx, rowsTimeout)
 	defer cancel()
 	content, err := x.withRows(ctx, c.request)
-	if err != nil && ctx.Err() != nil { // the mirror is behind
+	if err != nil && ctx.Err() != nil && !errors.Is(err, errRowLimit) { // the mirror is behind
 		return outcome{class: deferred}, false
 	} else if err != nil {
 		return outcome{class: blocked, reason: "read rows: " + err.Error()}, false
@@ -71,7 +74,7 @@ func (x *Executor) withRows(ctx context.Context, r request) ([]byte, error) {
 		size += len(column)
 	}
 	if size > maxRowBytes {
-		return nil, fmt.Errorf("the columns have %d bytes, and a call may read %d", size, maxRowBytes)
+		return nil, fmt.Errorf("the columns have %d bytes, and %w", size, errRowLimit)
 	}
 	filled, err := r.WithRows(columns)
 	if err != nil {

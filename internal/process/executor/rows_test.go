@@ -154,7 +154,14 @@ func TestUnreadableRows(t *testing.T) {
 	r.expect("0", "SELECT attempt FROM lanternist.pending WHERE kind = 'call' AND due < now()")
 	r.received()
 
-	r.email, r.err = "null", nil
+	r.lease()
+	r.email, r.err = `"`+strings.Repeat("a", maxRowBytes)+`"`, nil // as if reading it had taken all the time
+	r.outcomes = []outcome{r.x.attempt(over, r.calls[0])}
+	r.finish()
+	r.expect("1", "SELECT count(*) FROM lanternist.pending WHERE blocked AND error LIKE '%a call may read%' AND due > now()")
+
+	r.email = "null"
+	r.EndLeases()
 	r.settle()
 	r.received(`{"to": null, "reference": "2"}`)
 }
