@@ -7,6 +7,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"syscall"
 )
 
 // Ports are below the ephemeral range of every system. Within that range, an outgoing connection of a client could take
@@ -43,12 +44,26 @@ func reserve(port int) error {
 	if err != nil {
 		return err
 	}
-	listener, err := net.Listen("tcp4", loopback(port))
-	if err != nil {
+	if err := tryBind(port); err != nil {
 		return errors.Join(err, socket.Close())
 	}
 	reservations.Store(port, socket)
-	return listener.Close()
+	return nil
+}
+
+// tryBind binds a TCP port and releases it. No program starts meanwhile: until it is executed, a child has a copy of the
+// socket, and that would keep the port busy.
+func tryBind(port int) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1), // as servers do
+		syscall.Bind(fd, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}),
+		syscall.Close(fd))
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -132,6 +134,35 @@ func TestFreePortsNeverRepeat(t *testing.T) {
 			t.Fatalf("after %d ports: %v, error %v", len(seen), ports, err)
 		}
 		seen[ports[0]] = true
+	}
+}
+
+// A child has copies of all sockets of its parent until it has executed its program.
+func TestFreePortsAreFreeWhileProgramsStart(t *testing.T) {
+	var starting sync.WaitGroup
+	t.Cleanup(starting.Wait)
+	for range 4 {
+		starting.Go(func() {
+			for t.Context().Err() == nil {
+				if err := exec.CommandContext(context.Background(), "true").Run(); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	for range 500 {
+		ports, err := devstack.FreePorts(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp4", fmt.Sprint("127.0.0.1:", ports[0]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := listener.Close(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
