@@ -168,9 +168,9 @@ func stopAtPoints(t *testing.T, names ...string) {
 }
 
 // TestFaultClusterHungLeader makes the ingest of a leader hang. While that loads a table, no other node is ready.
+// It is not parallel: the old leader exits if its ingest still hangs 15 s after it has stepped down.
 func TestFaultClusterHungLeader(t *testing.T) {
 	testplan.Subject(t, "faults-cluster-changes")
-	t.Parallel()
 	loading := firstLoad()
 	r := heavyDrill(t, inPostgres, loading)
 	for _, s := range []situation{underTraffic, loading} {
