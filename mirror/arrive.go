@@ -3,9 +3,9 @@ package mirror
 import (
 	"bytes"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -126,7 +126,7 @@ func (s *stage) clearUntil(lsn pglogrepl.LSN) error {
 		return nil
 	}
 	lower, upper := bounds(spaceRow, s.t.oid)
-	it, err := s.m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := s.m.db.Iterate(lower, upper)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (s *stage) clearUntil(lsn pglogrepl.LSN) error {
 	return it.Close()
 }
 
-func (s *stage) clearOne(it *pebble.Iterator, lsn pglogrepl.LSN) error {
+func (s *stage) clearOne(it keyvalue.Iterator, lsn pglogrepl.LSN) error {
 	k := it.Key()[prefixLen:]
 	if _, staged := s.at[string(k)]; staged {
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
@@ -16,7 +17,7 @@ import (
 // Batch collects changes that Commit applies to the mirror together. It is not safe for concurrent use.
 type Batch struct {
 	m      *Mirror
-	kv     *pebble.Batch
+	kv     keyvalue.Batch
 	arena  arena
 	stages []*stage // of the tables that the batch has changed; their locks are held
 	last   *stage
@@ -345,7 +346,7 @@ func (b *Batch) commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error
 	if err != nil {
 		return err
 	}
-	if err := m.db.Apply(b.kv, pebble.NoSync); err != nil {
+	if err := b.kv.Commit(pebble.NoSync); err != nil {
 		return err
 	}
 	for oid, d := range doubts {

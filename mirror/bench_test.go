@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -215,7 +216,7 @@ func BenchmarkReadAfterLoad(b *testing.B) {
 	m.Advance(10)
 	must(b, m.FinishLoad(b.Context(), 1))
 	read := func(b *testing.B) {
-		metrics := m.db.Metrics()
+		metrics := keyvalue.Pebble(m.db).Metrics()
 		b.Log(metrics.String())
 		snap := snapshot(b, m)
 		defer snap.Close()

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // BuildProgress is called after each chunk of work with the number of rows that EnsureIndexes has scanned so far. done
@@ -129,7 +131,7 @@ func (m *Mirror) declareAgain(ix Index) ([]*index, error) {
 }
 
 // without returns a copy that lacks some indexes, and stages the removal of their entries.
-func (d *declarations) without(kv *pebble.Batch, drop func(*index) bool) (*declarations, error) {
+func (d *declarations) without(kv keyvalue.Batch, drop func(*index) bool) (*declarations, error) {
 	next := &declarations{Next: d.Next}
 	for _, ix := range d.Indexes {
 		if !drop(ix) {
@@ -156,7 +158,7 @@ func (d *declarations) add(ix Index, old *index) *index {
 
 // declare stores the declarations together with the writes in kv, and makes every table use them. Snapshots see all of
 // it or nothing. The caller holds writer, so no batch is in progress.
-func (m *Mirror) declare(kv *pebble.Batch, d *declarations) error {
+func (m *Mirror) declare(kv keyvalue.Batch, d *declarations) error {
 	m.tablesMu.Lock()
 	defer m.tablesMu.Unlock()
 	for _, t := range m.tables {
@@ -178,10 +180,10 @@ func (m *Mirror) declare(kv *pebble.Batch, d *declarations) error {
 	return nil
 }
 
-func (m *Mirror) applyDeclared(kv *pebble.Batch, d *declarations) error {
+func (m *Mirror) applyDeclared(kv keyvalue.Batch, d *declarations) error {
 	m.commit.Lock()
 	defer m.commit.Unlock()
-	if err := m.db.Apply(kv, pebble.Sync); err != nil {
+	if err := kv.Commit(pebble.Sync); err != nil {
 		return err
 	}
 	m.declared.Store(d)

@@ -8,15 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"github.com/lanternist/lanternist/event"
 )
 
 // entries returns the number of index entries of all indexes.
 func entries(t *testing.T, m *Mirror) int {
 	t.Helper()
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: []byte{byte(spaceIndex)}, UpperBound: []byte{byte(spaceIndex) + 1}})
+	it, err := m.db.Iterate([]byte{byte(spaceIndex)}, []byte{byte(spaceIndex) + 1})
 	must(t, err)
 	n := 0
 	for it.First(); it.Valid(); it.Next() {

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -197,7 +198,7 @@ func (b *Bulk) begin() error {
 
 // startWatch opens iterators over the rows and tombstones of the table, and registers b.watch. The caller holds the table's
 // lock, so no batch that has changed the table is in progress.
-func (b *Bulk) startWatch() (rows, tombstones *pebble.Iterator, err error) {
+func (b *Bulk) startWatch() (rows, tombstones keyvalue.Iterator, err error) {
 	if err := b.t.mayLoad(b.point); err != nil {
 		return nil, nil, err
 	}
@@ -216,14 +217,14 @@ func (b *Bulk) startWatch() (rows, tombstones *pebble.Iterator, err error) {
 	return rows, tombstones, nil
 }
 
-func (b *Bulk) iterator(s space) (*pebble.Iterator, error) {
+func (b *Bulk) iterator(s space) (keyvalue.Iterator, error) {
 	lower, upper := bounds(s, b.t.oid)
-	return b.m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	return b.m.db.Iterate(lower, upper)
 }
 
 // marks marks the rows whose keys are in space s, which it iterates over. It seeks from one existing key to the next,
 // so its cost depends on how many keys there are between the rows.
-func (b *Bulk) marks(it *pebble.Iterator, s space) error {
+func (b *Bulk) marks(it keyvalue.Iterator, s space) error {
 	var at []byte
 	for i := 0; i < len(b.known); {
 		at = append(at[:0], b.rows.key(b.rows.items[i])...)
@@ -303,7 +304,7 @@ func (b *Bulk) oneByOne(chosen func(i int) bool) error {
 func (b *Bulk) awaitCompactions(ctx context.Context) error {
 	began := time.Now()
 	defer func() { b.spent.Waiting += time.Since(began) }()
-	for b.m.db.Metrics().Levels[0].Sublevels >= l0Crowded {
+	for keyvalue.Pebble(b.m.db).Metrics().Levels[0].Sublevels >= l0Crowded {
 		select {
 		case <-time.After(5 * time.Millisecond):
 		case <-ctx.Done():
@@ -379,7 +380,7 @@ func (b *Bulk) commit(ctx context.Context, files []string, others []int) ([]stri
 	if b.m.cfg.afterIngest != nil {
 		b.m.cfg.afterIngest()
 	}
-	if err := b.m.db.Apply(kv, pebble.NoSync); err != nil {
+	if err := kv.Commit(pebble.NoSync); err != nil {
 		return files, err
 	}
 	committed = true

@@ -9,6 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // l0Crowded is the number of overlapping files at the top of the database (sublevels of L0) from which on a load waits.
@@ -26,9 +28,6 @@ func (m *Mirror) prepareFiles() error {
 	if err := m.cfg.fs.MkdirAll(m.filesDir, 0o755); err != nil {
 		return fmt.Errorf("create folder for loading: %w", err)
 	}
-	opts := m.cfg.options(m.damage, m.log)
-	opts.EnsureDefaults()
-	m.fileOptions = opts.MakeWriterOptions(0, m.db.TableFormat())
 	return nil
 }
 
@@ -109,7 +108,9 @@ func (m *Mirror) writeFile(r *records, chosen func(i int) bool) (path string, er
 	if err != nil {
 		return "", fmt.Errorf("create file: %w", err)
 	}
-	w := sstable.NewWriter(objstorageprovider.NewFileWritable(file), m.fileOptions)
+	opts := pebbleOptions(m.cfg, m.damage, m.log)
+	opts.EnsureDefaults()
+	w := sstable.NewWriter(objstorageprovider.NewFileWritable(file), opts.MakeWriterOptions(0, keyvalue.Pebble(m.db).TableFormat()))
 	for i, it := range r.items {
 		if err == nil && chosen(i) {
 			err = w.Set(r.key(it), r.value(it))

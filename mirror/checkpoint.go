@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // Checkpoint describes a copy of the mirror in a folder of its own. The copy has the tables after a whole number of
@@ -67,7 +69,7 @@ func (m *Mirror) tryCheckpoint(dir string) (*Checkpoint, <-chan struct{}, error)
 		return nil, m.changed.Next(), nil
 	}
 	began := time.Now()
-	if err := m.db.Checkpoint(dir, pebble.WithFlushedWAL()); err != nil {
+	if err := keyvalue.Pebble(m.db).Checkpoint(dir, pebble.WithFlushedWAL()); err != nil {
 		return nil, nil, err
 	}
 	return &Checkpoint{Progress: m.pos.progress, Tables: tables, Held: time.Since(began)}, nil, nil

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -32,7 +32,7 @@ type Comparison struct {
 // Pass reads both tables of a Comparison as they were when it was begun.
 type Pass struct {
 	c        *Comparison
-	old, new *pebble.Iterator
+	old, new keyvalue.Iterator
 }
 
 // Begin begins a pass over the keys after one, or over all if that is nil. Both mirrors must be at the same position
@@ -57,12 +57,12 @@ func (c *Comparison) oldOID() uint32 {
 	return c.OldTable.OID
 }
 
-func (m *Mirror) rowsAfter(oid uint32, after []byte) (*pebble.Iterator, error) {
+func (m *Mirror) rowsAfter(oid uint32, after []byte) (keyvalue.Iterator, error) {
 	lower, upper := bounds(spaceRow, oid)
 	if after != nil {
 		lower = slices.Concat(lower, after, []byte{0})
 	}
-	return m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	return m.db.Iterate(lower, upper)
 }
 
 // passRows limits the rows of a pass, because its iterators keep old files on the disk.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
@@ -87,7 +88,7 @@ func (m *Mirror) retireOutdated(d *declarations) error {
 	if err := setJSON(kv, metaKey(metaIndexes), d); err != nil {
 		return err
 	}
-	return m.db.Apply(kv, pebble.Sync)
+	return kv.Commit(pebble.Sync)
 }
 
 // indexedRow is a row with the places of an index's columns in it. Without a key, there is no row.
@@ -201,7 +202,7 @@ func (c *entryChange) release() {
 }
 
 // stageEntries stages the entries of the row to in a computed index, in place of those of the row from.
-func stageEntries(kv *pebble.Batch, ix *index, from, to indexedRow) (err error) {
+func stageEntries(kv keyvalue.Batch, ix *index, from, to indexedRow) (err error) {
 	for entry, added := range changedEntries(ix, from, to) {
 		if added {
 			err = kv.Set(entry, nil, nil)

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // Config says where the mirror is and how much memory it uses.
@@ -74,8 +75,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// options returns the options for Pebble, chosen for few large writers and many point reads.
-func (c Config) options(damage *damage, log *slog.Logger) *pebble.Options {
+// pebbleOptions returns the options for Pebble, chosen for few large writers and many point reads.
+func pebbleOptions(c Config, damage *damage, log *slog.Logger) *pebble.Options {
 	opts := &pebble.Options{
 		FS:                          c.fs,
 		CacheSize:                   c.CacheSize,
@@ -110,7 +111,7 @@ func (c Config) options(damage *damage, log *slog.Logger) *pebble.Options {
 }
 
 // openDB locks the folder and opens the database.
-func openDB(cfg Config, damage *damage, log *slog.Logger) (*pebble.DB, *pebble.Lock, error) {
+func openDB(cfg Config, damage *damage, log *slog.Logger) (keyvalue.DB, *pebble.Lock, error) {
 	if err := cfg.fs.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, nil, fmt.Errorf("create mirror folder %s: %w", cfg.Dir, err)
 	}
@@ -124,9 +125,9 @@ func openDB(cfg Config, damage *damage, log *slog.Logger) (*pebble.DB, *pebble.L
 	if err := disk.Marked(cfg.fs, cfg.Dir); err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("open mirror %s: %w", cfg.Dir, damagedAtOpen(err)), lock.Close())
 	}
-	opts := cfg.options(damage, log)
+	opts := pebbleOptions(cfg, damage, log)
 	opts.Lock = lock
-	db, err := pebble.Open(cfg.Dir, opts)
+	db, err := keyvalue.Open(cfg.Dir, opts)
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("open mirror %s: %w", cfg.Dir, damagedAtOpen(err)), lock.Close())
 	}

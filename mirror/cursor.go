@@ -4,11 +4,13 @@ import (
 	"bytes"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // cursor reads one range of keys after another, and remembers where it stopped.
 type cursor struct {
-	it    *pebble.Iterator
+	it    keyvalue.Iterator
 	state pebble.IterValidityState
 	upper []byte // end of the range; the caller's
 	rest  []byte // where the iterator stopped: it has not passed any key from here on; empty if not known
@@ -99,7 +101,7 @@ func (s *Snapshot) cursor(lower []byte) (c *cursor, near bool, err error) {
 	if c != nil {
 		return c, near, nil
 	}
-	it, err := s.db.NewIter(nil)
+	it, err := s.db.Iterate(nil, nil)
 	return &cursor{it: it}, false, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
@@ -160,7 +159,7 @@ func doubtKey(oid uint32) []byte { return binary.BigEndian.AppendUint32(metaKey(
 // restoreDoubts reads the stored doubts.
 func (m *Mirror) restoreDoubts() error {
 	prefix := metaKey(metaDoubt)
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: appendAfter(nil, prefix)})
+	it, err := m.db.Iterate(prefix, appendAfter(nil, prefix))
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (m *Mirror) dropTable(t *table) error {
 	}
 	// A reader that does not find the rows must also find that the table is not loaded.
 	complete := t.complete.Swap(false)
-	if err := m.db.Apply(kv, pebble.Sync); err != nil {
+	if err := kv.Commit(pebble.Sync); err != nil {
 		t.complete.Store(complete)
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // Limits of a chunk of work: its rows, and about its bytes.
@@ -108,7 +110,7 @@ func (f *filling) step(ctx context.Context, rows int) (done bool, err error) {
 // scan passes the entries of the next rows to the sorters.
 func (f *filling) scan(rows int) (err error) {
 	_, upper := bounds(spaceRow, f.t.oid)
-	it, err := f.m.db.NewIter(&pebble.IterOptions{LowerBound: f.next, UpperBound: upper})
+	it, err := f.m.db.Iterate(f.next, upper)
 	if err != nil {
 		return err
 	}
@@ -172,7 +174,7 @@ func (f *filling) store(ctx context.Context, entries *records) error {
 				return err
 			}
 		}
-		return f.m.db.Apply(kv, pebble.NoSync)
+		return kv.Commit(pebble.NoSync)
 	}
 	path, err := f.m.writeFile(entries, func(int) bool { return true })
 	if err != nil {
@@ -203,11 +205,11 @@ func (f *filling) correct(i int, entries *records) (n int, err error) {
 			rows++
 		}
 	}
-	return n, f.m.db.Apply(kv, pebble.NoSync)
+	return n, kv.Commit(pebble.NoSync)
 }
 
 // stageEntry stages an entry of index i as the row with a key has it now, or its removal.
-func (f *filling) stageEntry(kv *pebble.Batch, i int, entry, key []byte) error {
+func (f *filling) stageEntry(kv keyvalue.Batch, i int, entry, key []byte) error {
 	if err := kv.Delete(entry, nil); err != nil {
 		return err
 	}

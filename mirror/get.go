@@ -36,7 +36,7 @@ func (b *Batch) Keys(oid uint32, values []byte, visit func(key []byte) error) er
 	if s.cleared {
 		return nil
 	}
-	it, err := b.m.db.NewIter(nil)
+	it, err := b.m.db.Iterate(nil, nil)
 	if err != nil {
 		return err
 	}

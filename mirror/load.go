@@ -57,7 +57,7 @@ func (m *Mirror) load(t *table, schema *row.Schema, point pglogrepl.LSN, rows []
 	if err := s.seal(); err != nil {
 		return err
 	}
-	if err := m.db.Apply(kv, pebble.NoSync); err != nil {
+	if err := kv.Commit(pebble.NoSync); err != nil {
 		return err
 	}
 	committed = true

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // FinishRange notes, durably, that all rows of range i have been loaded from the snapshot with this consistent point.
@@ -36,7 +38,7 @@ func (m *Mirror) finishRange(t *table, i int, point pglogrepl.LSN, rows int64) e
 }
 
 // saveState stores the table's state, with what else is in kv.
-func (m *Mirror) saveState(t *table, state tableState, kv *pebble.Batch, opts *pebble.WriteOptions) error {
+func (m *Mirror) saveState(t *table, state tableState, kv keyvalue.Batch, opts *pebble.WriteOptions) error {
 	if kv == nil {
 		kv = m.db.NewBatch()
 		defer kv.Close()
@@ -44,7 +46,7 @@ func (m *Mirror) saveState(t *table, state tableState, kv *pebble.Batch, opts *p
 	if err := setJSON(kv, spaceKey(spaceTable, t.oid, nil), &state); err != nil {
 		return err
 	}
-	if err := m.db.Apply(kv, opts); err != nil {
+	if err := kv.Commit(opts); err != nil {
 		return err
 	}
 	t.setState(state)
@@ -152,7 +154,7 @@ func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN, unindexed int) error 
 // checkFilled refuses to complete a table that has rows with unchanged values.
 func (m *Mirror) checkFilled(t *table) error {
 	lower, upper := bounds(spaceUnfilled, t.oid)
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := m.db.Iterate(lower, upper)
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (m *Mirror) fillAfterLoad(ctx context.Context, t *table) (unindexed int, er
 // nothing if there are none: files that overlap a deleted range must be merged with it.
 func (m *Mirror) emptyIndex(ix *index) error {
 	lower, upper := bounds(spaceIndex, ix.ID)
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := m.db.Iterate(lower, upper)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 )
 
@@ -34,7 +33,7 @@ func newLoading() *loading {
 func restoreLoading(m *Mirror, oid uint32) (*loading, error) {
 	l := &loading{newest: math.MaxUint64, past: map[string][]string{}}
 	lower, upper := bounds(spaceUnfilled, oid)
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := m.db.Iterate(lower, upper)
 	if err != nil {
 		return nil, err
 	}

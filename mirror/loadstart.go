@@ -88,7 +88,7 @@ func (m *Mirror) startLoad(t *table, schema *row.Schema, ranges []LoadRange) err
 	}
 	// A reader that does not find the rows must also find that the table is not loaded.
 	complete := t.complete.Swap(false)
-	if err := m.db.Apply(kv, pebble.Sync); err != nil {
+	if err := kv.Commit(pebble.Sync); err != nil {
 		t.complete.Store(complete)
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // The mirror's own records, under m ┆ 0 ┆ name:
@@ -156,7 +157,7 @@ func (m *Mirror) Identity() (string, error) {
 }
 
 // setJSON stages v as a JSON record.
-func setJSON(kv *pebble.Batch, key []byte, v any) error {
+func setJSON(kv keyvalue.Batch, key []byte, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err

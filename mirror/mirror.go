@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -30,7 +30,7 @@ type Mirror struct {
 	given   Config // without defaults
 	schemas Schemas
 	log     *slog.Logger
-	db      *pebble.DB
+	db      keyvalue.DB
 	lock    *pebble.Lock
 
 	writer   sync.Mutex // held from Begin to Commit or Discard, and while tables or indexes are redefined
@@ -64,9 +64,8 @@ type Mirror struct {
 	durable atomic.Uint64 // offset that has surely been persisted
 	shared  atomic.Int64  // bytes that snapshots remember
 
-	filesDir    string // of files that are loaded (bulkfile.go)
-	fileOptions sstable.WriterOptions
-	files       atomic.Uint64
+	filesDir string // of files that are loaded (bulkfile.go)
+	files    atomic.Uint64
 }
 
 // Open opens the mirror in cfg.Dir, or begins a new one. It returns ErrLocked when the folder is in use.
@@ -152,7 +151,7 @@ func (m *Mirror) Position() event.Offset {
 // not of the process, may take the mirror back to the previous DurableOffset.
 func (m *Mirror) Sync() (event.Offset, error) {
 	offset := m.Position()
-	if err := m.db.LogData([]byte("sync"), pebble.Sync); err != nil {
+	if err := keyvalue.Pebble(m.db).LogData([]byte("sync"), pebble.Sync); err != nil {
 		return m.DurableOffset(), fmt.Errorf("sync mirror: %w", err)
 	}
 	highest.Raise(&m.durable, uint64(offset))

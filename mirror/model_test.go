@@ -10,7 +10,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/jackc/pglogrepl"
 	"pgregory.net/rapid"
@@ -510,14 +509,14 @@ func (md *model) gone() {
 	if len(md.m.Tables()) > 0 || md.m.Loaded(modelTable) {
 		md.t.Fatalf("the mirror knows %v", md.m.Tables())
 	}
-	it, err := md.m.db.NewIter(&pebble.IterOptions{UpperBound: []byte{byte(spaceMeta)}})
+	it, err := md.m.db.Iterate(nil, []byte{byte(spaceMeta)})
 	md.must(err)
 	if it.First() {
 		md.t.Errorf("left over of a dropped table: %q", it.Key())
 	}
 	md.must(it.Close())
 	for _, s := range []space{spaceRow, spaceTable, spaceUnfilled} {
-		it, err := md.m.db.NewIter(&pebble.IterOptions{LowerBound: []byte{byte(s)}, UpperBound: []byte{byte(s) + 1}})
+		it, err := md.m.db.Iterate([]byte{byte(s)}, []byte{byte(s) + 1})
 		md.must(err)
 		if it.First() {
 			md.t.Errorf("left over of a dropped table: %q", it.Key())
@@ -911,7 +910,7 @@ func (md *model) check() {
 		md.fillSome(2)
 	}
 	have, entries := map[string]string{}, map[string]string{}
-	it, err := md.m.db.NewIter(&pebble.IterOptions{})
+	it, err := md.m.db.Iterate(nil, nil)
 	md.must(err)
 	defer it.Close()
 	for it.First(); it.Valid(); it.Next() {

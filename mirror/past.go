@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -34,8 +35,15 @@ type Past struct {
 // undone has what a Past shows in place of the snapshot. The keys are those of the database; a nil value means that the
 // key does not exist.
 type undone struct {
-	entries *btreemap.BTreeMap[[]byte, []byte]
+	entries sortedEntries
 	tables  map[uint32]*undoneTable
+}
+
+// sortedEntries is a *btreemap.BTreeMap. With that type in a field, every importer would compile its methods again.
+type sortedEntries interface {
+	Get(key []byte) (storedKey, value []byte, found bool)
+	ReplaceOrInsert(key, value []byte) (oldKey, oldValue []byte, replaced bool)
+	Ascend(from btreemap.LowerBound[[]byte], to btreemap.UpperBound[[]byte]) iter.Seq2[[]byte, []byte]
 }
 
 // undoneTable is a table whose changes are undone.

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
@@ -43,7 +44,7 @@ func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 	if !sabotage.Off(sabotage.SummaryPurge) {
 		ranges = append(ranges, rangesExcept(spaceSummary, otherTables)...)
 	}
-	if err := disk.Purge(ctx, m.db, m.cfg.fs, m.cfg.Dir, ranges...); err != nil {
+	if err := disk.Purge(ctx, keyvalue.Pebble(m.db), m.cfg.fs, m.cfg.Dir, ranges...); err != nil {
 		return fmt.Errorf("mirror: %w", err)
 	}
 	return m.purgeScratch(ctx, oids)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -46,7 +47,7 @@ func (m *Mirror) Rewrite(ctx context.Context, oid uint32, change func([]Entry) e
 		return err
 	}
 	lower, upper := bounds(spaceRow, oid)
-	it, err := m.db.NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := keyvalue.Pebble(m.db).NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
 		return err
 	}
@@ -109,5 +110,5 @@ func (w *rewriter) flush() error {
 		}
 	}
 	w.keys, w.old, w.rows, w.bytes = w.keys[:0], w.old[:0], w.rows[:0], 0
-	return w.m.db.Apply(kv, pebble.NoSync)
+	return kv.Commit(pebble.NoSync)
 }

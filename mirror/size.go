@@ -32,7 +32,7 @@ func EstimateSize(cfg Config, s *row.Schema, rows []row.Row, indexes []Index) (i
 	}
 	// records.sort needs keys with one prefix.
 	slices.SortFunc(all.items, func(a, b item) int { return bytes.Compare(all.key(a), all.key(b)) })
-	opts := cfg.withDefaults().options(nil, nil)
+	opts := pebbleOptions(cfg.withDefaults(), nil, nil)
 	opts.EnsureDefaults()
 	var file objstorage.MemObj
 	w := sstable.NewWriter(&file, opts.MakeWriterOptions(0, opts.FormatMajorVersion.MaxTableFormat()))

@@ -10,23 +10,24 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
 // Snapshot is the mirror at one point in commit order. It may be used from several goroutines, and must be closed.
 type Snapshot struct {
 	m        *Mirror
-	db       *pebble.Snapshot
+	db       keyvalue.Reader
 	progress Progress
 	declared *declarations
 	undone   *undone // what a Past shows in place of the snapshot; nil without a Past
 
 	mu      sync.Mutex
-	points  []*pebble.Iterator // to be used again, for single keys
-	cursors []*cursor          // to be used again
-	scans   int                // of whole tables, under way
-	strayed int                // how often no cursor stood near
-	keys    sync.Pool          // *[]byte
+	points  []keyvalue.Iterator // to be used again, for single keys
+	cursors []*cursor           // to be used again
+	scans   int                 // of whole tables, under way
+	strayed int                 // how often no cursor stood near
+	keys    sync.Pool           // *[]byte
 
 	shared sharedRows
 }
@@ -142,7 +143,7 @@ func (s *Snapshot) read(oid uint32, key []byte, use func(v []byte) error) (bool,
 }
 
 // point returns an iterator for reading single keys, if possible one that was used before.
-func (s *Snapshot) point() (*pebble.Iterator, error) {
+func (s *Snapshot) point() (keyvalue.Iterator, error) {
 	s.mu.Lock()
 	if n := len(s.points); n > 0 {
 		defer s.mu.Unlock()
@@ -151,7 +152,7 @@ func (s *Snapshot) point() (*pebble.Iterator, error) {
 		return it, nil
 	}
 	s.mu.Unlock()
-	return s.db.NewIter(nil)
+	return s.db.Iterate(nil, nil)
 }
 
 func (s *Snapshot) record(v []byte) (Record, error) {
@@ -267,7 +268,7 @@ func (s *Snapshot) visit(oid uint32, lower, upper []byte, each func(key, value [
 	return err
 }
 
-func (s *Snapshot) release(it *pebble.Iterator) {
+func (s *Snapshot) release(it keyvalue.Iterator) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.points = append(s.points, it)

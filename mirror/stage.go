@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
@@ -19,15 +20,15 @@ import (
 type stage struct {
 	m     *Mirror
 	t     *table
-	kv    *pebble.Batch
+	kv    keyvalue.Batch
 	arena *arena
 
 	at   map[string]int32 // key → index into rows
 	rows []stagedRow
 	load *stagedLoad // only while the table is loading
 
-	reads int              // of the database since begin
-	it    *pebble.Iterator // for more than a few of them
+	reads int               // of the database since begin
+	it    keyvalue.Iterator // for more than a few of them
 
 	displaced map[string][]displaced // by key
 	summaries stagedSummaries
@@ -48,7 +49,7 @@ type stagedRow struct {
 }
 
 // begin makes the stage ready for writes into kv. The table's mu is held until end.
-func (s *stage) begin(kv *pebble.Batch, a *arena) {
+func (s *stage) begin(kv keyvalue.Batch, a *arena) {
 	s.kv, s.arena = kv, a
 	s.total = s.t.rows
 	doubt := s.m.Doubt(s.t.oid)
@@ -190,7 +191,7 @@ func (s *stage) read(k []byte) (v []byte, closer io.Closer, err error) {
 func (s *stage) seek(key []byte) ([]byte, error) {
 	if s.it == nil {
 		lower, upper := bounds(spaceRow, s.t.oid)
-		it, err := s.m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+		it, err := s.m.db.Iterate(lower, upper)
 		if err != nil {
 			return nil, err
 		}

@@ -325,7 +325,7 @@ func (m *Mirror) dropStoredSummaries() error {
 		return nil
 	}
 	lower, upper := []byte{byte(spaceSummary)}, []byte{byte(spaceSummary) + 1}
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := m.db.Iterate(lower, upper)
 	if err != nil {
 		return err
 	}

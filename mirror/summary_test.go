@@ -163,7 +163,7 @@ func (w *summarized) has(spec *SummarySpec, group string) bool {
 
 // storedKeys returns the number of keys that summaries have in the database.
 func (w *summarized) storedKeys() (n int) {
-	it, err := w.db.NewIter(nil)
+	it, err := w.db.Iterate(nil, nil)
 	must(w.t, err)
 	for valid := it.SeekGE([]byte{byte(spaceSummary)}); valid && it.Key()[0] == byte(spaceSummary); valid = it.Next() {
 		n++

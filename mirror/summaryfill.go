@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // Defaults of Config.
@@ -141,7 +143,7 @@ func (m *Mirror) fillChunk(t *table, r summaryRequest) (done bool, err error) {
 	if err := s.seal(); err != nil {
 		return false, err
 	}
-	if err := m.db.Apply(kv, pebble.NoSync); err != nil {
+	if err := kv.Commit(pebble.NoSync); err != nil {
 		return false, err
 	}
 	if committed = true; g != nil {
@@ -196,7 +198,7 @@ func (s *stage) fillGroup(g *summarizedGroup) (last []byte, done bool, err error
 	if g.last != nil {
 		lower = slices.Concat(group[:keyAt], g.last, []byte{0})
 	}
-	it, err := s.m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: appendAfter(nil, group)})
+	it, err := s.m.db.Iterate(lower, appendAfter(nil, group))
 	if err != nil {
 		return nil, false, err
 	}
@@ -222,7 +224,7 @@ func (s *stage) fillGroup(g *summarizedGroup) (last []byte, done bool, err error
 }
 
 // rowAt returns the row with key k, at which, or at whose index entry, an iterator is.
-func (s *stage) rowAt(it *pebble.Iterator, k []byte, isEntry bool) (stored, error) {
+func (s *stage) rowAt(it keyvalue.Iterator, k []byte, isEntry bool) (stored, error) {
 	if !isEntry {
 		v, err := it.ValueAndErr()
 		if err != nil {

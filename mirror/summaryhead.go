@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // The keys of a summary begin with s ┆ table ┆ spec, 4 ┆ group, and continue with:
@@ -96,7 +98,7 @@ func (h *head) encode() []byte {
 }
 
 // readHead returns the head of a group, which is that of no rows if none is stored.
-func readHead(from pebble.Reader, spec *SummarySpec, prefix []byte) (head, error) {
+func readHead(from keyvalue.Reader, spec *SummarySpec, prefix []byte) (head, error) {
 	h := head{orders: make([]headOrder, len(spec.Orders)), distinct: make([]int64, spec.Distinct)}
 	v, closer, err := from.Get(headKey(prefix))
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -155,11 +157,11 @@ func (r *headReader) take(n int64) []byte {
 }
 
 // entriesAfter returns up to most stored entries of an order that follow an entry, without those that are keys of skip.
-func (m *Mirror) entriesAfter(from pebble.Reader, prefix, after []byte, most int, skip map[string]bool) (entries [][]byte, err error) {
+func (m *Mirror) entriesAfter(from keyvalue.Reader, prefix, after []byte, most int, skip map[string]bool) (entries [][]byte, err error) {
 	if most <= 0 {
 		return nil, nil
 	}
-	it, err := from.NewIter(&pebble.IterOptions{LowerBound: slices.Concat(prefix, after, []byte{0}), UpperBound: appendAfter(nil, prefix)})
+	it, err := from.Iterate(slices.Concat(prefix, after, []byte{0}), appendAfter(nil, prefix))
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -102,7 +102,7 @@ func (m *Mirror) known(oid uint32) *table {
 
 // restoreTables reads the tables' states.
 func (m *Mirror) restoreTables() error {
-	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: []byte{byte(spaceTable)}, UpperBound: []byte{byte(spaceTable) + 1}})
+	it, err := m.db.Iterate([]byte{byte(spaceTable)}, []byte{byte(spaceTable) + 1})
 	if err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func (t *table) mapping(from uint32, to *row.Schema) (mapping, error) {
 }
 
 // closeWith closes it and returns err, or the error of closing if err is nil.
-func closeWith(it *pebble.Iterator, err error) error {
+func closeWith(it keyvalue.Iterator, err error) error {
 	if cerr := it.Close(); cerr != nil && err == nil {
 		return cerr
 	}

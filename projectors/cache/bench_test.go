@@ -36,7 +36,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 	b.Run("set", func(b *testing.B) {
 		for n := range b.N {
-			p := c.redis.Pipeline()
+			p := commandsOf(c).Pipeline()
 			for _, d := range documents(n) {
 				p.Set(b.Context(), space.Prefix()+d.ID, d.Body, 0)
 			}
@@ -56,7 +56,7 @@ func BenchmarkWrite(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			must(c.redis.Del(b.Context(), s.liveKey()).Err())
+			must(commandsOf(c).Del(b.Context(), s.liveKey()).Err())
 			g, err := s.Create(b.Context(), projectors.Info{Number: 1})
 			must(err)
 			b.ResetTimer()
@@ -93,7 +93,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 	b.Run("plain", func(b *testing.B) {
 		for b.Loop() {
-			if err := c.redis.Get(b.Context(), s.liveKey()).Err(); err != nil && !errors.Is(err, redis.Nil) {
+			if err := commandsOf(c).Get(b.Context(), s.liveKey()).Err(); err != nil && !errors.Is(err, redis.Nil) {
 				b.Fatal(err)
 			}
 		}

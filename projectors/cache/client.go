@@ -21,13 +21,17 @@ import (
 // Client is a connection to one Redis, shared by the stores of all views. It is safe for concurrent use.
 type Client struct {
 	cfg       Config
-	redis     redis.UniversalClient
+	redis     any // see commandsOf
 	log       *slog.Logger
 	size      *projectors.WriteSize
 	pushbacks atomic.Uint64 // times that Redis did not answer a write in time, or was busy
 
 	infoRefused sync.Once // logs that Redis refuses INFO
 }
+
+// commandsOf returns the library's client. No field or method of an exported type may have that type: every importer
+// would compile the library's generic code again, which takes seconds.
+func commandsOf(c *Client) redis.UniversalClient { return c.redis.(redis.UniversalClient) }
 
 // quiet stops the Redis library from writing to standard error what it also returns as errors.
 var quiet = sync.OnceFunc(logging.Disable)
@@ -36,7 +40,7 @@ var quiet = sync.OnceFunc(logging.Disable)
 func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 	quiet()
 	cfg = cfg.withDefaults()
-	rdb, err := cfg.dial()
+	rdb, err := dial(&cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +52,7 @@ func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 func (c *Client) WriteBytes() int { return c.size.Bytes() }
 
 // Close closes the connections. Operations under way fail.
-func (c *Client) Close() error { return c.redis.Close() }
+func (c *Client) Close() error { return commandsOf(c).Close() }
 
 // Check connects, and returns an error if documents cannot be kept in this Redis: it cannot be reached, refuses the
 // credentials, or may evict keys that cannot be restored.
@@ -61,7 +65,7 @@ func (c *Client) Check(ctx context.Context) error {
 
 // Ping returns an error if Redis cannot be reached, or refuses the credentials. It asks one node of a cluster.
 func (c *Client) Ping(ctx context.Context) error {
-	return classify("connect to redis", c.redis.Ping(ctx).Err())
+	return classify("connect to redis", commandsOf(c).Ping(ctx).Err())
 }
 
 // classify adds the operation and the class to an error of Redis.

@@ -63,17 +63,17 @@ func TestErrorsThatAPersonMustHeal(t *testing.T) {
 			t.Errorf("%s: %v is %v, hint %q", what, err, projectors.Class(err), projectors.Hint(err))
 		}
 	}
-	must(t, c.redis.SAdd(t.Context(), g.keys.documents+"1", "x").Err())
+	must(t, commandsOf(c).SAdd(t.Context(), g.keys.documents+"1", "x").Err())
 	_, err := g.Write(t.Context(), 1, []views.Document{order("1", "", "", "1")})
 	fatal("a key of another type", err)
-	must(t, c.redis.HSet(t.Context(), s.generationsKey(), "9", "no JSON").Err())
+	must(t, commandsOf(c).HSet(t.Context(), s.generationsKey(), "9", "no JSON").Err())
 	_, err = s.Generations(t.Context())
 	fatal("a record that is none", err)
-	must(t, c.redis.HSet(t.Context(), s.generationsKey(), "9", `{"format":99}`).Err())
+	must(t, commandsOf(c).HSet(t.Context(), s.generationsKey(), "9", `{"format":99}`).Err())
 	_, err = s.Generations(t.Context())
 	fatal("a record of a later version", err)
 
-	must(t, c.redis.ConfigSet(t.Context(), "requirepass", "secret").Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "requirepass", "secret").Err())
 	stranger := clientOf(t, stack.Redis(), "", nil)
 	fatal("no password", stranger.Check(t.Context()))
 	_, err = stranger.Store(orders).Generations(t.Context())
@@ -82,7 +82,7 @@ func TestErrorsThatAPersonMustHeal(t *testing.T) {
 	fatal("wrong password", wrong.Check(t.Context()))
 	right := clientOf(t, strings.Replace(stack.Redis(), "redis://", "redis://:secret@", 1), "", nil)
 	must(t, right.Check(t.Context()))
-	must(t, right.redis.Do(t.Context(), "ACL", "SETUSER", "reader", "on", ">reader", "~*", "+@read", "+@connection").Err())
+	must(t, commandsOf(right).Do(t.Context(), "ACL", "SETUSER", "reader", "on", ">reader", "~*", "+@read", "+@connection").Err())
 	reader := clientOf(t, strings.Replace(stack.Redis(), "redis://", "redis://reader:reader@", 1), "", nil)
 	must(t, reader.Check(t.Context())) // may not read the eviction policy, which is no error
 	_, err = reader.Store(orders).Create(t.Context(), projectors.Info{Number: 3})
@@ -101,12 +101,12 @@ func TestOutOfMemory(t *testing.T) {
 	c := clientOf(t, stack.Redis(), "", nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))
-	must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "1").Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "1").Err())
 	if _, err := g.Write(t.Context(), 2, []views.Document{order("1", "7", "", "2")}); err == nil || projectors.Class(err) != projectors.Transient {
 		t.Errorf("write without memory: %v", err)
 	}
 	wantDocument(t, s, "1", "1 @1")
-	must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "0").Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "0").Err())
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
 	wantDocument(t, s, "1", "2 @2")
 }

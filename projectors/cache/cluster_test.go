@@ -58,7 +58,7 @@ func TestCluster(t *testing.T) {
 		must(t, err)
 		must(t, store.Promote(t.Context(), 2))
 		must(t, store.Retire(t.Context(), 1))
-		must(t, c.redis.Del(t.Context(), store.liveKey()).Err())
+		must(t, commandsOf(c).Del(t.Context(), store.liveKey()).Err())
 		must(t, store.Retire(t.Context(), 2))
 		must(t, c.Drop(t.Context(), store.view))
 	}

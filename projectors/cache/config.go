@@ -90,7 +90,7 @@ func (c Config) withDefaults() Config {
 }
 
 // dial makes the client of the kind of Redis that the URL names. It does not connect.
-func (c *Config) dial() (redis.UniversalClient, error) {
+func dial(c *Config) (redis.UniversalClient, error) {
 	u, err := url.Parse(c.URL)
 	if err != nil {
 		// url.Error prints the whole URL, which may hold a password.
@@ -106,16 +106,16 @@ func (c *Config) dial() (redis.UniversalClient, error) {
 	u.Scheme = scheme
 	switch kind {
 	case "":
-		return c.dialSingle(u.String())
+		return dialSingle(c, u.String())
 	case "cluster":
-		return c.dialCluster(u.String())
+		return dialCluster(c, u.String())
 	case "sentinel":
-		return c.dialSentinel(u.String())
+		return dialSentinel(c, u.String())
 	}
 	return nil, fmt.Errorf("redis url: unknown kind %q; want redis+cluster or redis+sentinel", kind)
 }
 
-func (c *Config) dialSingle(rawURL string) (redis.UniversalClient, error) {
+func dialSingle(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o, err := redis.ParseURL(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("redis url: %w", err)
@@ -136,7 +136,7 @@ func (c *Config) dialSingle(rawURL string) (redis.UniversalClient, error) {
 	return client, nil
 }
 
-func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
+func dialCluster(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o, err := redis.ParseClusterURL(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("redis url: %w", err)
@@ -159,7 +159,7 @@ func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
 	return client, nil
 }
 
-func (c *Config) dialSentinel(rawURL string) (redis.UniversalClient, error) {
+func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o, err := redis.ParseFailoverURL(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("redis url: %w", err)

@@ -112,7 +112,7 @@ func (s *Store) checkEvictions(ctx context.Context, maxAge time.Duration) (*evic
 // compareEvictions makes a new check. last is the former one, or nil.
 func (s *Store) compareEvictions(ctx context.Context, last *evictionCheck) (*evictionCheck, error) {
 	check := &evictionCheck{began: time.Now(), lost: map[string]bool{}}
-	records, err := s.client.redis.HGetAll(ctx, s.generationsKey()).Result() // first, so that none has a later count
+	records, err := commandsOf(s.client).HGetAll(ctx, s.generationsKey()).Result() // first, so that none has a later count
 	if err != nil {
 		return nil, err
 	}

@@ -90,9 +90,9 @@ func (c *Client) checkPolicies(ctx context.Context) error {
 		}
 		return e.refusal(server)
 	}
-	cluster, ok := c.redis.(*redis.ClusterClient)
+	cluster, ok := commandsOf(c).(*redis.ClusterClient)
 	if !ok {
-		return check(ctx, c.redis, "redis")
+		return check(ctx, commandsOf(c), "redis")
 	}
 	return cluster.ForEachMaster(ctx, func(ctx context.Context, node *redis.Client) error {
 		return check(ctx, node, "redis at "+node.Options().Addr)

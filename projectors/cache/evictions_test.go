@@ -20,8 +20,8 @@ func privateClient(t *testing.T) *Client {
 
 func setPolicy(t *testing.T, c *Client, policy string) {
 	t.Helper()
-	must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "100mb").Err())
-	must(t, c.redis.ConfigSet(t.Context(), "maxmemory-policy", policy).Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "100mb").Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory-policy", policy).Err())
 }
 
 // evict makes Redis count an eviction, deletes some keys as if they were evicted, and then sets a policy. With
@@ -30,15 +30,15 @@ func evict(t *testing.T, c *Client, policy string, keys ...string) {
 	t.Helper()
 	ctx := t.Context()
 	setPolicy(t, c, "volatile-ttl")
-	must(t, c.redis.Set(ctx, "filler", strings.Repeat("x", 20<<20), time.Minute).Err())
-	must(t, c.redis.ConfigSet(ctx, "maxmemory", "15mb").Err())
+	must(t, commandsOf(c).Set(ctx, "filler", strings.Repeat("x", 20<<20), time.Minute).Err())
+	must(t, commandsOf(c).ConfigSet(ctx, "maxmemory", "15mb").Err())
 	devstack.Eventually(t, 30*time.Second, func() error {
-		if c.redis.Exists(ctx, "filler").Val() != 0 {
+		if commandsOf(c).Exists(ctx, "filler").Val() != 0 {
 			return errors.New("nothing was evicted")
 		}
 		return nil
 	})
-	must(t, c.redis.Del(ctx, append(keys, "filler")...).Err())
+	must(t, commandsOf(c).Del(ctx, append(keys, "filler")...).Err())
 	setPolicy(t, c, policy)
 }
 
@@ -79,9 +79,9 @@ func TestPolicyChangesWhileRunning(t *testing.T) {
 			t.Errorf("lookup: %v; missing document: %v; follower: %v", lookupErr, getErr, peekErr)
 		}
 		if evicts {
-			must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "8mb").Err())
-			for n := 0; c.redis.Exists(t.Context(), generationKeys(p.store.key, 1).lookups+"customer_id:7").Val() == 1; n++ {
-				must(t, c.redis.Set(t.Context(), fmt.Sprint("filler", n), strings.Repeat("x", 1<<16), 0).Err())
+			must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "8mb").Err())
+			for n := 0; commandsOf(c).Exists(t.Context(), generationKeys(p.store.key, 1).lookups+"customer_id:7").Val() == 1; n++ {
+				must(t, commandsOf(c).Set(t.Context(), fmt.Sprint("filler", n), strings.Repeat("x", 1<<16), 0).Err())
 			}
 		}
 		setPolicy(t, c, "noeviction")
@@ -96,7 +96,7 @@ func TestEvictionsWhileStopped(t *testing.T) {
 	t.Parallel()
 	c := privateClient(t)
 	for _, policies := range [][2]string{{"noeviction", "noeviction"}, {"noeviction", "volatile-lru"}, {"volatile-lru", "volatile-lru"}} {
-		must(t, c.redis.FlushAll(t.Context()).Err())
+		must(t, commandsOf(c).FlushAll(t.Context()).Err())
 		setPolicy(t, c, policies[0])
 		_, g := liveStore(t, c, orders)
 		mustWrite(t, g, 1, order("1", "7", "", "1"))
@@ -105,7 +105,7 @@ func TestEvictionsWhileStopped(t *testing.T) {
 			if page, err := c.Store(orders).Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, ErrUnavailable) {
 				t.Errorf("%v: %+v, %v", policies, page, err)
 			}
-			must(t, c.redis.ConfigResetStat(t.Context()).Err())
+			must(t, commandsOf(c).ConfigResetStat(t.Context()).Err())
 		}
 		if _, err := c.Store(orders).Open(t.Context(), 1); !errors.Is(err, projectors.ErrLost) {
 			t.Errorf("%v: open: %v", policies, err)
@@ -135,8 +135,8 @@ func TestEvictedStateIsRepaired(t *testing.T) {
 			must(t, err)
 			p.awaitLookup()
 			k := generationKeys(p.store.key, 1)
-			must(t, c.redis.Set(t.Context(), k.documents+"deleted", c.redis.Get(t.Context(), k.documents+"1").Val(), 0).Err())
-			must(t, c.redis.Del(t.Context(), p.store.key+key, k.checkpoint, k.lookups+"customer_id:7").Err())
+			must(t, commandsOf(c).Set(t.Context(), k.documents+"deleted", commandsOf(c).Get(t.Context(), k.documents+"1").Val(), 0).Err())
+			must(t, commandsOf(c).Del(t.Context(), p.store.key+key, k.checkpoint, k.lookups+"customer_id:7").Err())
 			p.awaitLookup()
 			wantDocument(t, p.store, "deleted", "missing")
 		})
@@ -148,12 +148,12 @@ func TestEveryPrimaryIsChecked(t *testing.T) {
 	nodes := []*Client{privateClient(t), privateClient(t)}
 	var slots []redis.ClusterSlot
 	for i, node := range nodes {
-		address := node.redis.(*redis.Client).Options().Addr
+		address := commandsOf(node).(*redis.Client).Options().Addr
 		slots = append(slots, redis.ClusterSlot{Start: i * 8192, End: i*8192 + 8191, Nodes: []redis.ClusterNode{{Addr: address}}})
 	}
 	c := clientOf(t, nodes[0].cfg.URL, "", nil)
-	must(t, c.redis.Close())
-	c.redis = redis.NewClusterClient(&redis.ClusterOptions{
+	must(t, commandsOf(c).Close())
+	commandsOf(c) = redis.NewClusterClient(&redis.ClusterOptions{
 		ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) { return slots, nil },
 	})
 	s, g := liveStore(t, c, orders)
@@ -163,7 +163,7 @@ func TestEveryPrimaryIsChecked(t *testing.T) {
 		if err := c.Check(t.Context()); !strings.Contains(fmt.Sprint(err), port) || projectors.Hint(err) == "" {
 			t.Errorf("primary %d: %v", i, err)
 		}
-		holds := node.redis.Exists(t.Context(), s.liveKey()).Val() == 1
+		holds := commandsOf(node).Exists(t.Context(), s.liveKey()).Val() == 1
 		if _, _, err := g.Checkpoint(t.Context()); (err != nil) != holds {
 			t.Errorf("primary %d, which holds the view: %t: %v", i, holds, err)
 		}

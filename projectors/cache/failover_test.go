@@ -23,7 +23,7 @@ func TestFailoverBehindOneAddress(t *testing.T) {
 	restore(t, next, dump(t, former))
 	to, err := url.Parse(next.cfg.URL)
 	must(t, err)
-	must(t, former.redis.Do(t.Context(), "REPLICAOF", to.Hostname(), to.Port()).Err())
+	must(t, commandsOf(former).Do(t.Context(), "REPLICAOF", to.Hostname(), to.Port()).Err())
 	proxy.SetTarget(to.Host)
 	devstack.Eventually(t, 20*time.Second, func() error {
 		_, err := g.Write(t.Context(), 2, []views.Document{order("1", "7", "", `"two"`)})

@@ -74,9 +74,9 @@ func (s *Store) change(ctx context.Context, commands ...command) error {
 		return err
 	}
 	if len(commands) == 1 {
-		return s.client.redis.Do(ctx, commands[0]...).Err()
+		return commandsOf(s.client).Do(ctx, commands[0]...).Err()
 	}
-	_, err := s.client.redis.TxPipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := commandsOf(s.client).TxPipelined(ctx, func(p redis.Pipeliner) error {
 		for _, c := range commands {
 			p.Do(ctx, c...)
 		}

@@ -92,7 +92,7 @@ func TestFenceAfterLostData(t *testing.T) {
 			t.Errorf("create in an empty Redis, before a fence: %v", err)
 		}
 	}
-	must(t, c.redis.Set(ctx, now.termKey(), "2:1", 0).Err())
+	must(t, commandsOf(c).Set(ctx, now.termKey(), "2:1", 0).Err())
 	if err := now.Fence(ctx); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "reads format 1") {
 		t.Errorf("newer format: %v", err)
 	}

@@ -11,7 +11,7 @@ func TestForeignValuesAreOverwritten(t *testing.T) {
 	s, g := liveStore(t, testClient(t, nil), orders)
 	for id, text := range map[string]string{"1": `{"by":"hand"}`, "2": "", "3": "0000000000000000001x", "4": "99999999999999999999999999999999"} {
 		mustWrite(t, g, 10, order(id, "7", "", `"right"`))
-		must(t, s.client.redis.Set(t.Context(), g.keys.documents+id, text, 0).Err())
+		must(t, commandsOf(s.client).Set(t.Context(), g.keys.documents+id, text, 0).Err())
 		if _, _, err := s.Get(t.Context(), id); !errors.Is(err, ErrForeign) {
 			t.Errorf("%q: got %v", text, err)
 		}

@@ -96,7 +96,7 @@ func (g *generation) readUnlessLost(ctx context.Context, keys ...string) ([]any,
 		return nil, g.lose()
 	}
 	seen := g.seen.Load()
-	values, err := g.store.client.redis.MGet(ctx, append([]string{g.keys.identity, g.keys.writes}, keys...)...).Result()
+	values, err := commandsOf(g.store.client).MGet(ctx, append([]string{g.keys.identity, g.keys.writes}, keys...)...).Result()
 	if err != nil {
 		return nil, err
 	}

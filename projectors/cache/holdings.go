@@ -51,7 +51,7 @@ func (c *Client) storedViews(ctx context.Context) ([]string, error) {
 		return keys.Err()
 	}
 	var err error
-	switch node := c.redis.(type) {
+	switch node := commandsOf(c).(type) {
 	case *redis.ClusterClient:
 		err = node.ForEachMaster(ctx, scan)
 	case *redis.Client:
@@ -67,12 +67,12 @@ func (c *Client) storedViews(ctx context.Context) ([]string, error) {
 // repeated.
 func (c *Client) DeleteGenerations(ctx context.Context, view string, numbers []int) error {
 	s := c.Store(named(view))
-	live, err := c.redis.Get(ctx, s.liveKey()).Result()
+	live, err := commandsOf(c).Get(ctx, s.liveKey()).Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return s.classify("delete generations", err)
 	}
 	if number, _, err := splitPointer(live); err == nil && slices.Contains(numbers, number) {
-		if err := c.redis.Del(ctx, s.liveKey()).Err(); err != nil {
+		if err := commandsOf(c).Del(ctx, s.liveKey()).Err(); err != nil {
 			return s.classify("delete generations", err)
 		}
 	}
@@ -85,5 +85,5 @@ func (c *Client) DeleteGenerations(ctx context.Context, view string, numbers []i
 	if err != nil || len(left) > 0 {
 		return err
 	}
-	return s.classify("delete generations", c.redis.Del(ctx, s.termKey()).Err())
+	return s.classify("delete generations", commandsOf(c).Del(ctx, s.termKey()).Err())
 }

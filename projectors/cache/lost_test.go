@@ -180,7 +180,7 @@ func TestRestart(t *testing.T) {
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
 	must(t, c.Check(t.Context()))
 
-	must(t, c.redis.FlushAll(t.Context()).Err())
+	must(t, commandsOf(c).FlushAll(t.Context()).Err())
 	wantLost(t, s, g)
 	s, g = liveStore(t, c, orders)
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
@@ -201,8 +201,8 @@ func TestEvictionIsRefused(t *testing.T) {
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
 	c := clientOf(t, stack.Redis(), "", nil)
 	for policy, want := range map[string]bool{"noeviction": true, "volatile-lru": true, "allkeys-lru": false, "allkeys-random": false} {
-		must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "100mb").Err())
-		must(t, c.redis.ConfigSet(t.Context(), "maxmemory-policy", policy).Err())
+		must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "100mb").Err())
+		must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory-policy", policy).Err())
 		err := c.Check(t.Context())
 		if (err == nil) != want || (err != nil && projectors.Class(err) != projectors.Fatal) {
 			t.Errorf("%s: %v", policy, err)
@@ -212,7 +212,7 @@ func TestEvictionIsRefused(t *testing.T) {
 			t.Errorf("create with %s: %v", policy, err)
 		}
 	}
-	must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "0").Err())
+	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "0").Err())
 	must(t, c.Check(t.Context()))
 }
 

@@ -137,7 +137,7 @@ func wantLookup(t *testing.T, s *Store, lookup, value string, want ...string) {
 // behind has them.
 func dump(t *testing.T, c *Client) map[string]string {
 	t.Helper()
-	pairs, err := c.redis.Eval(t.Context(), `
+	pairs, err := commandsOf(c).Eval(t.Context(), `
 		local answer = {}
 		for _, key in ipairs(redis.call('KEYS', ARGV[1])) do
 			answer[#answer + 1] = key
@@ -156,7 +156,7 @@ func dump(t *testing.T, c *Client) map[string]string {
 func restore(t *testing.T, c *Client, copied map[string]string) {
 	t.Helper()
 	keys := allKeys(t, c)
-	_, err := c.redis.TxPipelined(t.Context(), func(p redis.Pipeliner) error {
+	_, err := commandsOf(c).TxPipelined(t.Context(), func(p redis.Pipeliner) error {
 		for _, key := range keys {
 			p.Del(t.Context(), key)
 		}
@@ -170,7 +170,7 @@ func restore(t *testing.T, c *Client, copied map[string]string) {
 
 func allKeys(t *testing.T, c *Client) []string {
 	t.Helper()
-	keys, err := c.redis.Keys(t.Context(), escapeGlob(c.cfg.Prefix)+"*").Result()
+	keys, err := commandsOf(c).Keys(t.Context(), escapeGlob(c.cfg.Prefix)+"*").Result()
 	must(t, err)
 	return keys
 }
@@ -178,7 +178,7 @@ func allKeys(t *testing.T, c *Client) []string {
 // expire removes a document as its time to live would.
 func expire(t *testing.T, g *generation, id string) {
 	t.Helper()
-	if n, err := g.store.client.redis.Del(t.Context(), g.keys.documents+id).Result(); n != 1 || err != nil {
+	if n, err := commandsOf(g.store.client).Del(t.Context(), g.keys.documents+id).Result(); n != 1 || err != nil {
 		t.Fatalf("expire %s: %d, %v", id, n, err)
 	}
 }
@@ -191,5 +191,5 @@ func must(t *testing.T, err error) {
 }
 
 func ping(c *Client) func() error {
-	return func() error { return c.redis.(*redis.Client).Ping(context.Background()).Err() }
+	return func() error { return commandsOf(c).(*redis.Client).Ping(context.Background()).Err() }
 }

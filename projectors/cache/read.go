@@ -100,7 +100,7 @@ func (s *Store) pointer(ctx context.Context, moved bool) (*pointer, error) {
 	if p := s.live.Load(); p != nil && !moved {
 		return p, nil
 	}
-	text, err := s.client.redis.Get(ctx, s.liveKey()).Result()
+	text, err := commandsOf(s.client).Get(ctx, s.liveKey()).Result()
 	if errors.Is(err, redis.Nil) {
 		return nil, s.noPointer()
 	}

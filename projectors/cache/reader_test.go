@@ -97,7 +97,7 @@ func TestReaderLookupComposesWhatExpired(t *testing.T) {
 	want("7", `1=1 2="two" 5=5 `)
 	want("8", `3="three" `)
 	src.wantAsked(t)
-	if ids := s.client.redis.ZRange(t.Context(), g.keys.lookups+byCustomer+":7", 0, -1).Val(); !slices.Equal(ids, []string{"1", "2", "5"}) {
+	if ids := commandsOf(s.client).ZRange(t.Context(), g.keys.lookups+byCustomer+":7", 0, -1).Val(); !slices.Equal(ids, []string{"1", "2", "5"}) {
 		t.Errorf("the lookup still holds %q", ids)
 	}
 }
@@ -111,7 +111,7 @@ func TestLookupLeavesOutWhatMovedWhileExpired(t *testing.T) {
 	mustWrite(t, g, 2, order("1", "8", "", `1`), gone("2"))
 	wantLookup(t, s, byCustomer, "7")
 	wantLookup(t, s, byCustomer, "8", "1")
-	if n := s.client.redis.Exists(t.Context(), g.keys.lookups+byCustomer+":7").Val(); n != 0 {
+	if n := commandsOf(s.client).Exists(t.Context(), g.keys.lookups+byCustomer+":7").Val(); n != 0 {
 		t.Error("the lookup was not pruned")
 	}
 }

@@ -21,7 +21,7 @@ const scanCount = 1000
 // Retire removes a generation that is not live. It removes the identity first, so that a process that still writes to
 // the generation is refused. It removes the record last, so that an interrupted removal is known.
 func (s *Store) Retire(ctx context.Context, number int) error {
-	live, err := s.client.redis.Get(ctx, s.liveKey()).Result()
+	live, err := commandsOf(s.client).Get(ctx, s.liveKey()).Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return s.classify("retire generation", err)
 	}
@@ -49,7 +49,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 // removeUnrecorded removes the pointer and the keys of all generations if the view has no records. Redis may have evicted
 // these, and a new generation must not inherit the keys of one with its number.
 func (s *Store) removeUnrecorded(ctx context.Context) error {
-	if n, err := s.client.redis.Exists(ctx, s.generationsKey()).Result(); err != nil || n > 0 {
+	if n, err := commandsOf(s.client).Exists(ctx, s.generationsKey()).Result(); err != nil || n > 0 {
 		return err
 	}
 	if err := s.change(ctx, command{"del", s.liveKey()}); err != nil {
@@ -108,10 +108,10 @@ func (s *Store) scan(ctx context.Context, prefix string, visit func(node redis.C
 
 // node returns the server that has the keys of the view.
 func (s *Store) node(ctx context.Context) (redis.Cmdable, error) {
-	if cluster, ok := s.client.redis.(*redis.ClusterClient); ok {
+	if cluster, ok := commandsOf(s.client).(*redis.ClusterClient); ok {
 		return cluster.MasterForKey(ctx, s.key)
 	}
-	return s.client.redis, nil
+	return commandsOf(s.client), nil
 }
 
 // escapeGlob makes a pattern that matches s only.

@@ -69,7 +69,7 @@ const scriptLost = -1
 
 // run runs a script, sending its source only when Redis does not have it.
 func (c *Client) run(ctx context.Context, s *redis.Script, keys []string, args ...any) *redis.Cmd {
-	return s.Run(ctx, c.redis, keys, args...)
+	return s.Run(ctx, commandsOf(c), keys, args...)
 }
 
 // isNoScript reports whether Redis has to be sent a script's source.

@@ -16,7 +16,7 @@ func isMigrating(err error) bool { return redis.HasErrorPrefix(err, "TRYAGAIN") 
 
 // readKeys is MGET. While the slot is moved, it reads the keys one by one, so those that validate the others come last.
 func (s *Store) readKeys(ctx context.Context, keys ...string) ([]any, error) {
-	values, err := s.client.redis.MGet(ctx, keys...).Result()
+	values, err := commandsOf(s.client).MGet(ctx, keys...).Result()
 	if isMigrating(err) {
 		return s.readEach(ctx, keys...)
 	}
@@ -26,7 +26,7 @@ func (s *Store) readKeys(ctx context.Context, keys ...string) ([]any, error) {
 func (s *Store) readEach(ctx context.Context, keys ...string) ([]any, error) {
 	values := make([]any, len(keys))
 	for i, key := range keys {
-		if text, err := s.client.redis.Get(ctx, key).Result(); err == nil {
+		if text, err := commandsOf(s.client).Get(ctx, key).Result(); err == nil {
 			values[i] = text
 		} else if !errors.Is(err, redis.Nil) {
 			return nil, err
@@ -45,7 +45,7 @@ func (s *Store) readLookup(ctx context.Context, p *pointer, lookup, value, after
 	if after != "" {
 		from = "(" + after
 	}
-	ids, err := s.client.redis.Do(ctx, "zrangebylex", p.keys.lookups+lookup+":"+value, from, "+", "limit", 0, limit+1).StringSlice()
+	ids, err := commandsOf(s.client).Do(ctx, "zrangebylex", p.keys.lookups+lookup+":"+value, from, "+", "limit", 0, limit+1).StringSlice()
 	if err != nil {
 		return nil, err
 	}

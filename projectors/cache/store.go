@@ -118,7 +118,7 @@ func splitPointer(text string) (number int, identity string, err error) {
 func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	var records *redis.MapStringStringCmd
 	var live *redis.StringCmd
-	_, err := s.client.redis.TxPipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := commandsOf(s.client).TxPipelined(ctx, func(p redis.Pipeliner) error {
 		records, live = p.HGetAll(ctx, s.generationsKey()), p.Get(ctx, s.liveKey())
 		return nil
 	})
@@ -201,7 +201,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 		return nil, s.classify("open generation", errGone(number))
 	}
 	k := generationKeys(s.key, number)
-	values, err := s.client.redis.MGet(ctx, k.identity, k.writes).Result()
+	values, err := commandsOf(s.client).MGet(ctx, k.identity, k.writes).Result()
 	if err != nil {
 		return nil, s.classify("open generation", err)
 	}
@@ -251,7 +251,7 @@ func (s *Store) generation(number int, identity string) *generation {
 
 // record reads the record of a generation. It returns false if there is none, or if it cannot be decoded.
 func (s *Store) record(ctx context.Context, number int) (record, bool, error) {
-	text, err := s.client.redis.HGet(ctx, s.generationsKey(), strconv.Itoa(number)).Result()
+	text, err := commandsOf(s.client).HGet(ctx, s.generationsKey(), strconv.Itoa(number)).Result()
 	if errors.Is(err, redis.Nil) {
 		return record{}, false, nil
 	}

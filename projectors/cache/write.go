@@ -159,7 +159,7 @@ func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 // connection may lead to another server.
 func (g *generation) pipeline(ctx context.Context, calls []call, load bool) ([]*redis.Cmd, error) {
 	answers := make([]*redis.Cmd, len(calls))
-	p := g.store.client.redis.Pipeline()
+	p := commandsOf(g.store.client).Pipeline()
 	for i, c := range calls {
 		if load && i == 0 {
 			answers[i] = c.script.Eval(ctx, p, c.keys, c.args...)

@@ -77,7 +77,7 @@ func TestLargeAndManyDocuments(t *testing.T) {
 func TestWriteWithoutTheScript(t *testing.T) {
 	s, g := liveStore(t, testClient(t, nil), orders)
 	mustWrite(t, g, 1, order("1", "", "", "1"))
-	must(t, g.store.client.redis.ScriptFlush(t.Context()).Err())
+	must(t, commandsOf(g.store.client).ScriptFlush(t.Context()).Err())
 	mustWrite(t, g, 2, order("1", "", "", "2"))
 	wantDocument(t, s, "1", "2 @2")
 }
@@ -88,7 +88,7 @@ func TestTimesToLive(t *testing.T) {
 	s, g := liveStore(t, testClient(t, func(cfg *Config) { cfg.TombstoneTTL = time.Minute }), view)
 	mustWrite(t, g, 1, order("1", "", "", "1"), gone("2"))
 	for id, most := range map[string]time.Duration{"1": time.Hour, "2": time.Minute} {
-		left := s.client.redis.PTTL(t.Context(), g.keys.documents+id).Val()
+		left := commandsOf(s.client).PTTL(t.Context(), g.keys.documents+id).Val()
 		if left <= 0 || left > most {
 			t.Errorf("%s lives for %v, want up to %v", id, left, most)
 		}
@@ -96,7 +96,7 @@ func TestTimesToLive(t *testing.T) {
 	view.options.TTL = 0
 	s, g = liveStore(t, testClient(t, nil), view)
 	mustWrite(t, g, 1, order("1", "", "", "1"))
-	if left := s.client.redis.PTTL(t.Context(), g.keys.documents+"1").Val(); left >= 0 {
+	if left := commandsOf(s.client).PTTL(t.Context(), g.keys.documents+"1").Val(); left >= 0 {
 		t.Errorf("lives for %v, want for ever", left)
 	}
 }
@@ -134,7 +134,7 @@ func TestModel(t *testing.T) {
 	c := testClient(t, func(cfg *Config) { cfg.BatchDocuments, cfg.PipelineSize = 3, 2 })
 	s := c.Store(orders)
 	rapid.Check(t, func(rt *rapid.T) {
-		must(t, c.redis.Del(t.Context(), s.liveKey()).Err())
+		must(t, commandsOf(c).Del(t.Context(), s.liveKey()).Err())
 		s.live.Store(nil)
 		_, g := liveStore(t, c, orders)
 		g.store = s

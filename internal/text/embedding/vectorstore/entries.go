@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
 // Space has the vectors of one view with one embedding hash. All sinks and generations of the view share it.
@@ -74,7 +75,7 @@ func (s *Store) Find(p Space, id string, d Digest) (values []float32, err error)
 	if values = s.remembered(p, d); values != nil {
 		return values, nil
 	}
-	err = s.use(func(db *pebble.DB) error {
+	err = s.use(func(db keyvalue.DB) error {
 		value, err := get(db, p.key(id))
 		if stored(value).has(d) {
 			values = vectorOf(value[headBytes:])
@@ -88,7 +89,7 @@ func (s *Store) Find(p Space, id string, d Digest) (values []float32, err error)
 // gives each other one the stored vector of its text, if there is one. It deletes the vectors of other texts, unless
 // they were stored at a later offset.
 func (s *Store) Update(p Space, at event.Offset, entries []Entry) error {
-	return s.use(func(db *pebble.DB) error {
+	return s.use(func(db keyvalue.DB) error {
 		var changed []Entry
 		for i, e := range entries {
 			value, err := get(db, p.key(e.ID))
@@ -106,7 +107,7 @@ func (s *Store) Update(p Space, at event.Offset, entries []Entry) error {
 }
 
 // change stores the entries that have a vector, and deletes the others.
-func (s *Store) change(db *pebble.DB, p Space, at event.Offset, entries []Entry) (err error) {
+func (s *Store) change(db keyvalue.DB, p Space, at event.Offset, entries []Entry) (err error) {
 	if len(entries) == 0 {
 		return nil
 	}
@@ -132,7 +133,7 @@ func (s *Store) change(db *pebble.DB, p Space, at event.Offset, entries []Entry)
 
 // Reference returns the vector of SetReference, or nil.
 func (s *Store) Reference(p Space) (values []float32, err error) {
-	err = s.use(func(db *pebble.DB) error {
+	err = s.use(func(db keyvalue.DB) error {
 		value, err := get(db, p.prefix())
 		values = vectorOf(value)
 		return err
@@ -142,5 +143,5 @@ func (s *Store) Reference(p Space) (values []float32, err error) {
 
 // SetReference stores the vector that the model gives the probe.
 func (s *Store) SetReference(p Space, values []float32) error {
-	return s.use(func(db *pebble.DB) error { return db.Set(p.prefix(), appendVector(nil, values), pebble.Sync) })
+	return s.use(func(db keyvalue.DB) error { return db.Set(p.prefix(), appendVector(nil, values), pebble.Sync) })
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/base/lru"
 )
 
@@ -25,9 +26,9 @@ func (s *Store) Spaces() (spaces []Space, err error) {
 	if !s.exists() {
 		return nil, nil
 	}
-	err = s.use(func(db *pebble.DB) error {
+	err = s.use(func(db keyvalue.DB) error {
 		spaces = nil
-		it, err := db.NewIter(&pebble.IterOptions{LowerBound: allSpaces.From, UpperBound: allSpaces.To})
+		it, err := db.Iterate(allSpaces.From, allSpaces.To)
 		if err != nil {
 			return err
 		}
@@ -45,7 +46,7 @@ func (s *Store) Spaces() (spaces []Space, err error) {
 
 // Drop deletes a space.
 func (s *Store) Drop(p Space) error {
-	return s.use(func(db *pebble.DB) error {
+	return s.use(func(db keyvalue.DB) error {
 		if err := db.DeleteRange(p.prefix(), p.end(), pebble.NoSync); err != nil {
 			return err
 		}
@@ -59,9 +60,9 @@ func (s *Store) Sweep(ctx context.Context, p Space, at event.Offset, present fun
 	s.changing.Lock()
 	s.swept[p] = at
 	s.changing.Unlock()
-	return s.use(func(db *pebble.DB) (err error) {
+	return s.use(func(db keyvalue.DB) (err error) {
 		from := p.key("")
-		it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: p.end()})
+		it, err := db.Iterate(from, p.end())
 		if err != nil {
 			return err
 		}
@@ -106,5 +107,7 @@ func (s *Store) Purge(ctx context.Context, except []Space) error {
 		}
 		rest.From = p.end()
 	}
-	return s.use(func(db *pebble.DB) error { return disk.Purge(ctx, db, s.files, s.dir, append(ranges, rest)...) })
+	return s.use(func(db keyvalue.DB) error {
+		return disk.Purge(ctx, keyvalue.Pebble(db), s.files, s.dir, append(ranges, rest)...)
+	})
 }

@@ -27,6 +27,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/base/keyvalue"
 	"github.com/lanternist/lanternist/internal/base/lru"
 )
 
@@ -49,7 +50,7 @@ type Store struct {
 	log   *slog.Logger
 
 	opening sync.RWMutex // held for reading while db is used
-	db      *pebble.DB   // nil until it is needed
+	db      keyvalue.DB  // nil until it is needed
 	closed  bool
 
 	changing sync.Mutex             // held from reading an entry until it is changed
@@ -86,7 +87,7 @@ func (s *Store) exists() bool {
 }
 
 // use calls do with the open database. If that is damaged, use calls do again with an empty one.
-func (s *Store) use(do func(*pebble.DB) error) error {
+func (s *Store) use(do func(keyvalue.DB) error) error {
 	db, err := s.useOnce(do)
 	if pebble.IsCorruptionError(err) || errors.Is(err, errUnusable) {
 		if err = s.discard(db, err); err == nil {
@@ -99,7 +100,7 @@ func (s *Store) use(do func(*pebble.DB) error) error {
 	return nil
 }
 
-func (s *Store) useOnce(do func(*pebble.DB) error) (*pebble.DB, error) {
+func (s *Store) useOnce(do func(keyvalue.DB) error) (keyvalue.DB, error) {
 	s.opening.RLock()
 	for s.db == nil {
 		s.opening.RUnlock()
@@ -128,7 +129,7 @@ func (s *Store) open() error {
 	if err != nil {
 		return err
 	}
-	db, err := pebble.Open(s.dir, s.options(lock))
+	db, err := keyvalue.Open(s.dir, pebbleOptions(s, lock))
 	if _, system := errors.AsType[*fs.PathError](err); err != nil && (!system || errors.Is(err, fs.ErrNotExist)) {
 		err = fmt.Errorf("%w: %w", errUnusable, err)
 	}
@@ -142,7 +143,7 @@ func (s *Store) open() error {
 	return nil
 }
 
-func (s *Store) options(lock *pebble.Lock) *pebble.Options {
+func pebbleOptions(s *Store, lock *pebble.Lock) *pebble.Options {
 	opts := &pebble.Options{
 		FS: disk.Named(s.files), Lock: lock, Logger: pebbleLogger{s.log}, MemTableSize: 4 << 20, CacheSize: 16 << 20, MaxOpenFiles: 100,
 		FormatMajorVersion: pebble.FormatWALSyncChunks,
@@ -159,7 +160,7 @@ func (s *Store) options(lock *pebble.Lock) *pebble.Options {
 }
 
 // checkFormat stores the format in a new database, and refuses any other.
-func checkFormat(db *pebble.DB) error {
+func checkFormat(db keyvalue.DB) error {
 	stored, err := get(db, []byte(formatKey))
 	switch {
 	case err != nil:
@@ -173,7 +174,7 @@ func checkFormat(db *pebble.DB) error {
 }
 
 // discard removes the files of a database, unless another call has replaced it. db is nil if it could not be opened.
-func (s *Store) discard(db *pebble.DB, why error) error {
+func (s *Store) discard(db keyvalue.DB, why error) error {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.db != db || s.closed {
@@ -187,7 +188,7 @@ func (s *Store) discard(db *pebble.DB, why error) error {
 }
 
 // get returns a copy of a value, or nil.
-func get(db *pebble.DB, key []byte) ([]byte, error) {
+func get(db keyvalue.DB, key []byte) ([]byte, error) {
 	value, closer, err := db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
