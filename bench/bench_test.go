@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -19,7 +20,7 @@ func TestBenchmark(t *testing.T) {
 	testplan.Subject(t, "bench")
 	defer func(writers, rates, views []int) { rawWriters, liveRates, viewCounts = writers, rates, views }(rawWriters, liveRates, viewCounts)
 	rawWriters, liveRates, viewCounts = []int{1}, []int{500}, []int{1, 5}
-	cluster, space := devstack.Elasticsearch(t), devstack.Redis(t)
+	cluster, space := devstack.Elasticsearch(t), redisstack.Keys(t)
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", cluster.URL())
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
@@ -91,7 +92,7 @@ func TestBenchmarkOfVectors(t *testing.T) {
 
 // wantOnRedis runs workloads with the shared Redis, and checks their lines.
 func wantOnRedis(t *testing.T, flags, want string) {
-	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
+	t.Setenv("LANTERNIST_REDIS_URL", redisstack.Keys(t).URL())
 	var stdout, stderr bytes.Buffer
 	args := strings.Fields("-changes 400 -rows 100 -traffic 100ms -json " + flags)
 	args = append(args, "-daemon", harness.Binary(t))
@@ -124,7 +125,7 @@ func TestBenchmarkOfRelays(t *testing.T) {
 		devstack.Missing(t, "mvn", err)
 	}
 	devstack.NeedMicromamba(t, "RabbitMQ")
-	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
+	t.Setenv("LANTERNIST_REDIS_URL", redisstack.Keys(t).URL())
 	var stdout, stderr bytes.Buffer
 	args := append(strings.Fields("-only relays -changes 400 -rows 100 -json"), "-daemon", harness.Binary(t))
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {

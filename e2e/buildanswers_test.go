@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -16,7 +17,7 @@ import (
 func TestAnswersDuringBuild(t *testing.T) {
 	testplan.Subject(t, "migrations")
 	t.Parallel()
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	redis, toCache := faultproxy.ForURL(t, space.URL())
 	in := install(t, options{
 		cache: space.URL(), toCache: toCache, tables: []string{"public.books", "public.notes"},

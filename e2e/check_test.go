@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -146,7 +147,7 @@ func TestCheckOfARightConfiguration(t *testing.T) {
 // wrongPassword returns the URL of the shared Redis with a new user and a wrong password.
 func wrongPassword(t *testing.T) string {
 	t.Helper()
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	opts, err := redis.ParseURL(space.URL())
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/harness"
@@ -69,7 +70,7 @@ func installCluster(t *testing.T, o clusterOptions) *testCluster {
 	if o.alone {
 		o.nodes = 1
 	}
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	c := &testCluster{options: o, installation: &installation{
 		t: t, database: o.database, slot: o.database.Name(), cache: space.URL(), cachePrefix: space.Prefix(),
 		verbatim: o.verbatim,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
@@ -45,7 +46,7 @@ cache: {}
 	}
 	o.more = fmt.Sprintf("mirror: {cache: %d}\n", mirrorCache)
 	if delay > 0 {
-		cluster, space := devstack.Elasticsearch(t), devstack.Redis(t)
+		cluster, space := devstack.Elasticsearch(t), redisstack.Keys(t)
 		o.toSearch, o.toCache = slowed(t, cluster.URL(), delay), slowed(t, space.URL(), delay)
 	}
 	in := install(t, o)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
@@ -71,7 +72,7 @@ func install(t *testing.T, o options) *installation {
 		in.search, in.searchPrefix = cluster.URL(), cluster.Prefix()
 	}
 	if in.cache == "" {
-		space := devstack.Redis(t)
+		space := redisstack.Keys(t)
 		in.cache, in.cachePrefix = space.URL(), space.Prefix()
 	}
 	for daemons, own := range map[*string]string{&o.source: o.database.URL(), &o.toSearch: in.search, &o.toCache: in.cache} {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/migrationgen"
 )
@@ -59,7 +60,7 @@ func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCou
 	} else {
 		db = devstack.Postgres(t)
 	}
-	cache, address := devstack.Redis(t), harness.Address(t)
+	cache, address := redisstack.Keys(t), harness.Address(t)
 	in := &installation{t: t, dir: t.TempDir(), database: db, base: "http://" + address, credential: access.NewKey()}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "REDIS_URL="+cache.URL(), "TOKEN="+in.credential)

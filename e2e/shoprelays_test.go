@@ -27,6 +27,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 )
 
 // placedOrders lets the database write down each order when it is placed. This is independent of Lanternist.
@@ -146,7 +147,7 @@ func startCustoms(t *testing.T) (address string, received func(context.Context) 
 // startAnalytics returns the address of a Redis stream.
 func startAnalytics(t *testing.T) (address string, received func(context.Context) (shopOrders, error)) {
 	t.Helper()
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	options, err := redis.ParseURL(space.URL())
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cli/sizing"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -182,7 +183,7 @@ func measuredPostgres(in *installation) (string, func(string) int64) {
 }
 
 func measuredRedis(in *installation) (string, func(string) int64) {
-	t, space := in.t, devstack.Redis(in.t)
+	t, space := in.t, redisstack.Keys(in.t)
 	in.environment = append(in.environment, "REDIS_URL="+space.URL())
 	return fmt.Sprintf("redis: {url: '${REDIS_URL}', prefix: %q}\n", space.Prefix()), func(view string) (size int64) {
 		opts, err := redis.ParseURL(space.URL())

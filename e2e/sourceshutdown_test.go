@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
@@ -92,7 +93,7 @@ var waitingStates = map[string]waitingState{
 	"disk of the journal": waitsForDisk("journal"),
 	"disk of the mirror":  waitsForDisk("mirror"),
 	"room in the journal": func(t *testing.T, db *devstack.Database) (*daemon, func()) {
-		space := devstack.Redis(t)
+		space := redisstack.Keys(t)
 		proxy, url := faultproxy.ForURL(t, space.URL())
 		d := startMemos(installMemos(t, db, db.URL(), fmt.Sprintf("redis: {url: %q, prefix: %q}\njournal: {retention: {size: 1MiB}}", url, space.Prefix())))
 		check(t, proxy.Refuse())

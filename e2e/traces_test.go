@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/tracing"
 )
@@ -72,7 +73,7 @@ func (c *spanCollector) take(n int) map[string]receivedSpan {
 // startTraced starts a daemon with a view in Postgres and Redis that sends its spans to a handler.
 func startTraced(t *testing.T, collector http.Handler) *daemon {
 	t.Helper()
-	in, redis, server := installStock(t, devstack.Postgres(t)), devstack.Redis(t), httptest.NewServer(collector)
+	in, redis, server := installStock(t, devstack.Postgres(t)), redisstack.Keys(t), httptest.NewServer(collector)
 	t.Cleanup(server.Close)
 	in.environment = append(in.environment, "REDIS_URL="+redis.URL(), "COLLECTOR_KEY=key")
 	in.write("views/stock.yaml", []byte(stockView+"cache:\n"))

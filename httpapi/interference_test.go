@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -41,7 +42,7 @@ func (w *ruledWorld) fill(store projectors.Store) {
 }
 
 func inRedis(w *ruledWorld) *View {
-	space := devstack.Redis(w.t)
+	space := redisstack.Keys(w.t)
 	client, err := cache.NewClient(cache.Config{URL: space.URL(), Prefix: space.Prefix()}, quiet)
 	must(w.t, err)
 	w.t.Cleanup(func() { must(w.t, client.Close()) })

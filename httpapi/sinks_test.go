@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
@@ -19,7 +20,7 @@ import (
 
 // TestRealCache reads documents that were written to a real Redis.
 func TestRealCache(t *testing.T) {
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	client, err := cache.NewClient(cache.Config{URL: space.URL(), Prefix: space.Prefix()}, quiet)
 	must(t, err)
 	t.Cleanup(func() { must(t, client.Close()) })

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // used if there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
@@ -66,7 +67,7 @@ func newSwap(t *testing.T) *swap {
 	for _, text := range swapped {
 		w.views = append(w.views, projectors.Compile(t, text))
 	}
-	cluster, space := devstack.Elasticsearch(t), devstack.Redis(t)
+	cluster, space := devstack.Elasticsearch(t), redisstack.Keys(t)
 	w.prefix = space.Prefix()
 	w.source = projectors.NewSource(t, w.views...)
 	log := slog.New(slog.DiscardHandler)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -108,7 +109,7 @@ func TestVerificationInElasticsearch(t *testing.T) {
 }
 
 func TestVerificationInRedis(t *testing.T) {
-	space, prefix := devstack.Redis(t), ""
+	space, prefix := redisstack.Keys(t), ""
 	opts, err := redis.ParseURL(space.URL())
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 )
 
 // orderViews has the same documents in each sink.
@@ -79,7 +79,7 @@ func redisCheck(y *world) func() error {
 	logging.Disable()
 	options := redis.UniversalOptions{Addrs: y.redis.Addrs(), MaxRetries: -1, MaxRedirects: -1, DialerRetries: 1}
 	if y.report.Redis == "Sentinel" {
-		options.MasterName = devstack.RedisMasterName
+		options.MasterName = redisstack.MasterName
 	}
 	client := redis.NewUniversalClient(&options)
 	y.t.Cleanup(func() { client.Close() })

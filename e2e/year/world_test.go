@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/migrations"
 )
@@ -24,7 +25,7 @@ var schema string
 type world struct {
 	*run
 	patroni *devstack.PatroniCluster
-	redis   *devstack.RedisGroup
+	redis   *redisstack.Group
 	search  *devstack.SearchCluster
 	other   *devstack.Server // where a wrong URL leads; nil until an event needs it
 	// Only source.url passes the proxies. There is one for each of the hosts.
@@ -49,9 +50,9 @@ func startWorld(r *run) *world {
 	y := &world{run: r, password: rand.Text(), holds: r.t.TempDir(), search: devstack.Elasticsearch(r.t)}
 	y.patroni = devstack.Patroni(r.t, devstack.PatroniOptions{Version: "15", Settings: map[string]string{"wal_keep_size": "48MB"}})
 	if r.report.Seed%2 == 1 {
-		y.redis, r.report.Redis = devstack.RedisSentinel(r.t), "Sentinel"
+		y.redis, r.report.Redis = redisstack.Sentinel(r.t), "Sentinel"
 	} else {
-		y.redis, r.report.Redis = devstack.RedisCluster(r.t), "Cluster"
+		y.redis, r.report.Redis = redisstack.Cluster(r.t), "Cluster"
 	}
 	y.admin = newSession(r, y.patroni.URL("postgres"))
 	r.must(y.createDatabase(y.admin))

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -18,7 +18,7 @@ import (
 func BenchmarkWrite(b *testing.B) {
 	const batch = 1000
 	body := `{"a":"` + strings.Repeat("x", 500) + `"}`
-	space := devstack.Redis(b)
+	space := redisstack.Keys(b)
 	c, err := NewClient(Config{URL: space.URL(), Prefix: space.Prefix()}, nil)
 	if err != nil {
 		b.Fatal(err)
@@ -74,7 +74,7 @@ func BenchmarkWrite(b *testing.B) {
 
 // BenchmarkGet reads documents one at a time.
 func BenchmarkGet(b *testing.B) {
-	space := devstack.Redis(b)
+	space := redisstack.Keys(b)
 	c, err := NewClient(Config{URL: space.URL(), Prefix: space.Prefix()}, nil)
 	if err != nil {
 		b.Fatal(err)

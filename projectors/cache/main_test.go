@@ -11,8 +11,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -48,7 +48,7 @@ func gone(id string) views.Document { return views.Document{ID: id} }
 
 func testClient(t *testing.T, change func(*Config)) *Client {
 	t.Helper()
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	return clientOf(t, space.URL(), space.Prefix(), change)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -79,7 +80,7 @@ func TestResets(t *testing.T) {
 func TestKilledRuns(t *testing.T) {
 	testplan.Subject(t, "commands")
 	t.Parallel()
-	p, cache := newProject(t), devstack.Redis(t)
+	p, cache := newProject(t), redisstack.Keys(t)
 	withRedis := settings + fmt.Sprintf("redis: {url: %q, prefix: %q}\n", cache.URL(), cache.Prefix())
 	p.save("lanternist.yaml", withRedis)
 	p.save("views/item.yaml", view("item", "name: ")+"search: {}\n")

@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
@@ -145,7 +146,7 @@ func testTakenTables(t *testing.T, binary string) {
 }
 
 func testTakenKeys(t *testing.T, binary string) {
-	space := devstack.Redis(t)
+	space := redisstack.Keys(t)
 	options, err := redis.ParseURL(space.URL())
 	must(t, err)
 	client := redis.NewClient(options)

@@ -28,6 +28,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -104,7 +105,7 @@ func newWorld(t *testing.T, withRedis bool) *world {
 	separator := map[bool]string{false: "?", true: "&"}[strings.Contains(database, "?")]
 	writing, reading := configure(database), configure(database+separator+"default_transaction_read_only=on")
 	if withRedis {
-		space := devstack.Redis(t)
+		space := redisstack.Keys(t)
 		writing.Redis = &config.Redis{URL: config.NewSecret(space.URL()), Prefix: new(space.Prefix())}
 		reading.Redis = writing.Redis
 	}

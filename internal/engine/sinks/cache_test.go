@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
@@ -21,7 +21,7 @@ func parseWith(dir, sections string) (*config.Config, error) {
 }
 
 func TestRedisWithPrivateAuthority(t *testing.T) {
-	server, err := url.Parse(devstack.Redis(t).URL())
+	server, err := url.Parse(redisstack.Keys(t).URL())
 	if err != nil {
 		t.Fatal(err)
 	}

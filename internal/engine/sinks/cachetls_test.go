@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -57,7 +58,7 @@ func startRedisWithTLS(t *testing.T, ca *tlsproxy.Authority, cluster bool) strin
 func TestRedisWithClientCertificate(t *testing.T) {
 	ca := tlsproxy.NewAuthority(t)
 	single, node := startRedisWithTLS(t, ca, false), startRedisWithTLS(t, ca, true)
-	sentinel := devstack.RedisSentinel(t).Addrs()[0]
+	sentinel := redisstack.Sentinel(t).Addrs()[0]
 	host, port, _ := net.SplitHostPort(single)
 	redisCommand(t, sentinel, "SENTINEL", "MONITOR", "tls", host, port, 1)
 	sentinel = tlsproxy.StartWith(t, sentinel, ca.Server(tls.RequireAndVerifyClientCert))

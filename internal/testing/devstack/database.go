@@ -90,7 +90,7 @@ func Postgres(t testing.TB, opts ...DatabaseOption) *Database {
 
 func newDatabase(t testing.TB, admin string, c databaseConfig) *Database {
 	t.Helper()
-	d := &Database{t: t, name: uniqueName(), admin: admin}
+	d := &Database{t: t, name: UniqueName(), admin: admin}
 	err := d.onServer(func(ctx context.Context, conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, "CREATE DATABASE "+d.name+" "+c.clauses())
 		return err

@@ -1,11 +1,13 @@
 // Package devstack runs real Postgres, Elasticsearch and Redis servers on this machine, for the demo
 // and for the integration tests.
 //
-// [Start] gives the caller its own stack. The test functions ([Postgres], [Elasticsearch], [Redis]) share one stack
+// [Start] gives the caller its own stack. The test functions ([Postgres], [Elasticsearch], [SharedRedis]) share one stack
 // among all packages of a `go test ./...`. A small supervisor process starts each kind of server when the first test
 // needs it, and every test gets its own database, index prefix or key prefix. Tests that stop a server or need their
 // own settings use [PrivateStack] and [PostgresServer]. [Kafka], [RabbitMQ] and [Model] start a server for one test.
-// [Patroni], [RedisSentinel] and [RedisCluster] start servers with replicas, which the test can fail over.
+// [Patroni] and package redisstack start servers with replicas, which the test can fail over.
+//
+// Most tests link this package, so it must not import the large clients of Redis, Kafka and Elasticsearch.
 //
 // Invariants:
 //   - No server outlives its owner, however the owner ends. A private stack's servers are children of the

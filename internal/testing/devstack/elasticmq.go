@@ -33,7 +33,7 @@ func newElasticMQ(ctx context.Context, h *host, c *cache) (*daemon, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := uniqueName() // of a queue that distinguishes this server from another one on the port
+	name := UniqueName() // of a queue that distinguishes this server from another one on the port
 	return startDaemon(ctx, h, daemonSpec{
 		name:  "elasticmq",
 		ports: 1,

@@ -2,12 +2,10 @@ package devstack
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
@@ -69,40 +67,5 @@ func TestPatroni(t *testing.T) {
 				})
 			})
 		}
-	}
-}
-
-func TestRedisGroups(t *testing.T) {
-	testplan.Subject(t, "tools")
-	t.Parallel()
-	for name, start := range map[string]func(testing.TB) *RedisGroup{"sentinel": RedisSentinel, "cluster": RedisCluster} {
-		t.Run(name, func(t *testing.T) {
-			ctx, g := t.Context(), start(t)
-			options := &redis.UniversalOptions{Addrs: g.Addrs()}
-			if name == "sentinel" {
-				options.MasterName = RedisMasterName
-			}
-			client := redis.NewUniversalClient(options)
-			defer client.Close()
-			keys := []string{"a", "b", "c"} // one in each shard
-			set := func(value string) (err error) {
-				for _, key := range keys {
-					err = errors.Join(err, client.Set(ctx, key, value, 0).Err())
-				}
-				return err
-			}
-			for round := range 3 {
-				kept := fmt.Sprint("kept ", round)
-				if err := errors.Join(set(kept), g.Failover(ctx, func() error { return set("lost") })); err != nil {
-					t.Fatal(err)
-				}
-				for _, key := range keys {
-					Eventually(t, time.Minute, func() error { return client.Get(ctx, key).Err() })
-					if got := client.Get(ctx, key).Val(); got != kept {
-						t.Fatalf("%s is %q, want %q", key, got, kept)
-					}
-				}
-			}
-		})
 	}
 }

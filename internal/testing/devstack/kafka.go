@@ -1,23 +1,22 @@
 package devstack
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // KafkaVersion is the version of the server that Kafka starts.
@@ -37,9 +36,7 @@ type KafkaServer struct{ *OwnServer }
 // LoginURL returns the address that requires a login: the user writer with the mechanism PLAIN, or an unsigned token
 // with OAUTHBEARER.
 func (s *KafkaServer) LoginURL() string {
-	s.daemon.mu.Lock()
-	defer s.daemon.mu.Unlock()
-	return (&url.URL{Scheme: "kafka", User: url.UserPassword("writer", kafkaPassword), Host: loopback(s.daemon.fixed[2])}).String()
+	return (&url.URL{Scheme: "kafka", User: url.UserPassword("writer", kafkaPassword), Host: loopback(s.Ports()[2])}).String()
 }
 
 // Kafka starts a server for one test. It ends with the test.
@@ -134,21 +131,25 @@ func (k *kafka) command(ports []int) *exec.Cmd {
 	return cmd
 }
 
+// metadataRequest is version 4 of the request Metadata, for no topic: its size, key, version and number, an empty name
+// of the client, an empty list, and false. With a client library, every test that imports this package would link it.
+const metadataRequest = "\x00\x00\x00\x0f" + "\x00\x03" + "\x00\x04" + "\x00\x00\x00\x01" + "\x00\x00" + "\x00\x00\x00\x00" + "\x00"
+
 func (k *kafka) ready(ctx context.Context, ports []int, _ int) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(loopback(ports[0])), kgo.RequestRetries(0))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
-	if err != nil {
-		return err
-	}
-	if answer.ClusterID == nil || *answer.ClusterID != k.cluster {
-		return errors.New("another cluster answers on the port")
-	}
-	if len(answer.Brokers) == 0 || strings.TrimSpace(answer.Brokers[0].Host) == "" {
-		return errors.New("the broker is not registered yet")
-	}
-	return nil
+	return probe(ctx, ports[0], metadataRequest, func(answer io.Reader) error {
+		var head struct{ Size, Number, Throttle, Brokers uint32 }
+		if err := binary.Read(answer, binary.BigEndian, &head); err != nil {
+			return err
+		}
+		rest, err := io.ReadAll(io.LimitReader(answer, int64(head.Size)-12))
+		switch {
+		case err != nil:
+			return err
+		case !bytes.Contains(rest, []byte(k.cluster)):
+			return errors.New("another cluster answers on the port")
+		case head.Brokers == 0:
+			return errors.New("the broker is not registered yet")
+		}
+		return nil
+	})
 }

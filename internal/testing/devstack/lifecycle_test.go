@@ -137,7 +137,7 @@ func TestHeldByAnotherTest(t *testing.T) {
 	if hold == "" {
 		return // this is not the child process of TestRunsOfGoTest
 	}
-	s := said{Postgres: Postgres(t).URL(), Redis: Redis(t).URL()}
+	s := said{Postgres: Postgres(t).URL(), Redis: SharedRedis(t)}
 	if err := s.print(); err != nil {
 		t.Fatal(err)
 	}

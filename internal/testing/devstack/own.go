@@ -16,6 +16,13 @@ type OwnServer struct{ daemon *daemon }
 // URL returns the address of the server. It stays the same.
 func (s *OwnServer) URL() string { return s.daemon.url() }
 
+// Ports returns the ports of the server. They stay the same.
+func (s *OwnServer) Ports() []int {
+	s.daemon.mu.Lock()
+	defer s.daemon.mu.Unlock()
+	return s.daemon.fixed
+}
+
 // Kill ends the server with SIGKILL and returns when it has ended.
 func (s *OwnServer) Kill() error { return s.daemon.kill() }
 

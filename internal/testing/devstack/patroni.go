@@ -50,7 +50,7 @@ type PatroniCluster struct {
 func Patroni(t testing.TB, opts PatroniOptions) *PatroniCluster {
 	t.Helper()
 	return forTest(t, "Patroni", func(ctx context.Context, h *host, c *cache) (*PatroniCluster, error) {
-		p := &PatroniCluster{host: h, scope: uniqueName(), password: rand.Text(), settings: maps.Clone(postgresSettings)}
+		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(postgresSettings)}
 		maps.Copy(p.settings, opts.Settings)
 		if err := p.install(ctx, c); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
@@ -123,7 +123,7 @@ func (p *PatroniCluster) operate(ctx context.Context, name string, do func() err
 // settle finds the primary, and blocks until the standby has replayed what the primary has now.
 func (p *PatroniCluster) settle(ctx context.Context) error {
 	var position string
-	err := poll(ctx, "a primary", func(ctx context.Context) error {
+	err := Poll(ctx, "a primary", func(ctx context.Context) error {
 		if err := p.primary.call(ctx, http.MethodGet, "/primary", nil); err != nil {
 			p.primary, p.standby = p.standby, p.primary
 			return err
@@ -133,7 +133,7 @@ func (p *PatroniCluster) settle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return poll(ctx, "the standby", func(ctx context.Context) error {
+	return Poll(ctx, "the standby", func(ctx context.Context) error {
 		if err := p.standby.call(ctx, http.MethodGet, "/replica", nil); err != nil {
 			return err
 		}

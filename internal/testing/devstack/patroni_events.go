@@ -17,7 +17,7 @@ import (
 func (p *PatroniCluster) Switchover(ctx context.Context) error {
 	return p.operate(ctx, "switchover", func() error {
 		// Patroni refuses until etcd has the standby's state, and reports a slow switchover as a failure.
-		return poll(ctx, "the switchover", func(ctx context.Context) error {
+		return Poll(ctx, "the switchover", func(ctx context.Context) error {
 			if p.standby.call(ctx, http.MethodGet, "/leader", nil) == nil {
 				return nil
 			}
@@ -30,7 +30,7 @@ func (p *PatroniCluster) Switchover(ctx context.Context) error {
 // does not know, unless they are in use again by then.
 func (p *PatroniCluster) RestartPrimary(ctx context.Context) error {
 	return p.operate(ctx, "restart", func() error {
-		return poll(ctx, "the restart", func(ctx context.Context) error { // refused while Patroni has another task
+		return Poll(ctx, "the restart", func(ctx context.Context) error { // refused while Patroni has another task
 			return p.primary.call(ctx, http.MethodPost, "/restart", map[string]string{})
 		})
 	})
@@ -69,7 +69,7 @@ func (p *PatroniCluster) Failover(ctx context.Context, lose func() error) error 
 // Backup takes a base backup of the running primary.
 func (p *PatroniCluster) Backup(ctx context.Context) (backup DataCopy, err error) {
 	err = p.operate(ctx, "backup", func() (err error) {
-		if backup.dir, err = p.host.subdir("backup-" + uniqueName()); err != nil {
+		if backup.dir, err = p.host.subdir("backup-" + UniqueName()); err != nil {
 			return err
 		}
 		return p.host.runAsService(ctx, p.primary.tool("pg_basebackup", "--pgdata", backup.dir, "--checkpoint", "fast",

@@ -101,7 +101,7 @@ func (m *patroniMember) call(ctx context.Context, method, path string, body any)
 }
 
 func (m *patroniMember) awaitPrimary(ctx context.Context) error {
-	return poll(ctx, m.name+" to become the primary", func(ctx context.Context) error {
+	return Poll(ctx, m.name+" to become the primary", func(ctx context.Context) error {
 		return m.call(ctx, http.MethodGet, "/primary", nil)
 	})
 }
@@ -143,7 +143,7 @@ func (m *patroniMember) crash(ctx context.Context, paused int) error {
 			return err
 		}
 	}
-	return poll(ctx, "postgres to end", func(context.Context) error {
+	return Poll(ctx, "postgres to end", func(context.Context) error {
 		if postmaster.runs() {
 			return fmt.Errorf("process %d runs", pid)
 		}

@@ -11,8 +11,8 @@ import (
 // settleWithin is the longest time that a group of servers may take for one step of a failover.
 const settleWithin = 3 * time.Minute
 
-// poll calls check until it returns nil. After settleWithin, it returns the last error.
-func poll(ctx context.Context, what string, check func(context.Context) error) error {
+// Poll calls check until it returns nil. After settleWithin, it returns the last error.
+func Poll(ctx context.Context, what string, check func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleWithin)
 	defer cancel()
 	for {

@@ -1,8 +1,10 @@
 package devstack
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"strconv"
@@ -67,3 +69,21 @@ func tryBind(port int) error {
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+
+// probe sends a request to a local port, and calls read with the first 64 KiB of the answer.
+func probe(ctx context.Context, port int, request string, read func(answer io.Reader) error) (err error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", loopback(port))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, conn.Close()) }()
+	if deadline, ok := ctx.Deadline(); ok {
+		if err := conn.SetDeadline(deadline); err != nil {
+			return err
+		}
+	}
+	if _, err := io.WriteString(conn, request); err != nil {
+		return err
+	}
+	return read(io.LimitReader(conn, 64<<10))
+}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -143,6 +142,28 @@ func startRedis(ctx context.Context, h *host, binary, dir string, clustered bool
 	return redisServer{d, dir}, err
 }
 
+// OwnRedis starts a server for one test, with a configuration file that has the lines. At each start, args returns
+// further arguments. A node of a cluster has a second port for its bus.
+func OwnRedis(t testing.TB, name string, clustered bool, lines []string, args func() []string) *OwnServer {
+	t.Helper()
+	return ownServer(t, "Redis", func(ctx context.Context, h *host, _ *cache) (*daemon, error) {
+		binary, err := exec.LookPath("redis-server")
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		}
+		dir, err := h.subdir(name)
+		if err != nil {
+			return nil, err
+		}
+		file, err := h.write(dir, "redis.conf", strings.Join(lines, "\n")+"\n")
+		if err != nil {
+			return nil, err
+		}
+		s, err := startRedis(ctx, h, binary, dir, clustered, func() []string { return append([]string{file}, args()...) })
+		return s.daemon, err
+	})
+}
+
 // releasedRedis returns the program of a release, and installs it if it is missing.
 func releasedRedis(ctx context.Context, h *host, program, version string) (string, error) {
 	c, err := openCache(h.progress)
@@ -157,35 +178,24 @@ func redisURL(ports []int) string { return "redis://" + loopback(ports[0]) }
 
 // redisReady compares the server's process id, because another Redis may use the port. It uses the inline form of the
 // protocol itself, because a client would log each failed attempt.
-func redisReady(ctx context.Context, ports []int, pid int) (err error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", loopback(ports[0]))
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetDeadline(deadline); err != nil {
-			return err
-		}
-	}
-	if _, err := io.WriteString(conn, "INFO server\r\n"); err != nil {
-		return err
-	}
-	lines := bufio.NewScanner(io.LimitReader(conn, 64<<10))
-	for lines.Scan() && !strings.HasPrefix(lines.Text(), "-") {
-		if id, found := strings.CutPrefix(lines.Text(), "process_id:"); found {
-			if id == strconv.Itoa(pid) {
-				return nil
+func redisReady(ctx context.Context, ports []int, pid int) error {
+	return probe(ctx, ports[0], "INFO server\r\n", func(answer io.Reader) error {
+		lines := bufio.NewScanner(answer)
+		for lines.Scan() && !strings.HasPrefix(lines.Text(), "-") {
+			if id, found := strings.CutPrefix(lines.Text(), "process_id:"); found {
+				if id == strconv.Itoa(pid) {
+					return nil
+				}
+				break
 			}
-			break
 		}
-	}
-	return cmp.Or(lines.Err(), errors.New("another server answers on the port"))
+		return cmp.Or(lines.Err(), errors.New("another server answers on the port"))
+	})
 }
 
-// sharedRedis returns the URL of the server that all tests share. An imitation is not shared, because it lives in the
+// SharedRedis returns the URL of the server that all tests share. An imitation is not shared, because it lives in the
 // process of the test.
-func sharedRedis(t testing.TB) string {
+func SharedRedis(t testing.TB) string {
 	t.Helper()
 	const variable = "LANTERNIST_REDIS_URL"
 	if _, err := exec.LookPath("redis-server"); err != nil && Imitate != nil && givenURL("", variable) == "" {

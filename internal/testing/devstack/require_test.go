@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 	"time"
 )
 
@@ -104,15 +106,16 @@ func TestWithoutRedisServerThereIsAnImitationInTestsOnly(t *testing.T) {
 	if lines := strings.Count(progress.String(), "\n"); lines != 1 || !strings.Contains(progress.String(), "miniredis") {
 		t.Errorf("progress: %s", progress.String())
 	}
-	k := &KeySpace{address: s.Redis(), prefix: "a:"}
-	if err := k.deleteKeys(t.Context()); err != nil {
+	client := redis.NewClient(&redis.Options{Addr: strings.TrimPrefix(s.Redis(), "redis://")})
+	defer client.Close()
+	if err := client.Ping(t.Context()).Err(); err != nil {
 		t.Errorf("use: %v", err)
 	}
 	url := s.Redis()
 	if err := s.StopRedis(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := k.deleteKeys(t.Context()); err == nil {
+	if err := client.Ping(t.Context()).Err(); err == nil {
 		t.Error("a stopped server answers")
 	}
 	if err := s.StartRedis(t.Context()); err != nil || s.Redis() != url {

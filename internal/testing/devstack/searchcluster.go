@@ -24,7 +24,7 @@ type SearchCluster struct {
 func Elasticsearch(t testing.TB) *SearchCluster {
 	t.Helper()
 	base := sharedService(t, request{Service: "elasticsearch"}, "LANTERNIST_ELASTICSEARCH_URL")
-	c := &SearchCluster{base: base, prefix: uniqueName() + "-"}
+	c := &SearchCluster{base: base, prefix: UniqueName() + "-"}
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()

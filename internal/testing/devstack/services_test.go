@@ -19,6 +19,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -169,7 +170,7 @@ func TestFreePortsAreFreeWhileProgramsStart(t *testing.T) {
 func TestRedisKeysAreDeleted(t *testing.T) {
 	var prefix, url string
 	t.Run("use", func(t *testing.T) {
-		r := devstack.Redis(t)
+		r := redisstack.Keys(t)
 		prefix, url = r.Prefix(), r.URL()
 		client := redisClient(t, url)
 		for i := range 3000 {
@@ -178,7 +179,7 @@ func TestRedisKeysAreDeleted(t *testing.T) {
 			}
 		}
 	})
-	keys, err := redisClient(t, devstack.Redis(t).URL()).Keys(t.Context(), prefix+"*").Result()
+	keys, err := redisClient(t, redisstack.Keys(t).URL()).Keys(t.Context(), prefix+"*").Result()
 	if err != nil || len(keys) != 0 {
 		t.Fatalf("%d keys are left, error %v", len(keys), err)
 	}
@@ -356,5 +357,40 @@ func TestPausedServerDoesNotAnswer(t *testing.T) {
 	}
 	if err := client.Ping(t.Context()).Err(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestRedisGroups(t *testing.T) {
+	testplan.Subject(t, "tools")
+	t.Parallel()
+	for name, start := range map[string]func(testing.TB) *redisstack.Group{"sentinel": redisstack.Sentinel, "cluster": redisstack.Cluster} {
+		t.Run(name, func(t *testing.T) {
+			ctx, g := t.Context(), start(t)
+			options := &redis.UniversalOptions{Addrs: g.Addrs()}
+			if name == "sentinel" {
+				options.MasterName = redisstack.MasterName
+			}
+			client := redis.NewUniversalClient(options)
+			defer client.Close()
+			keys := []string{"a", "b", "c"} // one in each shard
+			set := func(value string) (err error) {
+				for _, key := range keys {
+					err = errors.Join(err, client.Set(ctx, key, value, 0).Err())
+				}
+				return err
+			}
+			for round := range 3 {
+				kept := fmt.Sprint("kept ", round)
+				if err := errors.Join(set(kept), g.Failover(ctx, func() error { return set("lost") })); err != nil {
+					t.Fatal(err)
+				}
+				for _, key := range keys {
+					devstack.Eventually(t, time.Minute, func() error { return client.Get(ctx, key).Err() })
+					if got := client.Get(ctx, key).Val(); got != kept {
+						t.Fatalf("%s is %q, want %q", key, got, kept)
+					}
+				}
+			}
+		})
 	}
 }

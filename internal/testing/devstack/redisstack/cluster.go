@@ -1,4 +1,4 @@
-package devstack
+package redisstack
 
 import (
 	"context"
@@ -9,28 +9,31 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 const (
-	redisShards    = 3
-	redisHashSlots = 16384
+	shardCount = 3
+	hashSlots  = 16384
 )
 
-// RedisCluster starts three primaries with one replica each. They end with the test. It needs Redis 7 or newer.
-func RedisCluster(t testing.TB) *RedisGroup {
+// Cluster starts three primaries with one replica each. They end with the test. It needs Redis 7 or newer.
+func Cluster(t testing.TB) *Group {
 	t.Helper()
-	return forTest(t, "Redis Cluster", newRedisCluster)
+	g, err := startCluster(t.Context(), t)
+	if err != nil {
+		t.Fatalf("start Redis Cluster: %v", err)
+	}
+	return g
 }
 
-func newRedisCluster(ctx context.Context, h *host, _ *cache) (*RedisGroup, error) {
-	g := &RedisGroup{}
+func startCluster(ctx context.Context, t testing.TB) (*Group, error) {
+	g := &Group{}
 	g.promote = g.promoteInCluster
-	for i := range redisShards {
-		s, err := newRedisShard(ctx, h, i, true)
-		if err != nil {
-			return nil, err
-		}
-		if err := s.primary.client.ClusterAddSlotsRange(ctx, i*redisHashSlots/redisShards, (i+1)*redisHashSlots/redisShards-1).Err(); err != nil {
+	for i := range shardCount {
+		s := startShard(t, i, true)
+		if err := s.primary.client.ClusterAddSlotsRange(ctx, i*hashSlots/shardCount, (i+1)*hashSlots/shardCount-1).Err(); err != nil {
 			return nil, err
 		}
 		g.shards = append(g.shards, s)
@@ -40,7 +43,7 @@ func newRedisCluster(ctx context.Context, h *host, _ *cache) (*RedisGroup, error
 		g.addrs = append(g.addrs, m.addr())
 		err := m.client.Do(ctx, "CLUSTER", "SET-CONFIG-EPOCH", i+1).Err()
 		for _, other := range members[:i] {
-			err = errors.Join(err, m.client.Do(ctx, "CLUSTER", "MEET", "127.0.0.1", other.fixed[0], other.fixed[1]).Err())
+			err = errors.Join(err, m.client.Do(ctx, "CLUSTER", "MEET", "127.0.0.1", other.ports[0], other.ports[1]).Err())
 		}
 		if err != nil {
 			return nil, fmt.Errorf("join the cluster: %w", err)
@@ -48,7 +51,7 @@ func newRedisCluster(ctx context.Context, h *host, _ *cache) (*RedisGroup, error
 	}
 	g.url = "redis+cluster://" + g.addrs[0] + "?addr=" + strings.Join(g.addrs[1:], "&addr=")
 	for _, s := range g.shards {
-		if err := poll(ctx, "a node to become a replica", s.replicateInCluster); err != nil {
+		if err := devstack.Poll(ctx, "a node to become a replica", s.replicateInCluster); err != nil {
 			return nil, err
 		}
 		if err := s.awaitReplica(ctx); err != nil {
@@ -58,14 +61,14 @@ func newRedisCluster(ctx context.Context, h *host, _ *cache) (*RedisGroup, error
 	return g, g.awaitAgreement(ctx, nil)
 }
 
-func (g *RedisGroup) members() (all []*redisMember) {
+func (g *Group) members() (all []*member) {
 	for _, s := range g.shards {
 		all = append(all, s.primary, s.replica)
 	}
 	return all
 }
 
-func (s *redisShard) replicateInCluster(ctx context.Context) error {
+func (s *shard) replicateInCluster(ctx context.Context) error {
 	id, err := s.primary.client.Do(ctx, "CLUSTER", "MYID").Text()
 	if err != nil {
 		return err
@@ -73,7 +76,7 @@ func (s *redisShard) replicateInCluster(ctx context.Context) error {
 	return s.replica.client.ClusterReplicate(ctx, id).Err()
 }
 
-func (g *RedisGroup) promoteInCluster(ctx context.Context, s *redisShard) error {
+func (g *Group) promoteInCluster(ctx context.Context, s *shard) error {
 	if err := s.primary.client.Do(ctx, "CLUSTER", "FAILOVER", "TAKEOVER").Err(); err != nil {
 		return fmt.Errorf("promote the replica: %w", err)
 	}
@@ -81,8 +84,8 @@ func (g *RedisGroup) promoteInCluster(ctx context.Context, s *redisShard) error 
 }
 
 // awaitAgreement blocks until every node, except one that is down, serves requests and knows all primaries.
-func (g *RedisGroup) awaitAgreement(ctx context.Context, down *redisMember) error {
-	return poll(ctx, "the nodes of Redis to agree", func(ctx context.Context) error {
+func (g *Group) awaitAgreement(ctx context.Context, down *member) error {
+	return devstack.Poll(ctx, "the nodes of Redis to agree", func(ctx context.Context) error {
 		for _, m := range g.members() {
 			if m == down {
 				continue

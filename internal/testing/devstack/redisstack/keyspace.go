@@ -1,4 +1,6 @@
-package devstack
+// Package redisstack gives tests their own keys on the shared Redis, or their own Redis with replicas. It is separate
+// from package devstack, so that other tests do not link the client of Redis.
+package redisstack
 
 import (
 	"context"
@@ -8,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // KeySpace is the part of a Redis server that belongs to one test.
@@ -15,12 +19,12 @@ type KeySpace struct {
 	address, prefix string
 }
 
-// Redis returns the shared server and a prefix for the test's keys. When the test ends, the keys that begin
+// Keys returns the shared server and a prefix for the test's keys. When the test ends, the keys that begin
 // with the prefix are deleted.
-func Redis(t testing.TB) *KeySpace {
+func Keys(t testing.TB) *KeySpace {
 	t.Helper()
-	address := sharedRedis(t)
-	k := &KeySpace{address: address, prefix: uniqueName() + ":"}
+	address := devstack.SharedRedis(t)
+	k := &KeySpace{address: address, prefix: devstack.UniqueName() + ":"}
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
