@@ -5,9 +5,10 @@ FUZZTIME ?= 30s
 FUZZFLAGS ?=
 
 # Everything is built with the flags of a release, so that all targets and all clones share Go's build cache. Only the
-# race detector needs cgo. The linter has the checks of vet.
+# race detector needs cgo. The linter has the checks of vet. Package gobuild explains the file of flags.
+RELEASE_FLAGS := $(shell cat internal/base/gobuild/flags)
 export CGO_ENABLED := 0
-export GOFLAGS     := $(sort $(shell $(GO) env GOFLAGS) -trimpath -vet=off)
+export GOFLAGS     := $(strip $(RELEASE_FLAGS) -vet=off $(subst $(RELEASE_FLAGS) -vet=off,,$(shell $(GO) env GOFLAGS)))
 
 E2E_BINARY := $(abspath build/e2e/lanternist)
 ENGINES    := $(abspath build/engines)
@@ -31,13 +32,18 @@ RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf
 MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
 MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
 
-.PHONY: help build test test-full coverage programs e2e-binary examples short race race-core vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
+.PHONY: help build build-cost test test-full coverage programs e2e-binary examples short race race-core vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build: ## build the binary
-	$(GO) build -o lanternist ./cmd/lanternist
+build: ## build the program
+	@echo "Building Lanternist. The first build takes a few minutes."
+	@$(GO) build -ldflags=-w -o lanternist ./cmd/lanternist
+	@echo "The program is $(abspath lanternist)"
+
+build-cost: ## the CPU time of make build with an empty build cache
+	@cache=$$(mktemp -d) && trap 'rm -rf "$$cache"' EXIT && GOCACHE=$$cache bash -c 'time $(MAKE) --no-print-directory build'
 
 test: programs e2e-binary ## the core, or a SUBJECT of .ci/subjects; ONLY names packages, RUN tests; takes SEED and SIZE=full
 	@$(TESTRUN) $(if $(value RUN),-run '$(value RUN)') $(SUBJECT:%='%') $(ONLY)
@@ -113,11 +119,11 @@ idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES=
 relevance: ## the quality of each engine's ranking on the judged data set or catalogue in the folder DATA; FLAGS=-h lists more
 	$(GO) run ./internal/tools/relevance -data '$(DATA)' $(FLAGS)
 
-demo: ## the demo: real services, live traffic
-	$(GO) run ./cmd/lanternist demo
+demo: build ## build the program and run its demo: a shop with live traffic, on real services
+	@./lanternist demo
 
-verify: ## the demo that checks itself and exits
-	$(GO) run ./cmd/lanternist demo --once
+verify: build ## the demo that checks itself and exits
+	@./lanternist demo --once
 
 release: ## programs, images, chart, clients and checksums in build/release; takes PLATFORMS=linux/amd64 and CLIENTS=false
 	$(GO) run ./internal/tools/release $(if $(PLATFORMS),-targets '$(PLATFORMS)') $(if $(CLIENTS),-clients=$(CLIENTS))

@@ -3,11 +3,21 @@ package gobuild
 
 import (
 	"context"
+	_ "embed"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 )
+
+// releaseFlags is GOFLAGS for releases, and for all targets of the Makefile. The flags make the compiler faster:
+//
+//   - -dwarf=false omits the information for debuggers, which the linker would drop. Stack traces and profiles stay whole.
+//   - -d=gcstart=512 lets the compiler use 512 MiB before it collects garbage.
+//   - -l turns off inlining in esapi, which halves the time of the largest package. It only assembles HTTP requests.
+//
+//go:embed flags
+var releaseFlags string
 
 // Command returns the command that builds a package into a file. It turns cgo off, unless a flag asks for the race
 // detector, which needs it. With cgo, the mirror's cache would be in other memory than in a release.
@@ -21,9 +31,10 @@ func Command(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
 	return cmd
 }
 
-// Release is Command with the flags of a release, which flags can override. It ignores GOFLAGS and never uses cgo.
+// Release is Command with the flags of a release, which flags can override. It ignores the caller's GOFLAGS and never
+// uses cgo.
 func Release(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
-	cmd := Command(ctx, pkg, file, slices.Concat([]string{"-trimpath", "-ldflags=-s -w"}, flags)...)
-	cmd.Env = append(cmd.Env, "GOFLAGS=", "CGO_ENABLED=0")
+	cmd := Command(ctx, pkg, file, slices.Concat([]string{"-ldflags=-s -w"}, flags)...)
+	cmd.Env = append(cmd.Env, "GOFLAGS="+releaseFlags, "CGO_ENABLED=0")
 	return cmd
 }
