@@ -82,12 +82,12 @@ func findDefects(u *user) {
 	u.loadAxe()
 	u.read(`window.spoiled = document.querySelector("main").appendChild(document.createElement("p"));
 		Object.assign(spoiled, { className: "injected", textContent: "NaN documents" });
-		Object.assign(spoiled.style, { width: "200vw", color: "light-dark(#ddd, #333)" });
+		Object.assign(spoiled.style, { width: "200vw", color: "light-dark(#ddd, #333)", stroke: "orange" });
 		console.warn("spoiled")`)
 	found := u.read(defects).(string) + strings.Join(u.browser.console, "")
 	u.read("spoiled.remove()")
 	u.browser.console = nil
-	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled"} {
+	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled", "amber"} {
 		if !strings.Contains(found, want) {
 			u.Errorf("%q is not reported: %s", want, found)
 		}

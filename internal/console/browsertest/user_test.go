@@ -169,7 +169,19 @@ const defects = painted + `.then(() => axe.run({ resultTypes: ["violations"], pr
 	document.documentElement.scrollWidth > document.documentElement.clientWidth && "the page scrolls sideways",
 	document.querySelector(".injected") && "text was interpreted as markup",
 	document.body.innerText.match(/.*\b(undefined|NaN|Invalid Date|object Object)\b.*/)?.[0],
+	...(location.pathname.endsWith("/ui/") ? ` + conventions + ` : []),
 ].filter(Boolean).join("\n"))`
+
+// conventions is a script that lists where a screen of the console breaks a rule that holds for all of them.
+const conventions = `[
+	[...document.querySelectorAll("body *:not(.warn, .warn *)")].find((e) => {
+		const { color, backgroundColor, borderTopColor, stroke } = getComputedStyle(e);
+		return [color, backgroundColor, borderTopColor, stroke].some((value) => {
+			const [r, g, b] = (value.match(/[\d.]+/g) ?? []).map((n) => n * (value.startsWith("color(") ? 255 : 1));
+			return r - b > 24 && g - b > 0.4 * (r - b) && g < r;
+		});
+	})?.cloneNode().outerHTML.concat(" is amber, but no warning"),
+]`
 
 // inspect checks the page in both sizes and colour schemes.
 func (u *user) inspect(name string) {

@@ -32,10 +32,21 @@ function refusalProblem({ projector, refused: { generation, missing, reason, hin
 }
 
 /** @returns {Generator<Problem>} causes before their consequences */
-export function* problemsOf({ source, disks, load, sinks, projectors, journal, jobs, recoveries, dead_letters: letters }) {
+export function* problemsOf({
+  source,
+  disks,
+  load,
+  sinks,
+  projectors,
+  journal,
+  jobs,
+  recoveries,
+  dead_letters: letters,
+}) {
   const check = cli("check");
   const { outage } = source;
-  if (outage) yield { what: "Postgres is not read", since: outage.since, why: outage.what.join("; "), hint: outage.next };
+  if (outage)
+    yield { what: "Postgres is not read", since: outage.since, why: outage.what.join("; "), hint: outage.next };
   else if (!source.connected) yield { what: "Postgres is not connected", since: source.heard, command: check };
   for (const { began, what } of recoveries?.filter((r) => r.state === "running") ?? [])
     yield { tone: "warn", what: "The tables are read again after a gap", since: began, why: what.join("; ") };

@@ -6,7 +6,9 @@ import { Badge, Card, Table } from "./layout.js";
 const tones = { running: "busy", done: "good", superseded: "plain" };
 
 const progress = (r) =>
-  r.ended ? `took ${duration(secondsBetween(r.began, r.ended))}` : `${r.tables_done} of ${count(r.tables_total, "table")}`;
+  r.ended
+    ? `took ${duration(secondsBetween(r.began, r.ended))}`
+    : `${r.tables_done} of ${count(r.tables_total, "table")}`;
 
 function found({ compared, differences, repeated }) {
   let text = count(differences, "difference");
@@ -20,7 +22,10 @@ const columns = [
   { title: "State", cell: (r) => html`<${Badge} tone=${tones[r.state]}>${r.state}<//>` },
   { title: "Progress", cell: progress },
   { title: "Found", cell: found },
-  { title: "Tables", cell: (r) => clip(r.tables.map((t) => `${tableName(t.table)} ${number(t.changes)}`).join(", "), 120) },
+  {
+    title: "Tables",
+    cell: (r) => clip(r.tables.map((t) => `${tableName(t.table)} ${number(t.changes)}`).join(", "), 120),
+  },
 ];
 
 export const Recoveries = ({ of }) =>

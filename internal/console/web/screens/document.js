@@ -30,7 +30,9 @@ export function Document({ args: [name, id], params, views, status }) {
   const view = views.find((v) => v.name === name);
   const at = (route, values) => documentURL(name, id, route, values);
   const inspects = useScopes()("inspect");
-  const lead = view?.as_of ? "This view shows an earlier moment, whose rows are not kept." : "Its rows need the scope inspect.";
+  const lead = view?.as_of
+    ? "This view shows an earlier moment, whose rows are not kept."
+    : "Its rows need the scope inspect.";
   return html`
     <${view?.as_of || !inspects ? Alone : Current} ...${{ name, id, at, lead, paused }} moment=${params.get("at")} personal=${view?.personal} />
     <${Commands} of=${[cli("history", name, id), curl(at("", { as_of: params.get("at") })), curl(at("/sources"))]} />`;

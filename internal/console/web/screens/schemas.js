@@ -140,7 +140,7 @@ function Versions({ name, about, versions, params }) {
   const change = (field) => {
     if (!was.fields.has(field)) return html`<${Badge} tone="good">added<//>`;
     if (!is.fields.has(field)) return html`<${Badge} tone="bad">removed<//>`;
-    return was.fields.get(field) !== is.fields.get(field) && html`<${Badge} tone="warn">changed<//>`;
+    return was.fields.get(field) !== is.fields.get(field) && html`<${Badge} tone="busy">changed<//>`;
   };
   const side = ({ label, fields }) => ({ title: label, cell: (field) => fields.get(field) });
   const columns = [
