@@ -15,7 +15,7 @@ func TestConsole(t *testing.T) {
 	visit(t, "", []screenTask{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles},
-		{"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
+		{"events", followEvents}, {"events from a time", startAtTime}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
 		{"pipeline", findOutage},
@@ -42,6 +42,7 @@ func visit(t *testing.T, source string, screens []screenTask) {
 	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, source, furnitureTable+";"+articlesTable,
 		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView})
 	browser := startChromium(t, program)
+	must(t, browser.call("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Kolkata"}, nil))
 	for _, screen := range screens {
 		t.Run(screen.name, func(t *testing.T) {
 			u := &user{t, d, browser}
@@ -81,13 +82,13 @@ func findDefects(u *user) {
 	u.open("nowhere", "Not found")
 	u.loadAxe()
 	u.read(`window.spoiled = document.querySelector("main").appendChild(document.createElement("p"));
-		Object.assign(spoiled, { className: "injected", textContent: "NaN documents" });
+		Object.assign(spoiled, { className: "injected", textContent: "NaN documents at 03:00:00" });
 		Object.assign(spoiled.style, { width: "200vw", color: "light-dark(#ddd, #333)", stroke: "orange" });
 		console.warn("spoiled")`)
 	found := u.read(defects).(string) + strings.Join(u.browser.console, "")
 	u.read("spoiled.remove()")
 	u.browser.console = nil
-	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled", "amber"} {
+	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled", "amber", "no zone"} {
 		if !strings.Contains(found, want) {
 			u.Errorf("%q is not reported: %s", want, found)
 		}

@@ -3,6 +3,8 @@ package browsertest
 import (
 	"fmt"
 	"net/http"
+	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -182,6 +184,43 @@ func followEvents(u *user) {
 	u.activate("Show personal data")
 	u.see(".value", markup)
 	u.inspect("chain")
+	quiet := u.read(`Promise.all([import("./lib/preact-htm.min.js"), import("./parts/timeline.js")]).then(([{ h, render }, { Timeline }]) => {
+		const list = document.createElement("div");
+		render(h(Timeline, { entries: [0, 300e3, 0], keyOf: String, timeOf: Number }, () => ""), list);
+		return list.textContent.match(/· [^\d]*\d+ min \D*/g).join("");
+	})`)
+	if want := "· 5 min later· 5 min earlier"; quiet != want {
+		u.Errorf("quiet times read %q, want %q", quiet, want)
+	}
+}
+
+// startAtTime pages through the events that follow a time. The browser's zone is that of India.
+func startAtTime(u *user) {
+	u.commit(`UPDATE orders SET note = 'before' WHERE id = 139`)
+	from := time.Now().In(time.FixedZone("", 330*60)).Format("2006-01-02 15:04:05.000000")
+	u.commit(`DO $$ BEGIN FOR n IN 140..191 LOOP UPDATE orders SET note = 'after' WHERE id = n; END LOOP; END $$`)
+	u.open("events?type=orders.updated", "Events")
+	u.fill("From time", from)
+	u.press("Enter")
+	u.see("code", "--from "+strings.Replace(from, " ", "T", 1)+"+05:30")
+	u.see("h2", "Oldest first")
+	u.see("tbody tr:first-child", "orders/140", "UTC+05:30")
+	u.see("tbody tr:last-child", "orders/189")
+	u.activate("Next page")
+	u.see("tbody tr:first-child", "orders/190")
+	u.see("tbody tr:last-child", "orders/191")
+	for typed, want := range map[string]string{
+		"3:15": "T03:15:00+05:30", "03:15:07 UTC": "T03:15:07Z", "2026-01-31": "2026-01-31T00:00:00+05:30",
+		"2026-01-31 03:15:07 UTC-05:00": "2026-01-31T03:15:07-05:00", "0/16B3748": "0/16B3748",
+	} {
+		if got := u.read(`import("./format.js").then((f) => f.moment(` + asJSON(typed) + `))`).(string); !strings.HasSuffix(got, want) {
+			u.Errorf("%q is sent as %q, want %q", typed, got, want)
+		}
+	}
+	u.fill("From time", "last night")
+	u.press("Enter")
+	u.see("[role=alert]", "a time such as")
+	u.expectRefusal(http.StatusUnprocessableEntity)
 }
 
 func compareSchemas(u *user) {

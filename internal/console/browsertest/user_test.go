@@ -181,6 +181,7 @@ const conventions = `[
 			return r - b > 24 && g - b > 0.4 * (r - b) && g < r;
 		});
 	})?.cloneNode().outerHTML.concat(" is amber, but no warning"),
+	document.body.innerText.match(/.*(?<![T\d])\d\d:\d\d:\d\d(?! UTC).*/)?.[0].concat(" has no zone"),
 ]`
 
 // inspect checks the page in both sizes and colour schemes.

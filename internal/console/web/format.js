@@ -29,10 +29,28 @@ export function ago(time) {
   return seconds < 2 ? "just now" : `${duration(Math.round(seconds))} ago`;
 }
 
-/** Returns a local time, with its date unless that is today. The Swedish locale has the form of ISO 8601. */
+/** Returns the browser's offset from UTC at a date, such as "+01:00", or "" if it has none. */
+function offsetAt(date) {
+  const minutes = date.getTimezoneOffset();
+  return minutes ? (minutes < 0 ? "+" : "-") + new Date(Math.abs(minutes) * 60e3).toISOString().slice(11, 16) : "";
+}
+
+const today = () => new Date().toLocaleDateString("sv"); // the Swedish locale has the form of ISO 8601
+
+/** Returns a local time with its zone, and with its date unless that is today. */
 export function clock(time) {
   const date = new Date(time);
-  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString("sv") : date.toLocaleString("sv");
+  return `${date.toLocaleString("sv").replace(`${today()} `, "")} UTC${offsetAt(date)}`;
+}
+
+const typedTime = /^(\d{4}-\d\d-\d\d)?[ T]?(?:(\d\d?):(\d\d)(:[\d.]+)?)? ?(Z|UTC)?([+-]\d\d:\d\d)?$/;
+
+/** Completes a time such as "3:15", or one that clock has returned, to the form of the API. Other text stays as it is. */
+export function moment(text) {
+  const [, day, hour, minute = "00", second = ":00", utc, offset] = text.trim().match(typedTime) ?? [];
+  if (!day && !hour) return text.trim();
+  const local = `${day ?? today()}T${(hour ?? "").padStart(2, "0")}:${minute}${second}`;
+  return local + (offset || (!utc && offsetAt(new Date(local))) || "Z");
 }
 
 /** Reports whether a JSON value is an object or a list. */

@@ -2,7 +2,7 @@ import { html, useEffect, useRef, useState } from "../lib/preact-htm.min.js";
 import { clock } from "../format.js";
 import { Card } from "./layout.js";
 
-const height = 120;
+const height = 134;
 const shortestSpan = 60; // seconds
 
 /** One member of the rates over time. The heading has the latest value, or the one under the pointer. */
@@ -33,6 +33,14 @@ export function Chart({ title, rates, member, format, least }) {
     <//>`;
 }
 
+/** The label of a time on the axis. The first one has the zone in a second line. */
+function tick(seconds, i) {
+  const [time, zone] = clock(seconds * 1000)
+    .split(" ")
+    .slice(-2);
+  return i ? time : `${time}\n${zone}`;
+}
+
 /** The colours are read from the element's style at each drawing, so that they follow the colour scheme. */
 function optionsFor(element, format, least, point) {
   const colour = (property) => () => getComputedStyle(element)[property];
@@ -51,10 +59,10 @@ function optionsFor(element, format, least, point) {
     axes: [
       {
         ...axis,
-        size: 20,
+        size: 34,
         space: 80,
         grid: { show: false },
-        values: (_, times) => times.map((t) => clock(t * 1000).slice(-8)),
+        values: (_, times) => times.map(tick),
       },
       {
         ...axis,

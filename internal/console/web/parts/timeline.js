@@ -1,15 +1,16 @@
 import { html } from "../lib/preact-htm.min.js";
 import { clock, duration, secondsBetween } from "../format.js";
 
-const longGap = 60; // seconds
+const longQuiet = 60; // seconds
 
 /** Entries at equal distances. A long time between two of them is one line of text. The child renders an entry. */
 export function Timeline({ entries, keyOf, timeOf = (entry) => entry.time, children }) {
   const item = (entry, i) => {
-    const gap = i && Math.abs(secondsBetween(timeOf(entries[i - 1]), timeOf(entry)));
+    const seconds = i && secondsBetween(timeOf(entries[i - 1]), timeOf(entry));
+    const distance = ` · ${duration(Math.abs(seconds))} ${seconds > 0 ? "later" : "earlier"}`;
     return html`
       <li key=${keyOf(entry)}>
-        <p class="muted"><time>${clock(timeOf(entry))}</time>${gap >= longGap && ` · gap of ${duration(gap)}`}</p>
+        <p class="muted"><time>${clock(timeOf(entry))}</time>${Math.abs(seconds) >= longQuiet && distance}</p>
         ${children(entry)}
       </li>`;
   };

@@ -1,6 +1,6 @@
 import { html, useContext, useEffect, useRef, useState } from "../lib/preact-htm.min.js";
 import { query } from "../api.js";
-import { clip, clock, plain } from "../format.js";
+import { clip, clock, moment, plain } from "../format.js";
 import { Live, useStream } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
@@ -21,20 +21,22 @@ const columns = [
   { title: "Correlation", cell: (e) => e.correlation_id && clip(e.correlation_id, 24) },
 ];
 
-/** The newest events, as they happen. */
+/** The newest events as they happen, or the events from a time on. */
 export function Events({ params, status }) {
-  const filter = Object.fromEntries(["type", "table", "key"].map((name) => [name, params.get(name)]));
+  const filter = Object.fromEntries(["type", "table", "key", "from"].map((name) => [name, params.get(name)]));
   const flags = Object.entries(filter).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   return html`
     <${Page} title="Events" lead="Row changes and declared events. Open one to see its causes and effects.">
-      <form class="row form" onSubmit=${submit((values) => go(["events"], values))}>
+      <form class="row form" onSubmit=${submit((values) => go(["events"], { ...values, from: moment(values.from) }))}>
+        <${Field} label="From time" name="from" initial=${filter.from} placeholder="03:15 or 2026-01-31 03:15" />
         <${Field} label="Type" name="type" initial=${filter.type} placeholder="order.*" />
         <${Field} label="Table" name="table" initial=${filter.table} placeholder="public.orders" />
         <${Field} label="Key" name="key" initial=${filter.key} />
         <${Field} label="Content" name="text" initial=${params.get("text")} />
         <button class="primary">Filter</button>
       </form>
-      <${Feed} key=${params.toString()} filter=${filter} text=${params.get("text")} journal=${status.journal} />
+      <${Feed} key=${params.toString()} filter=${filter} text=${params.get("text")} after=${params.get("after")}
+        journal=${status.journal} />
       <${Commands} of=${[cli("events", "tail", ...flags), curl(`/v1/events/stream${query(filter)}`, "-N")]} />
     <//>`;
 }
@@ -47,22 +49,28 @@ function recently(journal, batches) {
   return from < 0n || from > head ? head : from;
 }
 
-function Feed({ filter, text, journal }) {
+/** With filter.from, it keeps the first events and then closes the stream. after is the offset that ends the last page. */
+function Feed({ filter, text, after, journal }) {
   const [events, setEvents] = useState([]);
+  const full = Boolean(filter.from) && events.length === eventsShown;
   const [held, setHeld] = useState(false);
   const received = useRef([]);
   const list = useRef();
   const open = () => {
     received.current = [];
-    return `/v1/events/stream${query({ ...filter, from: recently(journal, query(filter) || text ? 5000n : 50n) })}`;
+    const from = after || filter.from || recently(journal, query(filter) || text ? 5000n : 50n);
+    return `/v1/events/stream${query({ ...filter, from })}`;
   };
-  const error = useStream(useContext(Live), open, (event) => {
+  const error = useStream(useContext(Live) && !full, open, (event) => {
     if (text && !JSON.stringify(event).toLowerCase().includes(text.toLowerCase())) return;
-    received.current = [event, ...received.current.slice(0, eventsShown - 1)];
+    received.current = (filter.from ? [...received.current, event] : [event, ...received.current]).slice(
+      0,
+      eventsShown,
+    );
   });
   useEffect(() => {
     const timer = setInterval(() => {
-      const inUse = Boolean(list.current.querySelector("tbody:hover, tbody:focus-within"));
+      const inUse = !filter.from && Boolean(list.current.querySelector("tbody:hover, tbody:focus-within"));
       setHeld(inUse);
       if (!inUse && received.current.length) setEvents(received.current);
     }, 500);
@@ -70,9 +78,11 @@ function Feed({ filter, text, journal }) {
   }, []);
   return html`
     <${Failure} error=${error} />
-    <${Card} title="Newest first" aside=${held ? "held while you are in the list" : `up to ${eventsShown} recent events`}>
+    <${Card} title=${filter.from ? "Oldest first" : "Newest first"}
+      aside=${held ? "held while you are in the list" : `up to ${eventsShown} events`}>
       <div ref=${list}>
         <${Table} columns=${columns} rows=${events} keyOf=${(e) => e.offset} empty="Waiting for an event that matches…" />
       </div>
+      ${full && html`<a class="button" href=${link(["events"], { ...filter, text, after: events.at(-1).offset })}>Next page</a>`}
     <//>`;
 }
