@@ -84,11 +84,13 @@ func findDefects(u *user) {
 	u.read(`window.spoiled = document.querySelector("main").appendChild(document.createElement("p"));
 		Object.assign(spoiled, { className: "injected", textContent: "NaN documents at 03:00:00" });
 		Object.assign(spoiled.style, { width: "200vw", color: "light-dark(#ddd, #333)", stroke: "orange" });
+		spoiled.appendChild(Object.assign(document.createElement("span"), { className: "command" }))
+			.appendChild(document.createElement("code")).append("lanternist verify orders --full --repair");
 		console.warn("spoiled")`)
 	found := u.read(defects).(string) + strings.Join(u.browser.console, "")
 	u.read("spoiled.remove()")
 	u.browser.console = nil
-	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled", "amber", "no zone"} {
+	for _, want := range []string{"color-contrast", "sideways", "markup", "NaN", "spoiled", "amber", "no zone", "may write"} {
 		if !strings.Contains(found, want) {
 			u.Errorf("%q is not reported: %s", want, found)
 		}
@@ -134,6 +136,13 @@ func hideScreens(u *user) {
 	u.open("letters", "Not permitted")
 	signInWith("worker-key", "Not permitted")
 	wantMenu("")
+	signInWith("operator-key", "Views")
+	u.activate("labels")
+	u.see("pre", "view: labels")
+	u.miss("Roll back")
+	u.activate("Rebuild")
+	u.confirm("Rebuild labels?", "Rebuild")
+	u.see("button", "Roll back")
 	signInWith("reader-key", "Views")
 	wantMenu("Views,Search")
 	u.miss("Rebuild")

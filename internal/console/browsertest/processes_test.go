@@ -41,6 +41,7 @@ func resumeInstance(u *user) {
 	u.activate("4")
 	u.see(".timeline", markup)
 	u.see(".notice", "not settled yet")
+	u.miss(">Undo<")
 	u.inspect("instance")
 	u.activate("Resume")
 	u.fill("Why", "the charge is settled now")
@@ -51,6 +52,7 @@ func resumeInstance(u *user) {
 
 	u.open("processes/place_order/11", "place_order / 11")
 	u.see("dd", "shipment.created")
+	u.miss(">Resume<")
 	u.activate("Skip")
 	u.fill("Why", "the customer collects it")
 	u.confirm("Skip", "Skip")

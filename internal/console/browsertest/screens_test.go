@@ -76,6 +76,7 @@ func verifyView(u *user) {
 	u.open("views", "Views")
 	u.activate("product_page")
 	u.see("pre", "view: product_page")
+	u.miss("Roll back")
 	for _, step := range [][2]string{
 		{"Rebuild", "The new generation is live"}, {"Roll back", "The previous generation is live"}, {"Verify", "60 compared, 0 different"},
 	} {

@@ -182,6 +182,9 @@ const conventions = `[
 		});
 	})?.cloneNode().outerHTML.concat(" is amber, but no warning"),
 	document.body.innerText.match(/.*(?<![T\d])\d\d:\d\d:\d\d(?! UTC).*/)?.[0].concat(" has no zone"),
+	[...document.querySelectorAll("main .command code")].map((e) => e.textContent).find((command) =>
+		!/^(jq .*)?curl (?!.* -X )|^lanternist (status|check|history|events|\w+ (list|show)|verify \w+ --full$|rebuild --list|apply --dry-run)/
+			.test(command))?.concat(" may write"),
 ]`
 
 // inspect checks the page in both sizes and colour schemes.

@@ -29,6 +29,7 @@ export function Copy({ text, label = "Copy" }) {
 
 export const Command = ({ text }) => html`<div class="command"><code>${text}</code><${Copy} text=${text} /></div>`;
 
+/** The commands must only read. One that writes belongs into the dialog that confirms its action. */
 export function Commands({ of }) {
   return html`
     <section class="terminal">

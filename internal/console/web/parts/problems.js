@@ -7,7 +7,7 @@ import { Message } from "./layout.js";
 
 /**
  * @typedef {{what: string, since?: string, why?: string, hint?: string, command?: string, open?: string[],
- *   tone?: string}} Problem
+ *   tone?: string}} Problem Its command must only read.
  */
 
 /** @returns {Problem[]} the problems and warnings of a projector */
@@ -21,7 +21,7 @@ export function projectorProblems(p) {
     problem.hint ??= "It continues by itself when the cause is corrected. To test the connections:";
   if (p.error && !p.hint && !p.paused) problem.command = cli("check");
   if (p.paused && p.view) problem.open = ["Review the table", link(["schemas"])];
-  if (p.pending) problem.command = cli("rebuild", p.view);
+  if (p.pending) problem.command = cli("rebuild", "--list", p.view);
   return [problem, ...warnings];
 }
 
@@ -81,7 +81,8 @@ export function* processProblems({ processes = [], blocked = [], pauses = [] } =
     yield { what: `${service} has ${count(calls, "blocked call")}`, why: error, command: cli("check") };
   for (const { kind, name, since, reason } of pauses) {
     const command = cli("processes", "continue", ...(kind === "service" ? ["--service"] : []), name);
-    yield { tone: "warn", what: `The calls of ${kind} ${name} are paused`, since, why: reason, command };
+    const hint = `To end the pause: \`${command}\``;
+    yield { tone: "warn", what: `The calls of ${kind} ${name} are paused`, since, why: reason, hint };
   }
   for (const { name, stuck } of processes.filter((process) => process.stuck)) {
     const open = ["Review", link(["processes", name], { status: "stuck" })];

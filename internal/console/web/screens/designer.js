@@ -92,7 +92,7 @@ function Editor({ tables, sections, edition, editable, notes, views, initial }) 
       </div>
       <${Preview} result=${preview} shape=${shape} choose=${setID} />
     </div>
-    <${Commands} of=${[`jq -Rs '{yaml: .}' view.yaml | ${curl("/v1/preview", "--json", "@-")}`, cli("apply", "--wait")]} />`;
+    <${Commands} of=${[`jq -Rs '{yaml: .}' view.yaml | ${curl("/v1/preview", "--json", "@-")}`, cli("apply", "--dry-run")]} />`;
 }
 
 function usePreview(yaml, id) {

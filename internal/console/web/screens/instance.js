@@ -30,6 +30,14 @@ export function InstanceStatus({ of: { status, overdue } }) {
   return html`<${Badge} tone=${overdue ? "bad" : statuses[status]}>${overdue ? "overdue" : status}<//>`;
 }
 
+/** Returns the actions that fit an instance. */
+function verbsFor({ status, history }) {
+  if (!["running", "undoing", "stuck"].includes(status)) return [];
+  const undoing = history.some((event) => event.type === "process.moved" && event.data.failure);
+  const unfit = { Resume: status === "running", Undo: undoing };
+  return Object.keys(effects).filter((verb) => !unfit[verb]);
+}
+
 async function intervene(verb, { process: name, key, state, status, waits }) {
   const step = verb === "Skip" ? [waits.calls[0]?.step ?? (status === "running" ? state : "")] : [];
   const word = verb.toLowerCase();
@@ -59,8 +67,7 @@ export function Instance({ args: [name, key] }) {
   });
   const action = useAction();
   const button = (verb) =>
-    html`<button onClick=${() => action.run(() => intervene(verb, instance.data))}>${verb}</button>`;
-  const open = ["running", "undoing", "stuck"].includes(instance.data?.status);
+    html`<button key=${verb} onClick=${() => action.run(() => intervene(verb, instance.data))}>${verb}</button>`;
   const entry = ({ id, type, summary }) => html`<a href=${link(["events", id])}>${type}</a><p>${summary}</p>`;
   const content = (data) => html`
     <${Waits} instance=${data} />
@@ -69,7 +76,7 @@ export function Instance({ args: [name, key] }) {
       <${Card} title="History" class="steps"><${Timeline} entries=${data.history} keyOf=${(e) => e.version}>${entry}<//><//>
     </div>`;
   return html`
-    <${Page} title="${name} / ${key}" actions=${open && Object.keys(effects).map(button)}>
+    <${Page} title="${name} / ${key}" actions=${instance.data && verbsFor(instance.data).map(button)}>
       <${Outcome} of=${action} />
       <${Loaded} from=${instance}>${content}<//>
       <${Commands} of=${[cli("processes", "show", name, key), curl(at)]} />

@@ -53,7 +53,7 @@ export function Letters({ params, status }) {
       <${Outcome} of=${action} />
       <${Jobs} jobs=${status.jobs.filter((job) => job.unit === "letters")} />
       <${Loaded} from=${groups}>${list}<//>
-      <${Commands} of=${[cli("deadletters", "redrive", ...(flags.length ? flags : ["--all"])), curl(at)]} />
+      <${Commands} of=${[cli("deadletters", "list", ...flags), curl(at)]} />
     <//>`;
 }
 

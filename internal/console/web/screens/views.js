@@ -5,7 +5,7 @@ import { useAction, useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { Badge, Card, Choices, Empty, Facts, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
+import { Badge, Card, Choices, Empty, Facts, Failure, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
 import { letterProblem, Problems, projectorProblems } from "../parts/problems.js";
 import { Jobs, lag, State } from "../parts/progress.js";
 
@@ -65,8 +65,16 @@ function View({ view, view: { name }, status = noStatus }) {
   const action = useAction();
   const has = useScopes();
   const reads = has(`read:${name}`);
-  const permitted = operations.filter(({ route }) => has("operate") && (route !== "verify" || reads));
   const projectors = status.projectors.filter((p) => p.view === name);
+  const generations = path`/v1/views/${name}/generations`;
+  const listed = useResource(status === noStatus && has("operate") && generations, {
+    version: action.message ?? "",
+    every: 200,
+  });
+  const sinks = listed.data ? Object.values(listed.data.sinks) : projectors.map((p) => p.generations ?? []);
+  const hasOlder = sinks.length > 0 && sinks.every((held) => held.some((g) => !g.live && !g.refusal));
+  const possible = { verify: reads, rebuild: true, rollback: hasOlder };
+  const permitted = operations.filter(({ route }) => has("operate") && possible[route]);
   const button = (operation) =>
     html`<button onClick=${() => action.run(() => operate(operation, name))}>${operation.verb}</button>`;
   const design = has("monitor") && has("inspect") && html`<a href=${link(["designer", name])}>Open in the designer</a>`;
@@ -77,6 +85,7 @@ function View({ view, view: { name }, status = noStatus }) {
     ${(!p.parked || p.lag_seconds >= 1) && lag(p)}<${State} of=${p} />`;
   return html`
     <${Problems} of=${[...projectors.flatMap(projectorProblems), ...letters.map(letterProblem)]} />
+    <${Failure} error=${listed.error} />
     <${Outcome} of=${action} />
     <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
     <div class="columns two">
@@ -98,7 +107,7 @@ function View({ view, view: { name }, status = noStatus }) {
       </div>
       <${Card} title="Definition" aside=${edit}><${Listing} text=${view.yaml} /><//>
     </div>
-    <${Commands} of=${[cli("verify", name, "--full", "--repair"), curl(path`/v1/views/${name}/generations`)]} />`;
+    <${Commands} of=${[cli("verify", name, "--full"), curl(generations)]} />`;
 }
 
 /** The numbers of documents and dead letters. Only a search can count documents. */
