@@ -41,6 +41,10 @@ func resumeInstance(u *user) {
 	u.activate("4")
 	u.see(".timeline", markup)
 	u.see(".notice", "not settled yet")
+	u.see(".graph .bad", "shipfailed", "chargeundo failed", "undostuck")
+	u.await(`!document.querySelector(".graph .good")`)
+	u.see(".steps .bad .badge", "failed", "refused", "stuck")
+	u.await(`/undo of charge.*refused.*process.called.*process.refused/.test(document.querySelector(".steps .bad:has(strong)").textContent)`)
 	u.miss(">Undo<")
 	u.inspect("instance")
 	u.activate("Resume")
@@ -49,6 +53,16 @@ func resumeInstance(u *user) {
 	u.confirm("Resume place_order / 4?", "Resume")
 	u.see(".badge", "undone")
 	u.see(".timeline", "the charge is settled now")
+	u.see(".steps .good", "finished undoing charge")
+	u.await(`[...document.querySelectorAll(".graph .bad .title")].map((e) => e.textContent).join() === "ship"`)
+	// Two parallel calls end in the other order. The content of an answer refuses the first.
+	if got, want := u.read(`import("./parts/steps.js").then(({ entriesOf }) => entriesOf([
+		["called", { called: { step: "a" } }], ["called", { called: { step: "b" } }], ["answered", { call: "1" }],
+		["answered", { call: "0" }], ["moved", { done: "0", failure: { step: "a" } }],
+	].map(([type, data], id) => ({ id: String(id), type: "process." + type, data }))).map((e) => [e.events.map(({ id }) => id), e.failure]).join(" "))`),
+		"0,3,refused 1,2, 4,failed"; got != want {
+		u.Errorf("the entries of the history are %q, want %q", got, want)
+	}
 
 	u.open("processes/place_order/11", "place_order / 11")
 	u.see("dd", "shipment.created")

@@ -56,7 +56,7 @@ func redriveLetters(u *user) {
 	u.cancel(101, 125) // more than one page
 	u.see("button", "Redrive 25")
 	u.activate("Try one")
-	u.see(".outcome", "0 accepted, 1 refused again")
+	u.see(".outcome .bad", "0 accepted, 1 refused again")
 	u.activate("Show letters")
 	u.see("summary", "attempt")
 	u.press("Tab")

@@ -95,6 +95,12 @@ export function useStream(active, pathNow, receive) {
   return error;
 }
 
+/** Returns the message of an action, or throws it if a part of the action has failed. */
+export function report(message, failed) {
+  if (failed) throw new Error(message);
+  return message;
+}
+
 /** Runs one action of the user at a time. An action returns a message; Outcome shows it, or the error. */
 export function useAction() {
   const [state, setState] = useState({});

@@ -41,15 +41,15 @@ function arrows({ arrival, starts, lane }) {
   });
 }
 
-/** With `single`, the nodes show the path of one instance instead of the numbers of all. */
-export function Graph({ graph, single }) {
+function numbersOf({ instances, stuck }) {
+  if (stuck) return ["bad", `${number(stuck)} of ${number(instances)} stuck`];
+  return instances ? ["busy", number(instances)] : [];
+}
+
+/** stateOf returns the tone and the text of a node. By default, that is the number of its instances. */
+export function Graph({ graph, stateOf = numbersOf }) {
   const { boxes, spans, height } = layOut(graph);
   const nameOf = (id) => graph.nodes.find((node) => node.id === id)?.label || id;
-  const stateOf = ({ current, visited, instances, stuck }) => {
-    if (single) return current ? ["busy", "current"] : visited ? ["good", "visited"] : ["", ""];
-    if (stuck) return ["bad", `${number(stuck)} of ${number(instances)} stuck`];
-    return instances ? ["busy", number(instances)] : ["", ""];
-  };
   const transition = ({ from, to, label = "" }, limit) => {
     const target = from === to ? "↺" : `→ ${nameOf(to)}`;
     return `${clip(label, Math.max(12, limit - target.length))} ${target}`;

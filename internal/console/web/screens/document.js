@@ -147,7 +147,7 @@ function History({ at, href, personal, paused, version }) {
     </li>`;
   const entry = ({ change, events, fields, error, position }) => html`
     <p><strong>${change}</strong> by ${events.join(", ")}</p>
-    ${error && html`<code>${error}</code>`}
+    ${error && html`<${Badge} tone="bad">failed<//> <code>${error}</code>`}
     ${
       change === "updated" &&
       html`
@@ -157,7 +157,7 @@ function History({ at, href, personal, paused, version }) {
     ${["created", "updated"].includes(change) && html`<a href=${href(position)}>Show this version</a>`}`;
   const list = (data) => html`
     <div class="scroll" tabindex="0">
-      <${Timeline} entries=${data.changes} keyOf=${(change) => change.position}>${entry}<//>
+      <${Timeline} entries=${data.changes} keyOf=${(change) => change.position} toneOf=${(change) => change.error && "bad"}>${entry}<//>
       ${!data.changes.length && html`<${Empty}>No change is recorded.<//>`}
       ${data.end_summary && html`<p class="muted">${data.end_summary}</p>`}
       ${

@@ -2,12 +2,11 @@ import { html } from "../lib/preact-htm.min.js";
 import { path, query, request } from "../api.js";
 import { ago, clock, count } from "../format.js";
 import { useAction, useResource } from "../hooks.js";
-import { link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Graph } from "../parts/graph.js";
 import { Badge, Card, Facts, Field, Loaded, Notes, Outcome, Page } from "../parts/layout.js";
-import { Timeline } from "../parts/timeline.js";
+import { entriesOf, recordOf, Steps } from "../parts/steps.js";
 
 /** The tone of each status of an instance. */
 export const statuses = {
@@ -26,14 +25,34 @@ const effects = {
   Cancel: "Ends the instance at once. Nothing is undone.",
 };
 
-export function InstanceStatus({ of: { status, overdue } }) {
-  return html`<${Badge} tone=${overdue ? "bad" : statuses[status]}>${overdue ? "overdue" : status}<//>`;
+const statusOf = ({ status, overdue }) => (overdue ? ["bad", "overdue"] : [statuses[status], status]);
+
+export function InstanceStatus({ of }) {
+  const [tone, word] = statusOf(of);
+  return html`<${Badge} tone=${tone}>${word}<//>`;
+}
+
+/** Returns a function that gives each node of the graph the tone and the word for one instance. */
+function pathOf(instance) {
+  const records = instance.history.filter(({ type }) => type !== "process.ended").map(recordOf);
+  const last = records.findLast((record) => record.state)?.state;
+  const failed = records.some((record) => record.failure); // no state is entered after that
+  const undos = new Map(
+    entriesOf(instance.history).flatMap((entry) => (entry.call?.undo ? [[entry.call.step, entry]] : [])),
+  );
+  return ({ id, kind, current, visited }) => {
+    if (id === last && failed) return ["bad", "failed"];
+    if (undos.get(id)?.failure) return ["bad", "undo failed"];
+    if (current || (id === last && instance.status === "cancelled")) return statusOf(instance);
+    if (kind === "undo" && instance.status === "stuck" && failed) return statusOf(instance);
+    return visited ? [failed ? "plain" : "good", "visited"] : [];
+  };
 }
 
 /** Returns the actions that fit an instance. */
 function verbsFor({ status, history }) {
   if (!["running", "undoing", "stuck"].includes(status)) return [];
-  const undoing = history.some((event) => event.type === "process.moved" && event.data.failure);
+  const undoing = history.some((event) => recordOf(event).failure);
   const unfit = { Resume: status === "running", Undo: undoing };
   return Object.keys(effects).filter((verb) => !unfit[verb]);
 }
@@ -68,12 +87,11 @@ export function Instance({ args: [name, key] }) {
   const action = useAction();
   const button = (verb) =>
     html`<button key=${verb} onClick=${() => action.run(() => intervene(verb, instance.data))}>${verb}</button>`;
-  const entry = ({ id, type, summary }) => html`<a href=${link(["events", id])}>${type}</a><p>${summary}</p>`;
   const content = (data) => html`
     <${Waits} instance=${data} />
     <div class="columns with-graph">
-      <${Card} title="Path"><${Loaded} from=${graph}>${(nodes) => html`<${Graph} graph=${nodes} single />`}<//><//>
-      <${Card} title="History" class="steps"><${Timeline} entries=${data.history} keyOf=${(e) => e.version}>${entry}<//><//>
+      <${Card} title="Path"><${Loaded} from=${graph}>${(nodes) => html`<${Graph} graph=${nodes} stateOf=${pathOf(data)} />`}<//><//>
+      <${Card} title="History" class="steps"><${Steps} entries=${entriesOf(data.history)} waiting=${data.waits.calls} /><//>
     </div>`;
   return html`
     <${Page} title="${name} / ${key}" actions=${instance.data && verbsFor(instance.data).map(button)}>

@@ -1,7 +1,7 @@
 import { html, useState } from "../lib/preact-htm.min.js";
 import { path, query, request, runJob } from "../api.js";
 import { ago, clock, count, number } from "../format.js";
-import { useAction, useResource } from "../hooks.js";
+import { report, useAction, useResource } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
@@ -24,7 +24,8 @@ async function work({ verb, method, at, progress }, filter) {
     if (!(await confirm({ title, effect, verb, command, danger: method === "DELETE" }))) return;
   }
   const { kind, done, left } = await runJob(method, at + query(filter), progress);
-  return kind === "discard" ? `${number(done)} discarded.` : `${number(done)} accepted, ${number(left)} refused again.`;
+  if (kind === "discard") return `${number(done)} discarded.`;
+  return report(`${number(done)} accepted, ${number(left)} refused again.`, left);
 }
 
 /** Dead letters, grouped by reason. */

@@ -1,7 +1,7 @@
 import { html } from "../lib/preact-htm.min.js";
 import { path, query, runJob } from "../api.js";
 import { ago, clock, count, duration, number, plain } from "../format.js";
-import { useAction, useResource } from "../hooks.js";
+import { report, useAction, useResource } from "../hooks.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Card, Empty, Facts, Failure, Field, Name, Notes, Outcome, Page, Table } from "../parts/layout.js";
@@ -47,7 +47,7 @@ async function sendAgain(projector) {
   });
   if (!answer) return;
   const job = await runJob("POST", path`/v1/projectors/${projector}/replay` + query(answer));
-  return `Replayed ${count(job.events, "event")} of the journal; ${number(job.parked)} refused.`;
+  return report(`Replayed ${count(job.events, "event")} of the journal; ${number(job.parked)} refused.`, job.parked);
 }
 
 function Relay({ relay, queue, settings, types }) {

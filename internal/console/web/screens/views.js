@@ -1,7 +1,7 @@
 import { html, useState } from "../lib/preact-htm.min.js";
 import { path, query, runJob } from "../api.js";
 import { clock, count, number, sum } from "../format.js";
-import { useAction, useResource, useScopes } from "../hooks.js";
+import { report, useAction, useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
@@ -12,20 +12,22 @@ import { Jobs, lag, State } from "../parts/progress.js";
 const compared = (s) =>
   `${s.sink}: ${number(s.compared)} compared, ${number(s.different)} different, ${number(s.missing)} missing, ${number(s.extra)} extra.`;
 
+const differs = (s) => s.different || s.missing || s.extra;
+
 const operations = [
   {
     verb: "Verify",
     route: "verify",
     words: ["verify", "--full"],
     effect: "Compares every document in all sinks with the mirror. Nothing is changed.",
-    report: (job) => job.result.sinks.map(compared).join("\n"),
+    outcome: ({ result: { sinks } }) => report(sinks.map(compared).join("\n"), sinks.some(differs)),
   },
   {
     verb: "Rebuild",
     route: "rebuild",
     words: ["rebuild"],
     effect: "Fills a new generation beside the live one, then switches to it. The sinks need room for both.",
-    report: () => "The new generation is live.",
+    outcome: () => "The new generation is live.",
   },
   {
     verb: "Roll back",
@@ -33,7 +35,7 @@ const operations = [
     words: ["rebuild", "--rollback"],
     effect:
       "Brings the previous generation up to date, then switches to it. Readers get the documents of its definition.",
-    report: () => "The previous generation is live.",
+    outcome: () => "The previous generation is live.",
   },
 ];
 
@@ -44,9 +46,9 @@ const generationColumns = [
   { title: "Use", cell: (g) => (g.live ? html`<${Badge} tone="good">live<//>` : (g.refusal ?? "for a rollback")) },
 ];
 
-async function operate({ verb, route, words, effect, report }, view) {
+async function operate({ verb, route, words, effect, outcome }, view) {
   if (!(await confirm({ title: `${verb} ${view}?`, effect, verb, command: cli(...words, view) }))) return;
-  return report(await runJob("POST", path`/v1/views/${view}/${route}`));
+  return outcome(await runJob("POST", path`/v1/views/${view}/${route}`));
 }
 
 /** The definition and the generations of a view. */
