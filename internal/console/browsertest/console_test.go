@@ -127,7 +127,7 @@ func hideScreens(u *user) {
 		u.see("h1", heading)
 	}
 	wantMenu := func(want string) {
-		if got := u.read(`[...document.querySelectorAll(".menu a")].map((a) => a.textContent.trim()).join()`); got != want {
+		if got := u.read(`[...document.querySelectorAll(".menu a")].map((a) => a.firstChild.data).join()`); got != want {
 			u.Errorf("the menu has %q, want %q", got, want)
 		}
 	}

@@ -32,6 +32,12 @@ func findOutage(u *user) {
 	u.answer.Store(http.StatusServiceUnavailable)
 	u.cancel(100, 100)
 	u.see(".problem", "relay.warehouse is retrying since", "503")
+	u.see("tbody tr:first-child", "relay.warehouse")
+	u.seeCount("Relays", "1 problem")
+	if got := u.read(`import("./parts/progress.js").then(({ worstFirst }) =>
+		worstFirst([0, 2, 9, 60].map((lag_seconds) => ({ state: "running", lag_seconds }))).map((p) => p.lag_seconds).join())`); got != "60,9,0,2" {
+		u.Errorf("projectors are ordered by the lags %s", got)
+	}
 	u.await(`/peak [1-9]/.test(document.querySelector(".chart.events").ariaLabel)`)
 	u.activate("Freeze page")
 	u.see("header", "frozen")
@@ -44,6 +50,7 @@ func findOutage(u *user) {
 	if n := u.requests.Load() - before; n != 1 {
 		u.Errorf("the screen has made %d requests; TestCostOfPipelineScreen assumes one stream", n)
 	}
+	u.see("tr:has(a[href='#/relays'])", "relay.warehouserunningup to date") // its row has stopped moving
 	u.activate("relay.warehouse")
 	u.see("h1", "Relays")
 }
@@ -55,6 +62,9 @@ func redriveLetters(u *user) {
 	u.answer.Store(http.StatusUnprocessableEntity)
 	u.cancel(101, 125) // more than one page
 	u.see("button", "Redrive 25")
+	u.seeCount("Dead letters", "25 dead letters")
+	u.seeCount("Relays", "1 problem")
+	u.await(`/^\(\d+\) Dead letters/.test(document.title)`)
 	u.activate("Try one")
 	u.see(".outcome .bad", "0 accepted, 1 refused again")
 	u.activate("Show letters")
@@ -247,6 +257,9 @@ func resumeView(u *user) {
 	u.see(".problem", "shipment_tracking.postgres is paused", "shipped_at")
 	u.activate("Review the table")
 	u.see("h2", "public.shipments")
+	for _, screen := range []string{"Pipeline", "Views", "Schemas"} {
+		u.seeCount(screen, "1 problem")
+	}
 	u.see("pre", "shipped_at")
 	u.see(".problem code", "lanternist schemas ack public.shipments")
 	u.miss("`")
@@ -254,13 +267,15 @@ func resumeView(u *user) {
 	u.activate("Resume the paused views")
 	u.confirm("Resume the paused views?", "Resume")
 	u.see(".outcome", "shipment_tracking.postgres")
-	u.await(`!document.querySelector(".problem")`)
+	u.await(`!document.querySelector(".problem, .count") && document.title.startsWith("Schemas")`)
 }
 
 // dropColumn pauses a view in a way that only an edit of its file ends.
 func dropColumn(u *user) {
 	u.commit(`ALTER TABLE articles DROP COLUMN slug`)
 	u.commit(`UPDATE articles SET title = 'New' WHERE id = 1`)
+	u.open("views/labels", "Views")
+	u.seeCount("articles", "1 problem")
 	u.open("views/articles/1", "articles / 1")
 	u.see(".badge", "postgres: paused")
 	u.see(".empty", "while the view is paused")

@@ -62,6 +62,13 @@ func (u *user) see(selector string, texts ...string) {
 	}
 }
 
+// seeCount waits until a link of the menu or a tab has a count, such as "1 problem".
+func (u *user) seeCount(link, count string) {
+	u.Helper()
+	u.await(fmt.Sprintf(`[...document.querySelectorAll("nav a")].find((a) => a.firstChild.data === %s)?.querySelector(".count")?.ariaLabel === %s`,
+		asJSON(link), asJSON(count)))
+}
+
 // miss fails if the page has a text anywhere, visible or not.
 func (u *user) miss(text string) {
 	u.Helper()

@@ -1,11 +1,12 @@
 // The frame of the console: sign-in, menu, the stream of the status, and the screen that the address names.
 import { html, render, useErrorBoundary, useLayoutEffect, useRef, useState } from "./lib/preact-htm.min.js";
 import { token } from "./api.js";
-import { clock, number, sum } from "./format.js";
+import { clock, sum } from "./format.js";
 import { Live, Scopes, scopesOf, useResource, useStream, useWindow } from "./hooks.js";
 import { currentRoute, link } from "./route.js";
 import { Finder } from "./parts/finder.js";
-import { Badge, Empty, Failure, Page } from "./parts/layout.js";
+import { Badge, Count, Empty, Failure, Page, ProblemCount } from "./parts/layout.js";
+import { problemsAt, problemsOf } from "./parts/problems.js";
 import { Designer } from "./screens/designer.js";
 import { Document } from "./screens/document.js";
 import { Chain } from "./screens/chain.js";
@@ -72,6 +73,12 @@ function Frame({ live, frozen, setFrozen }) {
   const version = [deployed, finished, address].join();
   const listing = useResource(connected && listsViews(has) && "/v1/views", { version, every: 200 });
   const views = listsViews(has) ? listing.data?.views : connected && [];
+  const listsProcesses = segments[0] === "processes" && segments.length < 3;
+  const hasProcesses = status?.projectors.some((p) => p.projector.startsWith("process."));
+  const overview = useResource(has("inspect") && (listsProcesses || hasProcesses) && "/v1/processes", {
+    every: listsProcesses ? 5000 : 30000, // rarely: it queries the source
+  });
+  const problems = problemsOf(status, overview);
   const main = useRef();
   useLayoutEffect(() => {
     main.current.focus({ preventScroll: true });
@@ -86,7 +93,7 @@ function Frame({ live, frozen, setFrozen }) {
         : ["plain", "connecting"];
   return html`
     <div class="frame">
-      <${Menu} entries=${entries} current=${segments[0] || entries[0]?.name} status=${status} />
+      <${Menu} entries=${entries} current=${segments[0] || entries[0]?.name} ...${{ status, problems }} />
       <header class="top">
         <${Finder} menu=${entries} views=${views ?? []} />
         <${Badge} tone=${tone}>${word}<//>
@@ -94,29 +101,35 @@ function Frame({ live, frozen, setFrozen }) {
       </header>
       <main tabindex="-1" ref=${main}>
         <${Failure} error=${error ?? listing.error}>${received && `This page shows the state of ${clock(received)}.`}<//>
-        <${Scopes.Provider} value=${has}>
-          ${views && html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views }} />`}
-        <//>
+        <${Scopes.Provider} value=${has}><${ProblemCount.Provider} value=${problems.length}>
+          ${views && html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views, problems, overview }} />`}
+        <//><//>
       </main>
     </div>`;
 }
 
-function Menu({ entries, current, status }) {
-  const letters = sum(status?.dead_letters ?? [], "letters");
+function Menu({ entries, current, status, problems }) {
+  const countOf = (name) => {
+    if (name === "letters")
+      return html`<${Count} total=${sum(status?.dead_letters ?? [], "letters")} noun="dead letter" />`;
+    if (name === "schemas") return html`<${Count} of=${problems.filter((problem) => problem.paused)} />`;
+    return html`<${Count} of=${name ? problemsAt(problems, name) : problems} />`;
+  };
   return html`
     <nav class="menu" aria-label="Screens">
       <span class="brand"><img src="icon.svg" alt="" width="28" height="28" />Lanternist</span>
       ${entries.map(
         ({ name, title }) => html`
-        <a href=${link([name])} aria-current=${name === current && "page"}>
-          ${title} ${name === "letters" && letters > 0 && html`<span class="count">${number(letters)}</span>`}
-        </a>`,
+        <a href=${link([name])} aria-current=${name === current && "page"}>${title}${countOf(name)}</a>`,
       )}
       ${token.get() && html`<button class="quiet" onClick=${() => token.set("")}>Sign out</button>`}
     </nav>`;
 }
 
-/** Every screen gets args (the segments after its name), params, rates and views. With monitor, it also gets status. */
+/**
+ * Every screen gets args (the segments after its name), params, rates, views, problems and the overview of processes.
+ * With monitor, it also gets status.
+ */
 function Screen({ entries, segments: [name, ...args], ...shared }) {
   const [error] = useErrorBoundary(reportError);
   const entry = name ? menu.find((other) => other.name === name) : (entries[0] ?? menu[0]); // the first screen of the key

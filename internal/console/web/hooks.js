@@ -66,7 +66,7 @@ export function useResource(path, { every = 3000, version, keep } = {}) {
       }
     })();
     return () => stop.abort();
-  }, [path, round]);
+  }, [path, round, every]);
   return { ...((keep || result.path === path) && result), reload: () => setRound({}) };
 }
 

@@ -1,10 +1,15 @@
 // The elements that all screens are made of.
-import { html, useEffect, useLayoutEffect, useRef } from "../lib/preact-htm.min.js";
+import { createContext, html, useContext, useEffect, useLayoutEffect, useRef } from "../lib/preact-htm.min.js";
+import { count, number } from "../format.js";
+
+/** The number of all problems, for the title of the browser's tab. */
+export const ProblemCount = createContext(0);
 
 export function Page({ title, lead, actions, children }) {
+  const problems = useContext(ProblemCount);
   useEffect(() => {
-    document.title = `${title} · Lanternist`;
-  }, [title]);
+    document.title = `${problems ? `(${problems}) ` : ""}${title} · Lanternist`;
+  }, [title, problems]);
   return html`
     <div class="heading">
       <div><h1>${title}</h1>${lead && html`<p class="muted">${lead}</p>`}</div>
@@ -90,11 +95,21 @@ export function Facts({ of }) {
   return html`<dl class="facts">${known.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
-/** Links to the objects of a screen, one of which is shown. */
-export function Choices({ label, names, current, href }) {
+/** The number of problems behind a link. It is red unless all are warnings. `total` and `noun` count other things. */
+export function Count({ of = [], total = of.length, noun = "problem" }) {
+  const tone = of.some((problem) => problem.tone !== "warn") ? "bad" : "warn";
+  const label = count(total, noun);
+  return (
+    total > 0 &&
+    html`<span class="badge count ${tone}" role="img" aria-label=${label} title=${label}>${number(total)}</span>`
+  );
+}
+
+/** Links to the objects of a screen, one of which is shown. problems returns those of an object. */
+export function Choices({ label, names, current, href, problems }) {
   return html`
     <nav class="choices" aria-label=${label}>
-      ${names.map((name) => html`<a href=${href(name)} aria-current=${name === current}>${name}</a>`)}
+      ${names.map((name) => html`<a href=${href(name)} aria-current=${name === current}>${name}<${Count} of=${problems?.(name)} /></a>`)}
     </nav>`;
 }
 

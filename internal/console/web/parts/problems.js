@@ -7,8 +7,21 @@ import { Message } from "./layout.js";
 
 /**
  * @typedef {{what: string, since?: string, why?: string, hint?: string, command?: string, open?: string[],
- *   tone?: string}} Problem Its command must only read.
+ *   tone?: string, at?: string[], paused?: boolean}} Problem
+ * Its command must only read. at has the screen and the object that show it. With paused, Schemas shows it too.
  */
+
+/** Returns the problems that belong to a screen, or to one of its objects. */
+export const problemsAt = (problems, ...place) =>
+  problems.filter(({ at }) => place.every((part, i) => at?.[i] === part));
+
+/** Returns the screen and the object that show a projector, or undefined if only the start page does. */
+export function placeOf({ view, projector } = {}) {
+  if (view) return ["views", view];
+  const [kind, name] = projector?.split(/\.(.*)/) ?? [];
+  if (kind === "process") return ["processes", name];
+  if (kind === "relay" || kind === "queue") return ["relays", projector];
+}
 
 /** @returns {Problem[]} the problems and warnings of a projector */
 export function projectorProblems(p) {
@@ -20,7 +33,7 @@ export function projectorProblems(p) {
   if (p.state === "retrying")
     problem.hint ??= "It continues by itself when the cause is corrected. To test the connections:";
   if (p.error && !p.hint && !p.paused) problem.command = cli("check");
-  if (p.paused && p.view) problem.open = ["Review the table", link(["schemas"])];
+  if (p.paused && p.view) Object.assign(problem, { paused: true, open: ["Review the table", link(["schemas"])] });
   if (p.pending) problem.command = cli("rebuild", "--list", p.view);
   return [problem, ...warnings];
 }
@@ -31,18 +44,19 @@ function refusalProblem({ projector, refused: { generation, missing, reason, hin
   return { tone: "warn", what, why: reason, hint };
 }
 
+/**
+ * Returns all problems. The status is undefined for a key without the scope monitor.
+ * @param {{data?: object, error?: Error}} overview the resource /v1/processes
+ */
+export function problemsOf(status, { data, error }) {
+  const unread = error?.status
+    ? [{ tone: "warn", what: "Processes cannot be read", why: error.message, at: ["processes"] }]
+    : [];
+  return [...(status ? statusProblems(status) : []), ...processProblems(data), ...unread];
+}
+
 /** @returns {Generator<Problem>} causes before their consequences */
-export function* problemsOf({
-  source,
-  disks,
-  load,
-  sinks,
-  projectors,
-  journal,
-  jobs,
-  recoveries,
-  dead_letters: letters,
-}) {
+function* statusProblems({ source, disks, load, sinks, projectors, journal, jobs, recoveries, dead_letters: letters }) {
   const check = cli("check");
   const { outage } = source;
   if (outage)
@@ -59,34 +73,46 @@ export function* problemsOf({
   for (const { sink, circuit } of sinks.filter((s) => s.circuit.state !== "closed")) {
     yield { what: `Sink ${sink} takes no writes`, since: circuit.since, why: circuit.error, command: check };
   }
-  yield* projectors.flatMap(projectorProblems);
+  for (const p of projectors) yield* projectorProblems(p).map((problem) => ({ ...problem, at: placeOf(p) }));
   if (journal.archive?.error) yield { what: "The journal is not archived", why: journal.archive.error, command: check };
   if (source.slot?.holder?.seconds > 60)
     yield { tone: "warn", what: "A transaction holds the slot back", why: source.slot.holder.text };
-  for (const job of jobs.filter((j) => j.state === "failed")) {
-    yield { tone: "warn", what: `The last ${job.kind} of ${job.subject} failed`, since: job.finished, why: job.error };
-  }
-  yield* letters.map(letterProblem);
+  const placeNamed = (name) => placeOf(projectors.find((p) => p.projector === name || p.view === name));
+  for (const { kind, subject, finished, error } of jobs.filter((j) => j.state === "failed"))
+    yield {
+      tone: "warn",
+      what: `The last ${kind} of ${subject} failed`,
+      since: finished,
+      why: error,
+      at: placeNamed(subject),
+    };
+  for (const entry of letters) yield { ...letterProblem(entry), at: placeNamed(entry.projector) };
 }
 
 /** @returns {Problem} the problem of an entry of the status' dead_letters */
-export function letterProblem({ projector, class: kind, letters, oldest }) {
+function letterProblem({ projector, class: kind, letters, oldest }) {
   const what = `${projector} has ${count(letters, kind === "permanent" ? "dead letter" : `${kind} letter`)}`;
   return { tone: "warn", what, since: oldest, open: ["Review and redrive", link(["letters"], { projector })] };
 }
 
 /** @returns {Generator<Problem>} the problems in an answer of /v1/processes */
-export function* processProblems({ processes = [], blocked = [], pauses = [] } = {}) {
+function* processProblems({ processes = [], blocked = [], pauses = [] } = {}) {
   for (const { service, calls, error } of blocked)
-    yield { what: `${service} has ${count(calls, "blocked call")}`, why: error, command: cli("check") };
+    yield {
+      what: `${service} has ${count(calls, "blocked call")}`,
+      why: error,
+      command: cli("check"),
+      at: ["processes"],
+    };
   for (const { kind, name, since, reason } of pauses) {
     const command = cli("processes", "continue", ...(kind === "service" ? ["--service"] : []), name);
     const hint = `To end the pause: \`${command}\``;
-    yield { tone: "warn", what: `The calls of ${kind} ${name} are paused`, since, why: reason, hint };
+    const at = kind === "service" ? ["processes"] : ["processes", name];
+    yield { tone: "warn", what: `The calls of ${kind} ${name} are paused`, since, why: reason, hint, at };
   }
   for (const { name, stuck } of processes.filter((process) => process.stuck)) {
     const open = ["Review", link(["processes", name], { status: "stuck" })];
-    yield { tone: "warn", what: `${name} has ${count(stuck, "stuck instance")}`, open };
+    yield { tone: "warn", what: `${name} has ${count(stuck, "stuck instance")}`, open, at: ["processes", name] };
   }
 }
 

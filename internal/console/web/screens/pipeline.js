@@ -1,13 +1,12 @@
 import { html } from "../lib/preact-htm.min.js";
 import { ago, bytes, clip, clock, count, duration, number, sum } from "../format.js";
-import { useResource, useScopes } from "../hooks.js";
 import { link } from "../route.js";
 import { Chart } from "../parts/chart.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
 import { Nodes } from "../parts/nodes.js";
-import { Problems, problemsOf, processProblems } from "../parts/problems.js";
-import { Jobs, lag, Parked, State } from "../parts/progress.js";
+import { placeOf, Problems } from "../parts/problems.js";
+import { Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
 import { Recoveries } from "../parts/recoveries.js";
 
 const columns = [
@@ -19,20 +18,13 @@ const columns = [
   { title: "Dead letters", numeric: true, cell: (p) => html`<${Parked} of=${p} />` },
 ];
 
-function screenOf({ view, projector }) {
-  if (view) return link(["views", view]);
-  if (projector.startsWith("process.")) return link(["processes", projector.slice("process.".length)]);
-  return link([/^(relay|queue)\./.test(projector) ? "relays" : "events"]);
+function screenOf(projector) {
+  const place = placeOf(projector) ?? ["events"];
+  return link(place[0] === "relays" ? ["relays"] : place);
 }
 
 /** The start page: what is wrong, and how changes flow from the source to the sinks. */
-export function Pipeline({ status, rates }) {
-  const inspects = useScopes()("inspect");
-  const hasProcesses = inspects && status.projectors.some((p) => p.projector.startsWith("process."));
-  const overview = useResource(hasProcesses && "/v1/processes", { every: 30000 }); // rarely: it queries the source
-  const problems = [...problemsOf(status), ...processProblems(overview.data)];
-  if (overview.error?.status)
-    problems.push({ tone: "warn", what: "Processes cannot be read", why: overview.error.message });
+export function Pipeline({ status, rates, problems }) {
   const explained = problems.some((problem) => problem.tone !== "warn");
   const tone = explained || !status.ready ? "bad" : problems.length ? "warn" : "good";
   const verdict = problems.length ? count(problems.length, "problem") : status.ready ? "healthy" : "not ready";
@@ -50,7 +42,7 @@ export function Pipeline({ status, rates }) {
       </div>
       <${Jobs} jobs=${status.jobs} />
       <${Card} title="Projectors" aside="counted since ${clock(status.started)}">
-        <${Table} columns=${columns} rows=${status.projectors} keyOf=${(p) => p.projector} empty="No view is deployed." />
+        <${Table} columns=${columns} rows=${worstFirst(status.projectors)} keyOf=${(p) => p.projector} empty="No view is deployed." />
       <//>
       <${Recoveries} of=${status.recoveries} />
       <${Commands} of=${[cli("status"), curl("/v1/status/stream", "-N")]} />

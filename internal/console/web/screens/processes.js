@@ -7,6 +7,7 @@ import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Graph } from "../parts/graph.js";
 import { Badge, Card, Choices, Empty, Field, Loaded, Outcome, Page, Select, Table } from "../parts/layout.js";
+import { Problems, problemsAt } from "../parts/problems.js";
 import { InstanceStatus, statuses } from "./instance.js";
 
 const columns = [
@@ -18,23 +19,25 @@ const columns = [
 ];
 
 /** The graph of a process with the number of instances in each state, and the instances. */
-export function Processes({ args, params }) {
-  const listing = useResource("/v1/processes", { every: 5000 });
+export function Processes({ args, params, problems, overview }) {
   const content = ({ processes }) => {
     const names = processes.map((p) => p.name);
     const process = processes.find((p) => p.name === (args[0] ?? names[0]));
+    const shown = problemsAt(problems, "processes").filter(({ at }) => !at[1] || at[1] === process?.name);
     return html`
-      <${Choices} label="Processes" names=${names} current=${process?.name} href=${(name) => link(["processes", name])} />
+      <${Choices} label="Processes" names=${names} current=${process?.name} href=${(name) => link(["processes", name])}
+        problems=${(name) => problemsAt(problems, "processes", name)} />
+      <${Problems} of=${shown} />
       ${
         process
-          ? html`<${Process} process=${process} params=${params} reload=${listing.reload} />`
+          ? html`<${Process} process=${process} params=${params} reload=${overview.reload} />`
           : html`<${Card}><${Empty}>No process ${args[0]} is configured.<//><//>`
       }
       <${Commands} of=${[cli("processes", "list"), curl(process ? path`/v1/processes/${process.name}` : "/v1/processes")]} />`;
   };
   return html`
     <${Page} title="Processes" lead="Where the instances of each process are, and which are stuck.">
-      <${Loaded} from=${listing}>${content}<//>
+      <${Loaded} from=${overview}>${content}<//>
     <//>`;
 }
 

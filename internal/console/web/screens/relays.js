@@ -5,13 +5,13 @@ import { report, useAction, useResource } from "../hooks.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Card, Empty, Facts, Failure, Field, Name, Notes, Outcome, Page, Table } from "../parts/layout.js";
-import { Problems, projectorProblems } from "../parts/problems.js";
+import { Problems, problemsAt } from "../parts/problems.js";
 import { Jobs, lag, Parked, State } from "../parts/progress.js";
 
 const consumerOf = ({ projector }) => projector.replace(/^\w+\./, "");
 
 /** Relays and queues: their targets, positions and errors. */
-export function Relays({ status }) {
+export function Relays({ status, problems }) {
   const deployment = useResource("/v1/deployment", { version: status.started });
   const relays = ["relay.", "queue."].flatMap((kind) =>
     status.projectors.filter((p) => !p.view && p.projector.startsWith(kind)),
@@ -20,6 +20,7 @@ export function Relays({ status }) {
   const usage = useResource(relays.length > 0 && "/v1/consumers");
   const card = (p) => html`
     <${Relay} key=${p.projector} relay=${p} settings=${deployment.data?.settings ?? []}
+      problems=${problemsAt(problems, "relays", p.projector)}
       types=${usage.data?.consumers.find(({ consumer }) => consumer === consumerOf(p))?.types}
       queue=${queues.data?.queues.find(({ queue }) => p.projector === `queue.${queue}`)} />`;
   return html`
@@ -50,7 +51,7 @@ async function sendAgain(projector) {
   return report(`Replayed ${count(job.events, "event")} of the journal; ${number(job.parked)} refused.`, job.parked);
 }
 
-function Relay({ relay, queue, settings, types }) {
+function Relay({ relay, queue, settings, types, problems }) {
   const action = useAction();
   const prefix = `events.consumers.${consumerOf(relay)}.`;
   const own = settings
@@ -71,7 +72,7 @@ function Relay({ relay, queue, settings, types }) {
   };
   return html`
     <${Card} title=${relay.projector} aside=${html`<${State} of=${relay} />`}>
-      <${Problems} of=${projectorProblems(relay)} />
+      <${Problems} of=${problems} />
       <${Facts} of=${facts} />
       ${types && html`<${Types} types=${types} matched=${relay.parked > 0 || queue?.waiting > 0} />`}
       ${own.length > 0 && html`<pre>${own.map((s) => `${s.name.slice(prefix.length)}: ${s.value}`).join("\n")}</pre>`}

@@ -6,7 +6,7 @@ import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Badge, Card, Choices, Empty, Facts, Failure, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
-import { letterProblem, Problems, projectorProblems } from "../parts/problems.js";
+import { Problems, problemsAt } from "../parts/problems.js";
 import { Jobs, lag, State } from "../parts/progress.js";
 
 const compared = (s) =>
@@ -52,16 +52,18 @@ async function operate({ verb, route, words, effect, outcome }, view) {
 }
 
 /** The definition and the generations of a view. */
-export function Views({ views, args: [name = views[0]?.name], status }) {
+export function Views({ views, args: [name = views[0]?.name], status, problems }) {
   const view = views.find((v) => v.name === name);
   return html`
     <${Page} title="Views" lead="How documents are defined, and which generations the sinks have.">
-      <${Choices} label="Views" names=${views.map((v) => v.name)} current=${name} href=${(n) => link(["views", n])} />
+      <${Choices} label="Views" names=${views.map((v) => v.name)} current=${name} href=${(n) => link(["views", n])}
+        problems=${(n) => problemsAt(problems, "views", n)} />
+      <${Problems} of=${problemsAt(problems, "views", name)} />
       ${view ? html`<${View} view=${view} status=${status} />` : html`<${Empty}>There is no view ${name}.<//>`}
     <//>`;
 }
 
-const noStatus = { projectors: [], dead_letters: [], jobs: [] }; // for a key without the scope monitor
+const noStatus = { projectors: [], jobs: [] }; // for a key without the scope monitor
 
 function View({ view, view: { name }, status = noStatus }) {
   const action = useAction();
@@ -81,12 +83,10 @@ function View({ view, view: { name }, status = noStatus }) {
     html`<button onClick=${() => action.run(() => operate(operation, name))}>${operation.verb}</button>`;
   const design = has("monitor") && has("inspect") && html`<a href=${link(["designer", name])}>Open in the designer</a>`;
   const edit = html`${design}<${Copy} text=${view.yaml} />`;
-  const letters = status.dead_letters.filter(({ projector }) => projectors.some((p) => p.projector === projector));
   const state = (p) => html`
     ${p.parked ? html`<${Badge} tone="warn">${count(p.parked, "dead letter")}<//>` : ""}
     ${(!p.parked || p.lag_seconds >= 1) && lag(p)}<${State} of=${p} />`;
   return html`
-    <${Problems} of=${[...projectors.flatMap(projectorProblems), ...letters.map(letterProblem)]} />
     <${Failure} error=${listed.error} />
     <${Outcome} of=${action} />
     <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
