@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	lastRelease = "5555508"
+	lastRelease = "84a369f"
 	exportsFile = ".ci/exports"
 )
 
