@@ -40,7 +40,7 @@ func TestReadme(t *testing.T) {
 			commands = append(commands, line)
 		}
 	}
-	for _, must := range []string{"lanternist demo", "order_summary/43", "search?q="} {
+	for _, must := range []string{"make demo", "order_summary/43", "search?q="} {
 		if !slices.ContainsFunc(commands, func(line string) bool { return strings.Contains(line, must) }) {
 			t.Fatalf("README.md has no command with %q", must)
 		}
@@ -110,9 +110,8 @@ func (r *readmeRun) do(line string) {
 	r.t.Helper()
 	line = strings.ReplaceAll(line, "localhost:8090", r.demo)
 	switch {
-	case strings.HasPrefix(line, "go install "), strings.HasPrefix(line, "make test"):
-		// The binary exists, and the tests are running.
-	case strings.HasPrefix(line, "lanternist demo"):
+	case strings.HasPrefix(line, "make test"): // the tests are running
+	case strings.HasPrefix(line, "make demo"): // the binary exists
 		demo := r.open("demo", "lanternist demo --customers 200 --products 100 --orders 1000 --rate 5 --listen "+r.demo)
 		demo.await("Traffic is on")
 		demo.await("Example page, with the live orders of two customers: http://127.0.0.1:")
