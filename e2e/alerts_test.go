@@ -101,22 +101,26 @@ func testAlertRule(t *testing.T, rule alertRule) {
 }
 
 // TestNoAlertInHealthyDemo records a small demo for five seconds. With LANTERNIST_ALERTS_FOR=10m it records the full
-// demo for ten minutes. It uses --once, because the interactive demo leaves stuck orders for its user.
+// demo for ten minutes. With --once, the demo has awkward data, and leaves stuck instances on purpose.
 func TestNoAlertInHealthyDemo(t *testing.T) {
 	testplan.Subject(t, "commands")
 	requirePromtool(t)
-	address := harness.Address(t)
-	args := []string{"--for=1h", "--listen", address}
-	if os.Getenv("LANTERNIST_ALERTS_FOR") == "" {
-		args = append(args, "--customers=200", "--products=100", "--orders=500", "--rate=20")
+	for once, expected := range map[string]string{"--once=false": "", "--once": "LanternistProcessStuck"} {
+		t.Run(once, func(t *testing.T) {
+			address := harness.Address(t)
+			args := []string{once, "--for=1h", "--listen", address}
+			if os.Getenv("LANTERNIST_ALERTS_FOR") == "" {
+				args = append(args, "--customers=200", "--products=100", "--orders=500", "--rate=20")
+			}
+			startDemo(t, args...)
+			in := &installation{t: t, base: "http://" + address}
+			devstack.Eventually(t, readyWithin, func() error { return in.get("/readyz", nil) })
+			evaluateRules(t, [][]scrape{in.recordMetrics(5)},
+				promQuery{expr: fmt.Sprintf(`count_over_time(ALERTS{alertstate="firing",alertname!=%q}[10m])`, expected)},
+				promQuery{expr: "min_over_time(up[10m]) == 0"},
+				promQuery{expr: "lanternist_projector_documents_total > 0", found: true})
+		})
 	}
-	startDemo(t, args...)
-	in := &installation{t: t, base: "http://" + address}
-	devstack.Eventually(t, readyWithin, func() error { return in.get("/readyz", nil) })
-	evaluateRules(t, [][]scrape{in.recordMetrics(5)},
-		promQuery{expr: `count_over_time(ALERTS{alertstate="firing"}[10m])`},
-		promQuery{expr: "min_over_time(up[10m]) == 0"},
-		promQuery{expr: "lanternist_projector_documents_total > 0", found: true})
 }
 
 // TestMonitoringUsesExportedMetrics checks that a daemon exports each metric of the rules and the dashboard. Each query

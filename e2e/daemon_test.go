@@ -47,17 +47,17 @@ func (in *installation) daemonCommand(path string, more ...string) harness.Comma
 	return harness.Command{Binary: path, Args: []string{"run", "--config", in.file}, Env: slices.Concat(in.environment, more)}
 }
 
-// startDemo starts `lanternist demo --once`, and waits until it has traffic.
+// startDemo starts `lanternist demo`, and waits until it has traffic.
 func startDemo(t *testing.T, args ...string) *harness.Daemon {
 	t.Helper()
-	demo := harness.Start(t, harness.Command{Args: append([]string{"demo", "--once"}, args...)})
+	demo := harness.Start(t, harness.Command{Args: append([]string{"demo"}, args...)})
 	t.Cleanup(func() { // a killed demo would leave its folders behind
 		if err := demo.Signal(os.Interrupt); !errors.Is(err, os.ErrProcessDone) {
 			_, waited := demo.Wait(readyWithin)
 			check(t, errors.Join(err, waited))
 		}
 	})
-	if !demo.AwaitLog(2*readyWithin, "Traffic for") {
+	if !demo.AwaitLog(2*readyWithin, "(seed ") {
 		t.Fatal("the demo did not start")
 	}
 	return demo

@@ -21,7 +21,7 @@ func TestFaultDemoCluster(t *testing.T) {
 		Promise: "The demo's comparison finds all documents right.",
 		Answer:  "nothing: the other node takes over",
 	})
-	demo := startDemo(t, "--nodes=2", "--for=20s", "--listen", harness.Address(t),
+	demo := startDemo(t, "--once", "--nodes=2", "--for=20s", "--listen", harness.Address(t),
 		"--customers=200", "--products=100", "--orders=500", "--rate=20")
 	kill := regexp.MustCompile(`kill -9 .*`).FindString(demo.Log())
 	if out, err := exec.CommandContext(t.Context(), "sh", "-c", kill).CombinedOutput(); err != nil || kill == "" {

@@ -1,6 +1,8 @@
 // Package shop is the example that the demo and the end-to-end tests run: the database of an online shop and six views
 // of it. Its traffic changes the database in every way that Postgres allows. For each view, a plain SQL query defines
 // the correct documents. These queries are called the truth, and were written independently of the views.
+//
+// The rows and the traffic of this package are awkward on purpose. The demo uses them only with --once.
 package shop
 
 import (

@@ -23,11 +23,12 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/traffic"
 )
 
 // Options configure the demonstration and its output.
 type Options struct {
-	Once      bool          // generate traffic for a limited time, then compare
+	Once      bool          // use awkward data, generate traffic for a limited time, then compare
 	For       time.Duration // how long the traffic of Once lasts
 	Rate      int           // transactions per second; 0 means as many as possible
 	Workers   int           // connections that generate traffic
@@ -149,7 +150,11 @@ func (c *demonstration) createShop(ctx context.Context, server string) (string, 
 	if err := shop.CreateProcesses(ctx, conn); err != nil {
 		return "", err
 	}
-	return database, shop.Create(ctx, conn, shop.Size{Customers: c.Customers, Products: c.Products, Orders: c.Orders})
+	create := createPlausible
+	if c.Once {
+		create = shop.Create
+	}
+	return database, create(ctx, conn, shop.Size{Customers: c.Customers, Products: c.Products, Orders: c.Orders})
 }
 
 // configure writes the files that a user would write, and returns the configuration file of each daemon. Each view
@@ -159,7 +164,7 @@ func (c *demonstration) configure(ctx context.Context, dir, database string) ([]
 		return nil, err
 	}
 	for _, v := range shop.Views() {
-		text := append(shop.Definition(v), "postgres:\n"...)
+		text := append(shop.Definition(v), "postgres:\n"+textSections[v]...)
 		if err := os.WriteFile(filepath.Join(dir, "views", v+".yaml"), text, 0o600); err != nil {
 			return nil, err
 		}
@@ -191,6 +196,12 @@ processes: {services: {payments: {url: %[3]q}, carrier: {url: %[3]q}}}
 		return c.configureNodes(ctx, dir, text+fmt.Sprintf("journal: {url: \"${file:%s.postgres}\"}\n", file))
 	}
 	return []string{file}, os.WriteFile(file, fmt.Appendf([]byte(text), httpSection, c.Listen), 0o600)
+}
+
+// textSections prepare views for searches with typos.
+var textSections = map[string]string{
+	"order_summary": "text: {language: english, fields: {items.product.name: 3, customer.name: 3, ship_to.city: 2, note: 1}}\n",
+	"product_page":  "text: {language: english, fields: {name: 3, tags: 1, sku: 1}, synonyms: [[sofa, couch], [rug, carpet]]}\n",
 }
 
 const httpSection = "http: {listen: %q}\n"
@@ -240,16 +251,17 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())
 	}
-	traffic := &shop.Traffic{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
+	cfg := traffic.Config{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
 	if c.Rate > 0 {
-		traffic.Hold = func(ctx context.Context) error { return keepUp(ctx, n) }
+		cfg.Hold = func(ctx context.Context) error { return keepUp(ctx, n) }
 	}
 	if !c.Once {
 		say("Traffic is on (seed %d). Ctrl-C ends everything.", seed)
-		return nil, c.trafficFor(ctx, n, traffic, 0)
+		return nil, c.trafficFor(ctx, n, pool, &plausibleTraffic{Config: cfg, pause: 2 * time.Second}, 0)
 	}
 	say("Traffic for %s (seed %d) …", c.For, seed)
-	if err := c.trafficFor(ctx, n, traffic, c.For); err != nil {
+	awkward := &shop.Traffic{Pool: pool, Workers: cfg.Workers, Rate: cfg.Rate, Hold: cfg.Hold, Seed: seed}
+	if err := c.trafficFor(ctx, n, pool, awkward, c.For); err != nil {
 		return nil, err
 	}
 	if err := services.wait(ctx); err != nil {
@@ -260,7 +272,7 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 	if err != nil {
 		return nil, err
 	}
-	counts := traffic.Counts()
+	counts := awkward.Counts()
 	s.Transactions, s.RolledBack = counts.Committed, counts.RolledBack+counts.Conflicts
 	return s, nil
 }
@@ -273,17 +285,23 @@ func (c *demonstration) pool() (*pgxpool.Pool, error) {
 	return cfg.Pool(func(pool *pgxpool.Config) { pool.MaxConns = int32(c.Workers) + 1 })
 }
 
+// workload is the traffic on the shop: plausible, or awkward with Once.
+type workload interface {
+	Run(ctx context.Context) error
+	Counts() shop.Counts
+}
+
 // trafficFor generates traffic for a limited time or until ctx ends, and shows the lag of the projectors.
-func (c *demonstration) trafficFor(ctx context.Context, n deployment, traffic *shop.Traffic, limit time.Duration) error {
+func (c *demonstration) trafficFor(ctx context.Context, n deployment, pool *pgxpool.Pool, load workload, limit time.Duration) error {
 	tctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if limit > 0 {
 		tctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	line := newLiveLine(c.Messages, n, traffic)
+	line := newLiveLine(c.Messages, n, load)
 	defer line.stop()
-	err := c.partners.alongside(tctx, traffic.Pool, "http://"+c.Listen, traffic.Run)
+	err := c.partners.alongside(tctx, pool, "http://"+c.Listen, load.Run)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		err = nil
 	}
@@ -300,8 +318,10 @@ func (c *demonstration) printURLs(page string) {
 	fmt.Fprintf(c.Out, `
 Try:
   curl %[1]s/v1/views/order_summary/43
+  curl %[1]s/v1/views/order_summary/43/history
   curl '%[1]s/v1/views/order_summary?customer_id=33'
   curl '%[1]s/v1/views/order_summary/search?q=lamp&filter=status:paid&facets=customer.country&sort=-total'
+  curl '%[1]s/v1/views/product_page/search?text=brass+flor+lamps&facets=tags&size=3'
   curl %[1]s/v1/processes/place_order/3
   curl %[1]s/v1/status
   curl %[1]s/openapi.json

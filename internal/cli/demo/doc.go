@@ -1,2 +1,3 @@
-// Package demo runs a shop with live traffic on services that it starts itself.
+// Package demo runs a shop with live traffic on services that it starts itself. The shop has plausible data.
+// With Options.Once it has the awkward data and traffic of package shop instead, which test more.
 package demo

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
@@ -20,7 +19,7 @@ type liveLine struct {
 	done, ended chan struct{}
 }
 
-func newLiveLine(w io.Writer, n deployment, traffic *shop.Traffic) *liveLine {
+func newLiveLine(w io.Writer, n deployment, traffic workload) *liveLine {
 	l := &liveLine{done: make(chan struct{}), ended: make(chan struct{})}
 	go l.run(w, n, traffic)
 	return l
@@ -31,7 +30,7 @@ func (l *liveLine) stop() {
 	<-l.ended
 }
 
-func (l *liveLine) run(w io.Writer, n deployment, traffic *shop.Traffic) {
+func (l *liveLine) run(w io.Writer, n deployment, traffic workload) {
 	defer close(l.ended)
 	every, show := 5*time.Second, func(text string) { fmt.Fprintln(w, text) }
 	if output.IsTerminal(w) {
@@ -74,7 +73,7 @@ type sinkSample struct {
 	lag     float64 // seconds; the largest of the sink's projectors
 }
 
-func (s *sample) take(n deployment, traffic *shop.Traffic) {
+func (s *sample) take(n deployment, traffic workload) {
 	s.at = time.Now()
 	s.transactions = traffic.Counts().Committed
 	s.events, _ = n.progress()

@@ -31,13 +31,13 @@ type partners struct {
 	served chan error
 }
 
-// startPartners starts the HTTP services on a free port. With Once there is no operator, so no instance gets stuck.
+// startPartners starts the HTTP services on a free port. Only with Once do some instances get stuck.
 func startPartners(ctx context.Context, o *Options) (*partners, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("start the shop's services: %w", err)
 	}
-	p := &partners{Partners: shop.Partners{Failing: 0.1, LeaveOpen: !o.Once, Seed: o.Seed}, url: "http://" + listener.Addr().String(), served: make(chan error, 1)}
+	p := &partners{Partners: shop.Partners{Failing: 0.1, LeaveOpen: o.Once, Seed: o.Seed}, url: "http://" + listener.Addr().String(), served: make(chan error, 1)}
 	mux := http.NewServeMux()
 	mux.Handle("/", &p.Partners)
 	mux.HandleFunc("/fraud", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
