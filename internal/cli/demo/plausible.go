@@ -66,7 +66,7 @@ func call(weight int, function string) traffic.Action {
 // exampleChanges are the history of order 43. They change its document through six tables, and leave its note to the user.
 var exampleChanges = []string{
 	"UPDATE order_items SET qty = 2 WHERE order_id = 43 AND line_no = 1; SELECT demo.add_up(43)",
-	"UPDATE addresses SET street = street || 'B' WHERE customer_id = 33 AND kind = 'home'",
+	`UPDATE addresses SET street = regexp_replace(street, '\d+', '\&B') WHERE customer_id = 33 AND kind = 'home'`,
 	"SELECT demo.pay(43)",
 	"UPDATE customers SET tier = 'silver' WHERE id = 33",
 	"UPDATE products SET name = name || ' with dimmer', updated_at = now() WHERE id = 1",

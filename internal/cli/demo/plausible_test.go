@@ -70,6 +70,7 @@ func TestPlausibleShop(t *testing.T) {
 		examples["/history"] = `(?s)"is":"shipped".*dimmer.*"is":"silver".*"is":"paid"`
 		examples["/place_order/3"] = "card declined"
 		awaitExamples(t, printed.String(), examples)
+		awaitAnswer(t, "http://"+c.Listen+"/v1/events?type=order.placed", `"lines":\[\{`)
 		awaitAnswer(t, "http://"+c.Listen+"/v1/processes/place_order/4", `"status":"undone"`) // stuck with Once
 		checkPlausible(t, pool)
 		summary, err := compareShop(ctx, c.cfg.Source.URL.Reveal(), d)

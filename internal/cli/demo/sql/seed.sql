@@ -44,22 +44,22 @@ FROM (
 SELECT demo.add_customers(customers, interval '3 years') FROM size;
 
 -- The shop grows, so more orders are recent. An order is of a customer who has registered before it.
--- pace is its time from one status to the next.
+-- pace is its unit of time: it is paid after 0.5, shipped after 3, and delivered after 6.
 CREATE TEMP TABLE drafts AS
 SELECT i AS id, demo.roll(floor(customers * (1 - age / 3))::int) AS customer_id, random() < 0.04 AS cancelled,
        date_trunc('second', now() - age * interval '364 days') AS created_at, interval '1 second' * (40000 + demo.roll(50000)) AS pace,
-       1 + floor(4 * random() ^ 2)::int AS lines, floor(products * random() ^ 1.5)::int AS first_product
+       1 + floor(4 * random() ^ 2)::int AS lines, floor(products * random() ^ 1.5)::int AS first_product, demo.roll(products / 4) AS stride
 FROM size, LATERAL (SELECT i, ((orders - i + random()) / orders) ^ 1.3 AS age FROM generate_series(1, orders) i) aged;
 
 -- Order 42 stays paid, so that a search for paid lamps always finds one. changeExample changes order 43.
-UPDATE drafts SET customer_id = id - 10, cancelled = false, lines = 2, first_product = 0, pace = interval '1 day',
+UPDATE drafts SET customer_id = id - 10, cancelled = false, lines = 2, first_product = 0, stride = 1, pace = interval '1 day',
                   created_at = date_trunc('second', now()) - CASE id WHEN 42 THEN interval '30 hours' ELSE interval '10 minutes' END
 WHERE id IN (42, 43);
 
 CREATE TEMP TABLE lines AS
 SELECT d.id AS order_id, line_no, p.id AS product_id, CASE WHEN d.id = 43 THEN 1 ELSE demo.quantity(price) END AS qty, price
 FROM size, drafts d, generate_series(1, 4) line_no, products p
-WHERE line_no <= lines AND p.id = 1 + (first_product + line_no - 1) % size.products;
+WHERE line_no <= lines AND p.id = 1 + (first_product + (line_no - 1) * stride) % size.products;
 
 ANALYZE drafts, lines, addresses;
 

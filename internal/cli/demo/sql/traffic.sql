@@ -60,7 +60,11 @@ END $$;
 
 CREATE FUNCTION demo.abandon(bigint) RETURNS void LANGUAGE sql AS $$ DELETE FROM orders WHERE id = $1 $$;
 
-CREATE FUNCTION demo.place(bigint) RETURNS void LANGUAGE sql AS $$ UPDATE orders SET status = 'placed', note = demo.note() WHERE id = $1 $$;
+-- The checkout takes the current prices. The event order.placed has only the lines that its transaction writes.
+CREATE FUNCTION demo.place(bigint) RETURNS void LANGUAGE sql AS $$
+    UPDATE order_items i SET price = p.price FROM products p WHERE order_id = $1 AND p.id = product_id;
+    SELECT demo.add_up($1);
+    UPDATE orders SET status = 'placed', note = demo.note() WHERE id = $1 $$;
 
 CREATE FUNCTION demo.cancel(bigint) RETURNS void LANGUAGE sql AS $$ UPDATE orders SET status = 'cancelled' WHERE id = $1 $$;
 
