@@ -65,7 +65,7 @@ func TestPlausibleShop(t *testing.T) {
 		awaitExamples(t, printed.String(), examples)
 		checkPlausible(t, pool)
 
-		defer runTraffic(t, c, pool, 3000)()
+		defer runTraffic(t, c, pool, 2000)()
 		examples["/order_summary/43"] = `"status":"shipped"`
 		examples["/history"] = `(?s)"is":"shipped".*dimmer.*"is":"silver".*"is":"paid"`
 		examples["/place_order/3"] = "card declined"

@@ -41,7 +41,7 @@ FROM (
     FROM generate_series(1, (SELECT products FROM size)) i JOIN kinds ON n = 1 + (i - 1) % 40 ORDER BY i
 ) p;
 
-SELECT demo.add_customers(customers, interval '3 years') FROM size;
+SELECT demo.add_customers(customers, interval '1095 days') FROM size;
 
 -- The shop grows, so more orders are recent. An order is of a customer who has registered before it.
 -- pace is its unit of time: it is paid after 0.5, shipped after 3, and delivered after 6.

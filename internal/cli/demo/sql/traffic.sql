@@ -53,8 +53,8 @@ CREATE FUNCTION demo.fill_cart(cart bigint, product bigint) RETURNS void LANGUAG
 CREATE FUNCTION demo.open_cart(customer bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE cart bigint;
 BEGIN
-    INSERT INTO orders (customer_id, ship_to, country)
-    SELECT customer, id, country FROM addresses WHERE customer_id = customer ORDER BY random() LIMIT 1 RETURNING id INTO cart;
+    INSERT INTO orders (customer_id, ship_to, country, created_at)
+    SELECT customer, id, country, clock_timestamp() FROM addresses WHERE customer_id = customer ORDER BY random() LIMIT 1 RETURNING id INTO cart;
     PERFORM demo.fill_cart(cart, demo.any_product());
 END $$;
 
@@ -69,7 +69,7 @@ CREATE FUNCTION demo.place(bigint) RETURNS void LANGUAGE sql AS $$
 CREATE FUNCTION demo.cancel(bigint) RETURNS void LANGUAGE sql AS $$ UPDATE orders SET status = 'cancelled' WHERE id = $1 $$;
 
 CREATE FUNCTION demo.pay(bigint) RETURNS void LANGUAGE sql AS $$
-    INSERT INTO payments (order_id, method, amount, settled, paid_at) SELECT id, demo.method(), total, true, now() FROM orders WHERE id = $1;
+    INSERT INTO payments (order_id, method, amount, settled, paid_at) SELECT id, demo.method(), total, true, clock_timestamp() FROM orders WHERE id = $1;
     UPDATE orders SET status = 'paid' WHERE id = $1;
     UPDATE customers SET tier = earned FROM (
         SELECT customer_id, demo.tier(sum(total)) AS earned FROM orders
@@ -77,9 +77,9 @@ CREATE FUNCTION demo.pay(bigint) RETURNS void LANGUAGE sql AS $$
     ) o WHERE id = customer_id AND id <> 33 AND tier < earned $$;
 
 CREATE FUNCTION demo.ship(bigint) RETURNS void LANGUAGE sql AS $$
-    INSERT INTO shipments SELECT s.* FROM orders, demo.shipment(id, total, now(), NULL) s WHERE id = $1;
+    INSERT INTO shipments SELECT s.* FROM orders, demo.shipment(id, total, clock_timestamp(), NULL) s WHERE id = $1;
     UPDATE orders SET status = 'shipped' WHERE id = $1 $$;
 
 CREATE FUNCTION demo.deliver(bigint) RETURNS void LANGUAGE sql AS $$
-    UPDATE shipments SET delivered_at = now() WHERE order_id = $1;
+    UPDATE shipments SET delivered_at = clock_timestamp() WHERE order_id = $1;
     UPDATE orders SET status = 'delivered' WHERE id = $1 $$;
