@@ -29,8 +29,8 @@ type Client struct {
 	infoRefused sync.Once // logs that Redis refuses INFO
 }
 
-// commandsOf returns the library's client. No field or method of an exported type may have that type: every importer
-// would compile the library's generic code again, which takes seconds.
+// commandsOf returns the library's client. No field or method that an exported type can reach may have the type of a
+// client, a script or a command. Every importer would compile the library's generic code again, which takes seconds.
 func commandsOf(c *Client) redis.UniversalClient { return c.redis.(redis.UniversalClient) }
 
 // quiet stops the Redis library from writing to standard error what it also returns as errors.

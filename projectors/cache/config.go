@@ -129,7 +129,7 @@ func dialSingle(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	o.PoolSize = c.poolSize(o.PoolSize)
-	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
+	l := newLogin(c, credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
 	client := redis.NewClient(o)
 	client.AddHook(l)
@@ -150,7 +150,7 @@ func dialCluster(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	o.PoolSize = c.poolSize(o.PoolSize)
-	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
+	l := newLogin(c, credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
 	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewClusterClient(o)
@@ -176,9 +176,9 @@ func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.PoolSize = c.poolSize(o.PoolSize)
 	if o.SentinelPassword != "" {
-		c.newLogin(credentials{o.SentinelUsername, o.SentinelPassword}, inAuthority).takeOverSentinels(o)
+		newLogin(c, credentials{o.SentinelUsername, o.SentinelPassword}, inAuthority).takeOverSentinels(o)
 	}
-	l := c.newLogin(credentials{o.Username, o.Password}, inQuery)
+	l := newLogin(c, credentials{o.Username, o.Password}, inQuery)
 	o.CredentialsProvider = l.get
 	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewFailoverClient(o)

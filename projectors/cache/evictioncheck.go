@@ -116,11 +116,11 @@ func (s *Store) compareEvictions(ctx context.Context, last *evictionCheck) (*evi
 	if err != nil {
 		return nil, err
 	}
-	node, err := s.node(ctx)
+	node, err := nodeOf(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if check.evictions, err = s.client.evictionsOf(ctx, node); err != nil || check.Policy == "" {
+	if check.evictions, err = evictionsOf(ctx, s.client, node); err != nil || check.Policy == "" {
 		return check, err
 	}
 	peeked := s.peeked.Load()

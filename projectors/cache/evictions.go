@@ -58,7 +58,7 @@ func (e evictions) harmfulSince(was evictions, watched bool) bool {
 }
 
 // evictionsOf asks one server. A server that refuses INFO is no error.
-func (c *Client) evictionsOf(ctx context.Context, node redis.Cmdable) (evictions, error) {
+func evictionsOf(ctx context.Context, c *Client, node redis.Cmdable) (evictions, error) {
 	info, err := node.Info(ctx).Result()
 	e := evictions{
 		Server: infoField(info, "run_id"), Policy: infoField(info, "maxmemory_policy"),
@@ -84,7 +84,7 @@ func (c *Client) evictionsOf(ctx context.Context, node redis.Cmdable) (evictions
 // checkPolicies returns an error if the server, or any primary of a cluster, may evict any key.
 func (c *Client) checkPolicies(ctx context.Context) error {
 	check := func(ctx context.Context, node redis.Cmdable, server string) error {
-		e, err := c.evictionsOf(ctx, node)
+		e, err := evictionsOf(ctx, c, node)
 		if err != nil {
 			return classify(server, err)
 		}

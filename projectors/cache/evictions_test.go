@@ -43,7 +43,7 @@ func evict(t *testing.T, c *Client, policy string, keys ...string) {
 }
 
 // awaitLookup waits until the runner runs, and the lookup of customer 7 has one document.
-func (p *pipeline) awaitLookup() {
+func (p *rig) awaitLookup() {
 	p.t.Helper()
 	devstack.Eventually(p.t, 30*time.Second, func() error {
 		p.runner.Recheck()
@@ -153,7 +153,7 @@ func TestEveryPrimaryIsChecked(t *testing.T) {
 	}
 	c := clientOf(t, nodes[0].cfg.URL, "", nil)
 	must(t, commandsOf(c).Close())
-	commandsOf(c) = redis.NewClusterClient(&redis.ClusterOptions{
+	c.redis = redis.NewClusterClient(&redis.ClusterOptions{
 		ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) { return slots, nil },
 	})
 	s, g := liveStore(t, c, orders)

@@ -41,21 +41,21 @@ func (s *Store) Fence(ctx context.Context) error {
 	if term == 0 {
 		return nil
 	}
-	return s.classify("fence", refusal(s.client.run(ctx, fenceScript, []string{s.termKey()}, termText(term)).Err(), term))
+	return s.classify("fence", refusal(runScript(ctx, s.client, fenceScript, []string{s.termKey()}, termText(term)).Err(), term))
 }
 
 // withTerm returns the script, keys and arguments of a change under a term. With term 0 it adds nothing.
-func (s *Store) withTerm(term uint64, script changeScript, keys []string, args []any) (*redis.Script, []string, []any) {
+func (s *Store) withTerm(term uint64, change changeScript, keys []string, args []any) (script, []string, []any) {
 	if term == 0 {
-		return script.plain, keys, args
+		return change.plain, keys, args
 	}
-	return script.fenced, append(keys, s.termKey()), append(args, termText(term))
+	return change.fenced, append(keys, s.termKey()), append(args, termText(term))
 }
 
 // runUnder runs a script if the view has the term, and returns its result.
 func (s *Store) runUnder(ctx context.Context, term uint64, script changeScript, keys []string, args ...any) (int64, error) {
 	chosen, keys, args := s.withTerm(term, script, keys, args)
-	n, err := s.client.run(ctx, chosen, keys, args...).Int64()
+	n, err := runScript(ctx, s.client, chosen, keys, args...).Int64()
 	return n, refusal(err, term)
 }
 

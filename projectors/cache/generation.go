@@ -129,7 +129,7 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 
 // IDs visits the ids of all documents. It scans all keys of the Redis node.
 func (g *generation) IDs(ctx context.Context, visit func(id string) error) error {
-	err := g.store.scan(ctx, g.keys.documents, func(node redis.Cmdable, keys []string) error {
+	err := scanKeys(ctx, g.store, g.keys.documents, func(node redis.Cmdable, keys []string) error {
 		flags := make([]*redis.StringCmd, len(keys))
 		_, err := node.Pipelined(ctx, func(p redis.Pipeliner) error {
 			for i, key := range keys {

@@ -37,7 +37,7 @@ type login struct {
 	current credentials
 }
 
-func (c *Config) newLogin(first credentials, part func(*url.URL) credentials) *login {
+func newLogin(c *Config, first credentials, part func(*url.URL) credentials) *login {
 	return &login{url: c.RenewableURL.Or(c.URL), part: part, current: first}
 }
 

@@ -63,7 +63,7 @@ var ofGeneration = regexp.MustCompile(`^g\d+:`)
 
 // unlink removes all keys of generations that begin with prefix, a page at a time.
 func (s *Store) unlink(ctx context.Context, prefix string) error {
-	return s.scan(ctx, prefix, func(node redis.Cmdable, keys []string) error {
+	return scanKeys(ctx, s, prefix, func(node redis.Cmdable, keys []string) error {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !ofGeneration.MatchString(strings.TrimPrefix(key, s.key)) })
 		if len(keys) == 0 {
 			return nil
@@ -83,9 +83,9 @@ func (s *Store) unlink(ctx context.Context, prefix string) error {
 	})
 }
 
-// scan visits all keys that begin with prefix, in pages, with the node that holds them. A key may be visited twice.
-func (s *Store) scan(ctx context.Context, prefix string, visit func(node redis.Cmdable, keys []string) error) error {
-	node, err := s.node(ctx)
+// scanKeys visits all keys that begin with prefix, in pages, with the node that holds them. A key may be visited twice.
+func scanKeys(ctx context.Context, s *Store, prefix string, visit func(node redis.Cmdable, keys []string) error) error {
+	node, err := nodeOf(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -106,8 +106,8 @@ func (s *Store) scan(ctx context.Context, prefix string, visit func(node redis.C
 	}
 }
 
-// node returns the server that has the keys of the view.
-func (s *Store) node(ctx context.Context) (redis.Cmdable, error) {
+// nodeOf returns the server that has the keys of the view.
+func nodeOf(ctx context.Context, s *Store) (redis.Cmdable, error) {
 	if cluster, ok := commandsOf(s.client).(*redis.ClusterClient); ok {
 		return cluster.MasterForKey(ctx, s.key)
 	}

@@ -46,8 +46,8 @@ type oneSchema struct{}
 
 func (oneSchema) Schema(id uint32) (*row.Schema, bool) { return ordersSchema, id == ordersSchema.ID }
 
-// pipeline is a journal, a mirror and a runner that writes to Redis.
-type pipeline struct {
+// rig is a journal, a mirror and a runner that writes to Redis.
+type rig struct {
 	t       *testing.T
 	journal *journal.Journal
 	mirror  *mirror.Mirror
@@ -58,10 +58,10 @@ type pipeline struct {
 	lsn     pglogrepl.LSN
 }
 
-func newPipeline(t *testing.T, c *Client) *pipeline {
+func newPipeline(t *testing.T, c *Client) *rig {
 	t.Helper()
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
-	p := &pipeline{t: t, lsn: 1000}
+	p := &rig{t: t, lsn: 1000}
 	home, err := control.OpenPebble(filepath.Join(dir, "control"), log)
 	must(t, err)
 	t.Cleanup(func() { must(t, home.Close()) })
@@ -101,7 +101,7 @@ func newPipeline(t *testing.T, c *Client) *pipeline {
 	return p
 }
 
-func (p *pipeline) compose(ctx context.Context, ids []string) (docs []views.Document, version event.Offset, err error) {
+func (p *rig) compose(ctx context.Context, ids []string) (docs []views.Document, version event.Offset, err error) {
 	s, err := p.mirror.Snapshot(ctx)
 	if err != nil {
 		return nil, 0, err
@@ -123,7 +123,7 @@ func (p *pipeline) compose(ctx context.Context, ids []string) (docs []views.Docu
 }
 
 // put commits a transaction that writes one order, or deletes it when there is no customer, and returns its token.
-func (p *pipeline) put(id, customer, serial string) (pglogrepl.LSN, error) {
+func (p *rig) put(id, customer, serial string) (pglogrepl.LSN, error) {
 	tx := event.Transaction{XID: uint32(p.lsn), CommitLSN: p.lsn + 8, EndLSN: p.lsn + 16, CommitTime: time.Now()}
 	part := journal.Part{Transaction: tx, Complete: true, Events: make([]event.Event, 1)}
 	ev := &part.Events[0]
@@ -144,7 +144,7 @@ func (p *pipeline) put(id, customer, serial string) (pglogrepl.LSN, error) {
 }
 
 // read waits for a token and reads. Like a client, it repeats both while the cache reports that it has lost data.
-func (p *pipeline) read(token pglogrepl.LSN, id string) (Document, error) {
+func (p *rig) read(token pglogrepl.LSN, id string) (Document, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for {

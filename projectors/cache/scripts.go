@@ -49,8 +49,11 @@ var (
 	fenceScript      = redis.NewScript(fenceSource)
 )
 
+// script is a *redis.Script; commandsOf explains why that type is hidden.
+type script interface{ Hash() string }
+
 // changeScript is a script that changes a view. Its fenced form first compares the view's term.
-type changeScript struct{ plain, fenced *redis.Script }
+type changeScript struct{ plain, fenced script }
 
 func newChangeScript(source string) changeScript {
 	return changeScript{redis.NewScript(source), redis.NewScript(termSource + source)}
@@ -67,9 +70,9 @@ func compared(source string) string {
 // scriptLost is the answer of the scripts if the generation has lost data.
 const scriptLost = -1
 
-// run runs a script, sending its source only when Redis does not have it.
-func (c *Client) run(ctx context.Context, s *redis.Script, keys []string, args ...any) *redis.Cmd {
-	return s.Run(ctx, commandsOf(c), keys, args...)
+// runScript runs a script, sending its source only when Redis does not have it.
+func runScript(ctx context.Context, c *Client, s script, keys []string, args ...any) *redis.Cmd {
+	return s.(*redis.Script).Run(ctx, commandsOf(c), keys, args...)
 }
 
 // isNoScript reports whether Redis has to be sent a script's source.

@@ -37,7 +37,7 @@ func (s *Store) readEach(ctx context.Context, keys ...string) ([]any, error) {
 
 // readLookup returns the answer of the lookup script. While the slot is moved, it reads the keys one by one.
 func (s *Store) readLookup(ctx context.Context, p *pointer, lookup, value, after string, limit int) ([]any, error) {
-	answer, err := s.client.run(ctx, lookupScript, []string{s.liveKey(), s.absentKey()}, s.key, lookup, value, after, limit, PageBytes).Slice()
+	answer, err := runScript(ctx, s.client, lookupScript, []string{s.liveKey(), s.absentKey()}, s.key, lookup, value, after, limit, PageBytes).Slice()
 	if !isMigrating(err) {
 		return answer, err
 	}

@@ -89,7 +89,7 @@ func batchLen(docs []views.Document, most, mostBytes int) int {
 
 // call is one call of the write script.
 type call struct {
-	script *redis.Script
+	script script
 	keys   []string
 	args   []any
 }
@@ -130,9 +130,9 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 // send sends the calls together and reads the counts of writes that Redis answers. When Redis does not have the script,
 // it is sent, and the calls are repeated: those that were applied change nothing the second time.
 func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
-	answers, err := g.pipeline(ctx, calls, false)
+	answers, err := pipeline(ctx, g.store.client, calls, false)
 	if isNoScript(err) {
-		answers, err = g.pipeline(ctx, calls, true)
+		answers, err = pipeline(ctx, g.store.client, calls, true)
 	}
 	if err != nil {
 		return g.refused(refusal(err, g.term))
@@ -157,12 +157,12 @@ func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 
 // pipeline sends calls on one connection. With load, the first has the script's source: after a failover, another
 // connection may lead to another server.
-func (g *generation) pipeline(ctx context.Context, calls []call, load bool) ([]*redis.Cmd, error) {
+func pipeline(ctx context.Context, client *Client, calls []call, load bool) ([]*redis.Cmd, error) {
 	answers := make([]*redis.Cmd, len(calls))
-	p := commandsOf(g.store.client).Pipeline()
+	p := commandsOf(client).Pipeline()
 	for i, c := range calls {
 		if load && i == 0 {
-			answers[i] = c.script.Eval(ctx, p, c.keys, c.args...)
+			answers[i] = c.script.(*redis.Script).Eval(ctx, p, c.keys, c.args...)
 		} else {
 			answers[i] = p.EvalSha(ctx, c.script.Hash(), c.keys, c.args...)
 		}
