@@ -14,7 +14,8 @@ import (
 //
 //   - -dwarf=false omits the information for debuggers, which the linker would drop. Stack traces and profiles stay whole.
 //   - -d=gcstart=512 lets the compiler use 512 MiB before it collects garbage.
-//   - -l turns off inlining in esapi, which halves the time of the largest package. It only assembles HTTP requests.
+//   - -l turns off inlining in the two largest packages, which halves their time. They have a method for each request
+//     to Elasticsearch or Redis. The code that reads and writes the connections is in other packages.
 //
 //go:embed flags
 var releaseFlags string
