@@ -67,7 +67,7 @@ type decisionKey struct {
 // decisions remembers the decisions that were used last. The zero value is ready, and safe for concurrent use.
 type decisions struct {
 	mu       sync.Mutex
-	recent   *lru.Cache[decisionKey, *decision]
+	recent   lru.Cache[decisionKey, *decision]
 	obsolete <-chan struct{} // closed when the principals or the rules in recent are replaced
 }
 

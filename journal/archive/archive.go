@@ -32,8 +32,8 @@ type Archive struct {
 
 	mu      sync.Mutex
 	why     error // why they are not known
-	indexes *lru.Cache[string, *index]
-	blocks  *lru.Cache[blockKey, cached]
+	indexes lru.Cache[string, *index]
+	blocks  lru.Cache[blockKey, cached]
 	loading map[blockKey]chan struct{} // closed when the block has been loaded, or could not be
 }
 

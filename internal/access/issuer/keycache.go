@@ -44,7 +44,7 @@ type keyCache struct {
 	missed  time.Time     // when a token that no key verifies last caused a fetch
 	pending chan struct{} // closed when the running fetch ends; nil without one
 	// knownIDs has the number of the set that was in force when each kid was first seen, in that set or in a token.
-	knownIDs *lru.Cache[string, uint64]
+	knownIDs lru.Cache[string, uint64]
 }
 
 func newKeyCache(from source, log *slog.Logger) *keyCache {

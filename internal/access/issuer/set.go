@@ -31,7 +31,7 @@ type Set struct {
 	now     func() time.Time
 
 	mu         sync.Mutex
-	remembered *lru.Cache[[sha256.Size]byte, *accepted] // by the hash of the token
+	remembered lru.Cache[[sha256.Size]byte, *accepted] // by the hash of the token
 }
 
 // accepted is the result of verifying a token. It holds while the token is valid and the issuer's keys are the same.

@@ -29,7 +29,7 @@ type Limiter struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	buckets  *lru.Cache[caller, *rate.Limiter]
+	buckets  lru.Cache[caller, *rate.Limiter]
 	inFlight map[caller]int // apart from the buckets, so that an eviction loses no count
 }
 

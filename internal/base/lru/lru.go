@@ -5,7 +5,14 @@ import "container/list"
 
 // Cache maps keys to values, and bounds the sum of their costs. The newest entry stays, whatever it costs. A Cache is
 // not safe for concurrent use.
-type Cache[K comparable, V any] struct {
+//
+// It is an interface because every package that can reach a generic struct through a field compiles its methods again.
+type Cache[K comparable, V any] interface {
+	Get(key K) (value V, ok bool)
+	Put(key K, value V, cost int64)
+}
+
+type cache[K comparable, V any] struct {
 	limit, cost int64
 	order       list.List // of *entry[K, V], the one used last in front
 	byKey       map[K]*list.Element
@@ -18,12 +25,12 @@ type entry[K comparable, V any] struct {
 }
 
 // New returns an empty cache whose entries may cost limit in all.
-func New[K comparable, V any](limit int64) *Cache[K, V] {
-	return &Cache[K, V]{limit: limit, byKey: map[K]*list.Element{}}
+func New[K comparable, V any](limit int64) Cache[K, V] {
+	return &cache[K, V]{limit: limit, byKey: map[K]*list.Element{}}
 }
 
 // Get returns the value of a key, and marks it as used.
-func (c *Cache[K, V]) Get(key K) (value V, ok bool) {
+func (c *cache[K, V]) Get(key K) (value V, ok bool) {
 	e, ok := c.byKey[key]
 	if !ok {
 		return value, false
@@ -33,7 +40,7 @@ func (c *Cache[K, V]) Get(key K) (value V, ok bool) {
 }
 
 // Put sets the value of a key, and evicts entries until the limit holds.
-func (c *Cache[K, V]) Put(key K, value V, cost int64) {
+func (c *cache[K, V]) Put(key K, value V, cost int64) {
 	c.remove(key)
 	c.byKey[key] = c.order.PushFront(&entry[K, V]{key, value, cost})
 	c.cost += cost
@@ -42,7 +49,7 @@ func (c *Cache[K, V]) Put(key K, value V, cost int64) {
 	}
 }
 
-func (c *Cache[K, V]) remove(key K) {
+func (c *cache[K, V]) remove(key K) {
 	if e, ok := c.byKey[key]; ok {
 		c.cost -= c.order.Remove(e).(*entry[K, V]).cost
 		delete(c.byKey, key)

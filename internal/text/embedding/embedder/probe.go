@@ -32,7 +32,7 @@ type model struct {
 	client    *client                                // that sent the last probe
 	probed    time.Time                              // when a probe was last answered
 	changed   error                                  // nil unless the last probe differed
-	suspects  *lru.Cache[[sha256.Size]byte, suspect] // by the hash of the text
+	suspects  lru.Cache[[sha256.Size]byte, suspect] // by the hash of the text
 }
 
 // Expect sets the vector that the probe had when the stored vectors were computed.

@@ -51,7 +51,7 @@ type Set struct {
 	mu      sync.Mutex
 	clients map[string]*client
 	models  map[string]*model // by embedding hash
-	queries *lru.Cache[[sha256.Size]byte, []float32]
+	queries lru.Cache[[sha256.Size]byte, []float32]
 }
 
 // NewSet returns a set that calls lookup before each use of an embedder, so the configuration may change at any time.

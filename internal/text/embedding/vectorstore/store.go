@@ -58,7 +58,7 @@ type Store struct {
 
 	mu     sync.Mutex
 	turns  map[Space]chan struct{}
-	recent *lru.Cache[recentKey, []float32]
+	recent lru.Cache[recentKey, []float32]
 }
 
 // New returns the store in a folder. It does no I/O. on may be nil.
