@@ -1,4 +1,4 @@
-package sensitive
+package engine_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -22,7 +23,7 @@ func tablesOf(text string) (tables []*row.Schema) {
 	return tables
 }
 
-func TestWarnings(t *testing.T) {
+func TestSensitiveWarnings(t *testing.T) {
 	const two = "t_a.u:id,email t_b.u:id,email"
 	for name, c := range map[string]struct {
 		tables, excluded, reviewed, personal, want string
@@ -46,15 +47,15 @@ func TestWarnings(t *testing.T) {
 		for _, table := range strings.Fields(c.personal) {
 			cfg.Privacy.Subjects["user"][table] = config.Personal{ID: "id", Columns: []string{"email"}, Shared: c.shared}
 		}
-		got := Warnings(cfg, tablesOf(c.tables), nil)
+		got := sensitive.Warnings(cfg, tablesOf(c.tables), nil)
 		if len(got) != min(1, len(c.want)) || len(got) == 1 && !strings.Contains(got[0].What+got[0].Fix, c.want) {
 			t.Errorf("%s: %v, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestExclusions(t *testing.T) {
-	got := Exclusions(nil, tablesOf("public.u:id,pw t_a.u:id,pw,salt,token t_b.u:token,pw"))
+func TestSensitiveExclusions(t *testing.T) {
+	got := sensitive.Exclusions(nil, tablesOf("public.u:id,pw t_a.u:id,pw,salt,token t_b.u:token,pw"))
 	if want := []string{"public.u.pw", "t_*.u.pw", "t_*.u.salt if exists", "t_a.u.token"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -1,4 +1,4 @@
-package trust
+package projectors_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -15,7 +16,7 @@ import (
 type facts struct {
 	pauses                      []string
 	pausedSince                 time.Time
-	tenants                     Tenants
+	tenants                     trust.Tenants
 	doubt                       mirror.Doubt
 	rebuilding, unseen, loading bool
 
@@ -35,7 +36,7 @@ func (f *facts) Doubt(oid uint32) mirror.Doubt {
 	return map[uint32]mirror.Doubt{1: f.doubt}[oid]
 }
 
-func (f *facts) sources(t *testing.T) (Projector, Tables) {
+func (f *facts) sources(t *testing.T) (trust.Projector, trust.Tables) {
 	t.Helper()
 	defs, err := views.Parse("v.yaml", []byte("view: v\nschemas: {like: 't*'}\nfrom: items\nfields: {id: }\ncache: {}\n"))
 	if err != nil {
@@ -49,14 +50,14 @@ func (f *facts) sources(t *testing.T) (Projector, Tables) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := Projector{
+	p := trust.Projector{
 		Watermark:  func() (mirror.Progress, <-chan struct{}) { f.read("position"); return mirror.Progress{LSN: 50}, nil },
 		Pause:      func() ([]string, time.Time) { f.read("pause"); return f.pauses, f.pausedSince },
-		Tenants:    func() Tenants { f.read("tenants"); return f.tenants },
+		Tenants:    func() trust.Tenants { f.read("tenants"); return f.tenants },
 		View:       func() *views.View { f.read("view"); return compiled[0] },
 		Rebuilding: f.rebuilding,
 	}
-	return p, Tables{
+	return p, trust.Tables{
 		Doubts: f,
 		Unseen: func(oid uint32) bool { f.read("unseen"); return oid == 1 && f.unseen },
 		Load: func(oid uint32) (mirror.LoadState, bool, error) {
@@ -66,48 +67,48 @@ func (f *facts) sources(t *testing.T) (Projector, Tables) {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestTrustAnswers(t *testing.T) {
 	early, late := time.Unix(1, 0), time.Unix(2, 0)
 	doubt := mirror.Doubt{Open: true, Noticed: early}
-	paused := Tenants{Stale: []string{"ta"}, Since: late, Paused: map[string]string{"ta": "why"}}
+	paused := trust.Tenants{Stale: []string{"ta"}, Since: late, Paused: map[string]string{"ta": "why"}}
 	ofTenant := facts{tenants: paused, doubt: doubt, unseen: true, loading: true}
 	for name, c := range map[string]struct {
 		facts   facts
 		tenants []string
-		want    []Cause
+		want    []trust.Cause
 		since   time.Time
 	}{
 		"undisturbed":          {},
-		"paused":               {facts: facts{pauses: []string{"why"}, pausedSince: late}, want: []Cause{Paused}, since: late},
-		"paused for a rebuild": {facts: facts{pauses: []string{"why"}, rebuilding: true}, want: []Cause{Paused, Rebuilding}},
-		"a paused tenant":      {facts: facts{tenants: paused}, want: []Cause{TenantPaused, Stale}, since: late},
-		"in doubt":             {facts: facts{doubt: doubt}, want: []Cause{InDoubt}, since: early},
+		"paused":               {facts: facts{pauses: []string{"why"}, pausedSince: late}, want: []trust.Cause{trust.Paused}, since: late},
+		"paused for a rebuild": {facts: facts{pauses: []string{"why"}, rebuilding: true}, want: []trust.Cause{trust.Paused, trust.Rebuilding}},
+		"a paused tenant":      {facts: facts{tenants: paused}, want: []trust.Cause{trust.TenantPaused, trust.Stale}, since: late},
+		"in doubt":             {facts: facts{doubt: doubt}, want: []trust.Cause{trust.InDoubt}, since: early},
 		"an unused column":     {facts: facts{doubt: mirror.Doubt{Open: true, Noticed: early, Columns: []int16{2}}}},
 		"an ended doubt":       {facts: facts{doubt: mirror.Doubt{Noticed: early, Ended: mirror.Progress{Offset: 7}}}},
-		"loading":              {facts: facts{loading: true}, want: []Cause{Loading}},
-		"unseen":               {facts: facts{unseen: true}, want: []Cause{Unseen}},
-		"the disturbed tenant": {ofTenant, []string{"ta"}, []Cause{TenantPaused, Stale, InDoubt, Loading, Unseen}, early},
+		"loading":              {facts: facts{loading: true}, want: []trust.Cause{trust.Loading}},
+		"unseen":               {facts: facts{unseen: true}, want: []trust.Cause{trust.Unseen}},
+		"the disturbed tenant": {ofTenant, []string{"ta"}, []trust.Cause{trust.TenantPaused, trust.Stale, trust.InDoubt, trust.Loading, trust.Unseen}, early},
 		"other tenants":        {facts: ofTenant, tenants: []string{"tb", "unknown"}},
 	} {
 		p, tables := c.facts.sources(t)
-		check := func(want []Cause, floor mirror.Progress) {
+		check := func(want []trust.Cause, floor mirror.Progress) {
 			t.Helper()
-			a := Of(p, tables, c.tenants)
-			same := slices.EqualFunc(a.Reasons, want, func(r Reason, c Cause) bool { return r.Cause == c })
+			a := trust.Of(p, tables, c.tenants)
+			same := slices.EqualFunc(a.Reasons, want, func(r trust.Reason, c trust.Cause) bool { return r.Cause == c })
 			if !same || !a.Since.Equal(c.since) || a.Position.LSN != 50 || a.Floor != floor {
 				t.Errorf("%s: got %+v; want %v since %v, and the floor %v", name, a, want, c.since, floor)
 			}
 		}
 		check(c.want, mirror.Progress{LSN: 30, Offset: c.facts.doubt.Ended.Offset})
 		tables.Load = nil
-		check(slices.DeleteFunc(c.want, func(c Cause) bool { return c == Loading }), mirror.Progress{})
+		check(slices.DeleteFunc(c.want, func(c trust.Cause) bool { return c == trust.Loading }), mirror.Progress{})
 	}
 }
 
-func TestOrderOfFacts(t *testing.T) {
+func TestTrustOrderOfFacts(t *testing.T) {
 	var f facts
 	p, tables := f.sources(t)
-	Of(p, tables, nil)
+	trust.Of(p, tables, nil)
 	if got, want := strings.Join(f.order, " "), "position pause tenants view unseen doubt load"; got != want {
 		t.Errorf("read %s, want %s", got, want)
 	}

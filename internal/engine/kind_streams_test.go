@@ -1,4 +1,4 @@
-package kind
+package engine_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -32,7 +33,7 @@ func TestStartRemovesAnUnusableCheckpoint(t *testing.T) {
 	j, err := journal.Open(t.Context(), log, registry, journal.Config{}, quiet)
 	must(err)
 	t.Cleanup(func() { must(j.Close()) })
-	h := &Host{Logger: quiet, Stores: &stores.Stores{Journal: j, Control: store}}
+	h := &kind.Host{Logger: quiet, Stores: &stores.Stores{Journal: j, Control: store}}
 	id, head := j.Identity(), j.Head().Offset
 	for name, c := range map[string]struct {
 		stored  string
@@ -43,7 +44,7 @@ func TestStartRemovesAnUnusableCheckpoint(t *testing.T) {
 		"after the end":      {fmt.Sprintf(`{"offset": %d, "journal_id": %q}`, head+1, id), true},
 		"damaged":            {`{"offset": `, true},
 	} {
-		must(store.Put(t.Context(), StreamCheckpoints+"audit", []byte(c.stored)))
+		must(store.Put(t.Context(), kind.StreamCheckpoints+"audit", []byte(c.stored)))
 		if dropped, err := h.DropUnusable(t.Context(), "audit"); err != nil || dropped != c.dropped {
 			t.Errorf("%s: dropped %t, %v", name, dropped, err)
 		}

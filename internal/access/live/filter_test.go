@@ -1,4 +1,4 @@
-package filter_test
+package live_test
 
 import (
 	"errors"
@@ -67,7 +67,7 @@ func compile(t testing.TB, v *views.View, engine filter.Engine, expression strin
 	return filter.Compile(v, engine, filters, visible)
 }
 
-func TestRefusals(t *testing.T) {
+func TestFilterRefusals(t *testing.T) {
 	v := orders(t)
 	for expression, want := range map[string]string{
 		"statsu:paid":                         `did you mean "status"`,
@@ -115,7 +115,7 @@ func TestHiddenFieldsAreUnknown(t *testing.T) {
 	}
 }
 
-func TestEqualities(t *testing.T) {
+func TestFilterEqualities(t *testing.T) {
 	v := orders(t)
 	f, err := compile(t, v, filter.Postgres, "id:+07,7,10 note.keyword:b,a paid:true -status:a status:a* total:1 day:2026 words:* (status:a | id:1) -(id:2)", nil)
 	if got := fmt.Sprint(f.Equalities()); err != nil || got != "[{id [10 7]} {note [a b]} {paid [true]}]" {
@@ -137,7 +137,7 @@ func TestLookupNeedsItsFieldsInTheDocument(t *testing.T) {
 	}
 }
 
-func TestValues(t *testing.T) {
+func TestFilterValues(t *testing.T) {
 	var got []string
 	filter.Values([]byte(`{"b":0,"a":[{"b":"x\ny"},null,{"b":[1.50,null,{"b":2},[true]]},"b",{"c":3}]}`), "a.b", func(value []byte) { got = append(got, string(value)) })
 	if text := fmt.Sprintf("%q", got); text != `["x\ny" "1.50" "true"]` {
@@ -145,8 +145,8 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestDecimals compares the order of numbers with that of package big.
-func TestDecimals(t *testing.T) {
+// TestFilterDecimals compares the order of numbers with that of package big.
+func TestFilterDecimals(t *testing.T) {
 	v := orders(t)
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	number := func() (string, *big.Rat) {
@@ -192,7 +192,7 @@ func TestMatchesDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func FuzzMatches(f *testing.F) {
+func FuzzFilterMatches(f *testing.F) {
 	v := orders(f)
 	f.Add("id>0.5 total:1e3 at<2026-01 status:a*", `{"id":1,"total":[1000,"NaN"],"at":"0044-03-15T12:00:00+00:00 BC","status":"ab"}`)
 	f.Add("-total>0 -day:*", `{"total":"e","day":[,"`)

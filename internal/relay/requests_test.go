@@ -1,4 +1,4 @@
-package requests
+package relay_test
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -57,7 +58,7 @@ func (s *service) call(_ context.Context, all []*relay.Message) (rejected []rela
 	return rejected, nil
 }
 
-func TestSend(t *testing.T) {
+func TestRequestsSend(t *testing.T) {
 	for _, test := range []struct {
 		name, keys       string
 		partial          bool
@@ -77,8 +78,8 @@ func TestSend(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &service{partial: test.partial}
-			limits := Limits{Messages: 3, Bytes: 10, Parallel: 1}
-			rejected, err := Send(t.Context(), messages(test.keys), limits, func(m *relay.Message) int { return len(m.Body) }, s.call)
+			limits := requests.Limits{Messages: 3, Bytes: 10, Parallel: 1}
+			rejected, err := requests.Send(t.Context(), messages(test.keys), limits, func(m *relay.Message) int { return len(m.Body) }, s.call)
 			var got []string
 			for _, r := range rejected {
 				got = append(got, fmt.Sprintf("%d:%v", r.Index, r.Err))
@@ -93,12 +94,12 @@ func TestSend(t *testing.T) {
 	}
 }
 
-// TestParallel sends requests that wait for each other.
-func TestParallel(t *testing.T) {
+// TestRequestsParallel sends requests that wait for each other.
+func TestRequestsParallel(t *testing.T) {
 	const parallel = 4
 	var running, most atomic.Int32
 	together := make(chan struct{})
-	rejected, err := Send(t.Context(), messages("a b c d e f g h"), Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size,
+	rejected, err := requests.Send(t.Context(), messages("a b c d e f g h"), requests.Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size,
 		func(context.Context, []*relay.Message) ([]relay.Rejected, error) {
 			n := running.Add(1)
 			defer running.Add(-1)

@@ -1,15 +1,16 @@
-package follow
+package engine_test
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 )
 
-func TestTables(t *testing.T) {
-	former := Tables{
+func TestFollowTables(t *testing.T) {
+	former := follow.Tables{
 		"public.a": {"public", "a", 1, "public.b"}, "public.b": {"public", "b", 2, "public.b"},
 		"public.gone": {"public", "gone", 3, "public.gone"}, "public.kept": {"public", "kept", 4, "public.kept"},
 		"t_1.o": {"t_1", "o", 5, "t_1.o"},

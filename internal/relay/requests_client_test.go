@@ -1,4 +1,4 @@
-package requests
+package relay_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 func TestClientKeepsAConnectionForEachRequest(t *testing.T) {
@@ -30,14 +31,14 @@ func TestClientKeepsAConnectionForEachRequest(t *testing.T) {
 	}
 	server.Start()
 	defer server.Close()
-	client := NewClient(relay.Address{Concurrency: concurrency}, 1, nil)
+	client := requests.NewClient(relay.Address{Concurrency: concurrency}, 1, nil)
 	post := func(ctx context.Context, _ *relay.Message) error {
 		_, _, err := client.Read(ctx, rest.Request{Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: server.Listener.Addr().String()}})
 		return err
 	}
 	for range 2 {
 		arrived.Add(concurrency)
-		if rejected, err := SendEach(t.Context(), make([]relay.Message, concurrency), client.Parallel, post); err != nil || len(rejected) > 0 {
+		if rejected, err := requests.SendEach(t.Context(), make([]relay.Message, concurrency), client.Parallel, post); err != nil || len(rejected) > 0 {
 			t.Fatalf("rejected %v, error %v", rejected, err)
 		}
 	}

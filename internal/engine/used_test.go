@@ -1,4 +1,4 @@
-package used_test
+package engine_test
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package sensitive
+package engine_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -20,7 +21,7 @@ func TestCopiesOfPersonalColumns(t *testing.T) {
 			Columns: []row.Column{{Name: "id"}, {Name: "email"}, {Name: "email_new"}, {Name: "email_verified"}}})
 	}
 	var got []string
-	for _, w := range Warnings(cfg, tables, nil) {
+	for _, w := range sensitive.Warnings(cfg, tables, nil) {
 		got = append(got, strings.Fields(w.What)[0])
 	}
 	if want := []string{"public.users.email_new", "public.users_backup.email"}; !slices.Equal(got, want) {

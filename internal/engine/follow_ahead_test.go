@@ -1,13 +1,14 @@
-package follow
+package engine_test
 
 import (
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
-func TestLacksOnlyNames(t *testing.T) {
+func TestFollowLacksOnlyNames(t *testing.T) {
 	items := &row.Schema{
 		OID: 1, Namespace: "public", Name: "items", Key: []int{0}, Unsent: []row.Unsent{{Name: "pin", Number: 2, Excluded: true}},
 		Columns: []row.Column{{Name: "id", Number: 1, Type: row.Type{OID: 23, Name: "integer", Class: row.Int}}},
@@ -30,7 +31,7 @@ func TestLacksOnlyNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err = views.Compile(defs, []*row.Schema{items}); err == nil || LacksOnlyNames(err, []string{"items", "public.stamps"}) != want {
+		if _, err = views.Compile(defs, []*row.Schema{items}); err == nil || follow.LacksOnlyNames(err, []string{"items", "public.stamps"}) != want {
 			t.Errorf("%s: want %v for: %v", text, want, err)
 		}
 	}
