@@ -45,12 +45,14 @@ func TestEachEventAtLeastOnceInOrder(t *testing.T) {
 				return nil
 			}
 			p := w.projector(f, func(c *Config) {
-				c.BatchEvents, c.StopTimeout = rapid.IntRange(1, 8).Draw(rt, "slice"), 5*time.Millisecond
+				c.BatchEvents, c.StopTimeout = rapid.IntRange(1, 8).Draw(rt, "slice"), time.Minute
+				if crash { // the last checkpoint is retried until the timeout, and may be lost
+					c.StopTimeout = time.Millisecond
+				}
 				c.CheckpointInterval = rapid.SampledFrom([]time.Duration{time.Nanosecond, time.Hour}).Draw(rt, "interval")
 			})
-			ended := make(chan error, 1)
-			go func() { ended <- p.Run(ctx) }()
-			err := caughtUp(p, w, ended, cancel)
+			err := w.catchUp(ctx, p)
+			cancel()
 			w.control.fail(nil)
 			if !errors.Is(err, context.Canceled) {
 				rt.Fatal(err)
@@ -78,9 +80,12 @@ func TestEachEventAtLeastOnceInOrder(t *testing.T) {
 	})
 }
 
-// caughtUp waits until a projector has ended, or has nothing more to do, and then ends it.
-func caughtUp(p *Projector, w *world, ended chan error, cancel func()) error {
+// catchUp runs a projector until it ends, or has reached the head of the journal. It returns the error of Run.
+func (w *world) catchUp(ctx context.Context, p *Projector) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	ended := make(chan error, 1)
+	go func() { ended <- p.Run(ctx) }()
 	tick, deadline := time.NewTicker(time.Millisecond), time.After(time.Minute)
 	defer tick.Stop()
 	for {
@@ -154,7 +159,7 @@ func TestStartInThePast(t *testing.T) {
 		p.Close()
 		again := newFile()
 		p = w.projector(again, func(cfg *Config) { cfg.Name, cfg.Start = name, At(0) })
-		if err := cut(p, time.Millisecond); err != nil {
+		if err := w.catchUp(t.Context(), p); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
 		if live, _ := again.has(t); len(live) != 0 {
@@ -166,16 +171,6 @@ func TestStartInThePast(t *testing.T) {
 		_ = stop()
 		p.Close()
 	}
-}
-
-// cut runs a projector for the given time.
-func cut(p *Projector, d time.Duration) error {
-	ctx, cancel := context.WithTimeout(context.Background(), d)
-	defer cancel()
-	if err := p.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		return err
-	}
-	return nil
 }
 
 func TestStateOfAProjectorThatHasNotRun(t *testing.T) {
