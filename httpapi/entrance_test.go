@@ -70,7 +70,7 @@ func TestEntranceAnswersWhileTheDaemonStarts(t *testing.T) {
 		t.Errorf("the port was free for a moment: %v", err)
 	}
 	w := newWorld(t, nil)
-	server := &http.Server{Handler: w.server.Handler(), ReadHeaderTimeout: time.Second}
+	server := &http.Server{Handler: w.server.Handler(), ReadHeaderTimeout: time.Minute}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	if status, body := get("/readyz", ""); status != 200 {

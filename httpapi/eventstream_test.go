@@ -192,15 +192,18 @@ func TestSlowClientIsCutOff(t *testing.T) {
 		_, err = w.journal.Append(t.Context(), []journal.Part{part})
 		must(t, err)
 	}
-	f := follow(t, w.http.URL+"/v1/events/stream?from=0")
+	server := newLenientServer(t, w.server.Handler())
+	f := follow(t, server.URL+"/v1/events/stream?from=0")
 	f.connect()
 	first := f.event()
+	server.enforce.Store(true)
 	devstack.Eventually(t, time.Minute, func() error {
 		if n := len(w.server.eventStreams); n != 0 {
 			return fmt.Errorf("%d streams are open", n)
 		}
 		return nil
 	})
+	server.enforce.Store(false)
 	seen := []event.Place{first.Place}
 	for len(seen) < events {
 		if b, ok := f.next(); !ok {

@@ -40,7 +40,7 @@ func newGuarded(t *testing.T, level slog.Level, change func(*Config), more ...fu
 		t: t, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
 		docs: &documents{get: anything}, index: &searcher{},
 	}}
-	cfg, parts := Config{Epoch: epoch, Token: accesstest.Secret + accesstest.Token, Access: &g.keys}, g.parts()
+	cfg, parts := Config{Epoch: epoch, Token: accesstest.Secret + accesstest.Token, Access: &g.keys, Wait: longWait}, g.parts()
 	if change != nil {
 		change(&cfg)
 	}

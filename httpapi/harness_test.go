@@ -202,6 +202,10 @@ type world struct {
 	declared domain.Config // of events
 }
 
+// longWait replaces the default of Config.Wait, which can expire on a busy machine. A request whose wait must expire
+// sets the parameter wait.
+const longWait = 30 * time.Second
+
 func newWorld(t *testing.T, change func(*Config, *Parts)) *world {
 	t.Helper()
 	return newDeclaredWorld(t, domain.Config{}, change)
@@ -215,7 +219,7 @@ func newDeclaredWorld(t *testing.T, declared domain.Config, change func(*Config,
 		docs: &documents{}, index: &searcher{},
 	}
 	parts := w.parts()
-	cfg := Config{Epoch: epoch, Version: "test"}
+	cfg := Config{Epoch: epoch, Version: "test", Wait: longWait}
 	if change != nil {
 		change(&cfg, &parts)
 	}

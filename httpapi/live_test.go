@@ -271,7 +271,11 @@ func TestLiveClientThatDoesNotRead(t *testing.T) {
 	for name, stall := range map[string]time.Duration{"stall": 10 * time.Millisecond, "backlog": time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			w := newLiveWorld(t, followedInMemory, func(c *Config) { c.StreamStall = stall })
-			w.follow("member", "?status=open")
+			server, usual := newLenientServer(t, w.server.Handler()), w.http
+			w.http = server.Server
+			w.follow("member", "?status=open").want("start []")
+			w.http = usual
+			server.enforce.Store(true)
 			round := 0
 			devstack.Eventually(t, livePatience, func() error {
 				if w.metric(`lanternist_live_ends_total{reason="slow"}`) == "1" {

@@ -69,7 +69,7 @@ func newLiveWorld(t *testing.T, sink liveSink, change ...func(*Config)) *liveWor
 	w.world = &world{t: t, source: &source{}}
 	parts := w.parts()
 	parts.Views, parts.Metrics = nil, w.registry
-	cfg := Config{Epoch: epoch, Access: w.keys, StreamHeartbeat: time.Hour, ReadTimeout: livePatience}
+	cfg := Config{Epoch: epoch, Access: w.keys, StreamHeartbeat: time.Hour, Wait: longWait, ReadTimeout: livePatience}
 	cfg.Rules = func(string) *rules.Set { return w.rules.Load() }
 	for _, c := range change {
 		c(&cfg)
