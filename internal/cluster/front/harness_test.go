@@ -152,7 +152,7 @@ type node struct {
 func (w *world) node(name string, change ...func(*httpapi.Config)) *node {
 	w.t.Helper()
 	n := &node{world: w, name: name, advanced: make(chan struct{})}
-	cfg, options := httpapi.Config{Listen: "127.0.0.1:0", Token: token, StopTimeout: 100 * time.Millisecond}, w.options
+	cfg, options := httpapi.Config{Listen: "127.0.0.1:0", Token: token, Wait: patience, StopTimeout: 100 * time.Millisecond}, w.options
 	for _, c := range change {
 		c(&cfg)
 	}

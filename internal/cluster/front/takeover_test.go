@@ -21,7 +21,7 @@ func (n *node) awaitHeld(requests int) {
 
 func TestRequestsAreHeld(t *testing.T) {
 	w := newWorld(t)
-	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.MaxWaiters, c.Wait = 3, patience })
+	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.MaxWaiters = 3 })
 	b.send("GET /v1/events?wait=1ms").want(t, 504, "no node holds the duty source")
 	b.send("POST /v1/queues/q/pull?wait=1ms").want(t, 503, "nothing was changed: no node holds the duty source")
 
@@ -99,7 +99,7 @@ func TestWriteIsNotRepeated(t *testing.T) {
 
 func TestWriteThatWasNotSentWaits(t *testing.T) {
 	w := newWorld(t)
-	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.Wait = patience })
+	a, b := w.node("a"), w.node("b")
 	a.lead()
 	must(t, a.proxy.Refuse())
 	write := b.start("POST /v1/views/orders/rebuild")
