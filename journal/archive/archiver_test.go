@@ -104,11 +104,22 @@ func TestNothingLeavesTheJournalBeforeItIsArchived(t *testing.T) {
 	})
 	w.append(10, 1, 90<<10)
 	// The journal is full: Append waits for the archive, and continues when that can be reached again.
-	full, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	full, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	w.n++
-	_, err := w.journal.Append(full, []journal.Part{transaction(w.random, w.n, 1, 200<<10)})
-	if !errors.Is(err, journal.ErrFull) || !strings.Contains(err.Error(), Reader) {
+	appended := make(chan error, 1)
+	go func() {
+		_, err := w.journal.Append(full, []journal.Part{transaction(w.random, w.n, 1, 200<<10)})
+		appended <- err
+	}()
+	devstack.Eventually(t, time.Minute, func() error {
+		if len(appended) == 0 && w.journal.Stats(t.Context()).Blocked == "" {
+			return errors.New("the append does not wait")
+		}
+		return nil
+	})
+	cancel()
+	if err := <-appended; !errors.Is(err, journal.ErrFull) || !strings.Contains(err.Error(), Reader) {
 		t.Fatalf("append to a full journal: %v", err)
 	}
 	if stats := w.journal.Stats(t.Context()); stats.First != 1 {
