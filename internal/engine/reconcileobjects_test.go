@@ -146,7 +146,7 @@ func TestChangedConsumersKeepTheirWork(t *testing.T) {
 	p.await(func() error { return m.hasLetters("relay.fixed", 1) })
 	same := p.state.get().object("relay.same").open
 
-	m.mustApply(p, withConsumers(map[string]string{"same": aRelay, "fixed": aRelay, "stuck": aRelay, "work": "{queue: {lease: 1s}}"}), plan.Options{})
+	m.mustApply(p, withConsumers(map[string]string{"same": aRelay, "fixed": aRelay, "stuck": aRelay, "work": "{queue: {lease: 10m}}"}), plan.Options{})
 	if p.state.get().object("relay.same").open != same || same.IsStopped() {
 		t.Error("an unchanged relay was stopped")
 	}
