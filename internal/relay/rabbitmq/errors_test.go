@@ -62,6 +62,26 @@ func TestUnrepresentable(t *testing.T) {
 	}
 }
 
+// acceptPending accepts and closes all connections that were made to a listener before the call.
+func acceptPending(t *testing.T, listener net.Listener) {
+	t.Helper()
+	last, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer last.Close()
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
+		if conn.RemoteAddr().String() == last.LocalAddr().String() {
+			return
+		}
+	}
+}
+
 // TestNoAnswer connects to a server that accepts connections and says nothing.
 func TestNoAnswer(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -85,11 +105,12 @@ func TestNoAnswer(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	to.patience = patience
+	acceptPending(t, listener) // the calls before may have ended before they connected
 	go func() {
-		for range 3 { // the first two are those of the calls before
-			_, _ = listener.Accept()
+		defer cancel()
+		if conn, err := listener.Accept(); err == nil {
+			context.AfterFunc(t.Context(), func() { conn.Close() })
 		}
-		cancel()
 	}()
 	if _, err := to.Send(ctx, message); !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v, want %v", err, context.Canceled)
