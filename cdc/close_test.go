@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -16,10 +17,24 @@ func TestCloseDoesNotWaitForASilentServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy.Hold(faultproxy.Both)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	proxy.Hold(faultproxy.ToClient)
+	before := proxy.Stats().Bytes[faultproxy.ToServer]
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := conn.Exec(ctx, "SELECT 1"); err == nil {
+	answered := make(chan error, 1)
+	go func() {
+		_, err := conn.Exec(ctx, "SELECT 1")
+		answered <- err
+	}()
+	devstack.Eventually(t, time.Minute, func() error {
+		if proxy.Stats().Bytes[faultproxy.ToServer] == before {
+			return errors.New("the query was not sent")
+		}
+		return nil
+	})
+	proxy.Hold(faultproxy.Both)
+	cancel()
+	if err := <-answered; err == nil {
 		t.Fatal("the server has answered")
 	}
 	closeConn(conn.PgConn())

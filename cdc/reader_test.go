@@ -468,9 +468,10 @@ func TestReaderFollowsADefinitionThatChanges(t *testing.T) {
 
 // The server ends the connection of a reader that sends no status in time. A delivery may take longer than that.
 func TestReaderIsHeardWhileADeliveryIsSlow(t *testing.T) {
+	t.Parallel()
 	db := devstack.Postgres(t)
 	s := newSource(t, db, plainTable)
-	db.Exec(`ALTER DATABASE ` + db.Name() + ` SET wal_sender_timeout = '900ms'`)
+	db.Exec(`ALTER DATABASE ` + db.Name() + ` SET wal_sender_timeout = '4s'`) // less than the reader's usual interval
 	s.cfg.QueueBytes = 64 << 10
 	s.setup()
 	st := s.follow(cdc.Start{})
@@ -484,7 +485,7 @@ func TestReaderIsHeardWhileADeliveryIsSlow(t *testing.T) {
 	}
 	devstack.Eventually(t, patience, func() error {
 		var ok bool
-		err := s.conn.QueryRow(t.Context(), `SELECT coalesce(max(reply_time) > $1::timestamptz + interval '3 seconds', false)
+		err := s.conn.QueryRow(t.Context(), `SELECT coalesce(max(reply_time) > $1::timestamptz + interval '13 seconds', false)
 			FROM pg_stat_replication r JOIN pg_replication_slots s ON s.active_pid = r.pid WHERE s.slot_name = $2`, began, s.cfg.Slot).Scan(&ok)
 		if err != nil {
 			return err

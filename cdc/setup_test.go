@@ -55,6 +55,19 @@ func TestSetupCreatesWhatIsMissingAndNothingElse(t *testing.T) {
 	}
 }
 
+// onceBlocked returns the error of create. It repeats the call if Config.CreateTimeout has expired before the server
+// began to wait for a transaction.
+func onceBlocked(t *testing.T, create func() error) (err error) {
+	t.Helper()
+	devstack.Eventually(t, patience, func() error {
+		if err = create(); err != nil && strings.Contains(err.Error(), "no open transaction blocks it now") {
+			return err
+		}
+		return nil
+	})
+	return err
+}
+
 // Creating a slot waits for open transactions. The wait ends, the error names them, and no slot is left.
 func TestSetupNamesTheTransactionThatHoldsItUp(t *testing.T) {
 	s := newSource(t, devstack.Postgres(t), plainTable)
@@ -68,11 +81,18 @@ func TestSetupNamesTheTransactionThatHoldsItUp(t *testing.T) {
 	}
 	s.Exec(`CREATE PUBLICATION lanternist FOR TABLE ONLY t`)
 	s.cfg.CreateTimeout = 300 * time.Millisecond
-	_, err = cdc.Setup(t.Context(), s.cfg)
+	err = onceBlocked(t, func() error {
+		_, err := cdc.Setup(t.Context(), s.cfg)
+		return err
+	})
 	if want := fmt.Sprintf("pid %d", holder.PgConn().PID()); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("Setup = %v, want it to name %s", err, want)
 	}
-	if _, err := cdc.OpenSession(t.Context(), s.cfg); err == nil || !strings.Contains(err.Error(), "waits for open transactions") {
+	err = onceBlocked(t, func() error {
+		_, err := cdc.OpenSession(t.Context(), s.cfg)
+		return err
+	})
+	if err == nil || !strings.Contains(err.Error(), "waits for open transactions") {
 		t.Errorf("OpenSession = %v, want that it waits for open transactions", err)
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
