@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -84,6 +85,24 @@ func TestAppendWaitsForTheServer(t *testing.T) {
 	}
 }
 
+// awaitedContext reports no error before Done is called, so it cannot end before an operation has begun.
+type awaitedContext struct {
+	context.Context
+	awaited atomic.Bool
+}
+
+func (c *awaitedContext) Done() <-chan struct{} {
+	c.awaited.Store(true)
+	return c.Context.Done()
+}
+
+func (c *awaitedContext) Err() error {
+	if !c.awaited.Load() {
+		return nil
+	}
+	return c.Context.Err()
+}
+
 // TestAppendGivesUpWithItsContext: its outcome is unknown then, and the log must be opened again.
 func TestAppendGivesUpWithItsContext(t *testing.T) {
 	server := natstest.Start(t, 0)
@@ -94,7 +113,7 @@ func TestAppendGivesUpWithItsContext(t *testing.T) {
 	server.Stop()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if err := log.Append(ctx, 2, []byte("two")); !errors.Is(err, context.DeadlineExceeded) {
+	if err := log.Append(&awaitedContext{Context: ctx}, 2, []byte("two")); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("append: %v", err)
 	}
 	server.Restart()
