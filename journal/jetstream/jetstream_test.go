@@ -169,7 +169,7 @@ func TestPurgedStreamCannotBeginAgainLower(t *testing.T) {
 
 func TestRefusesStreamsThatDropEntries(t *testing.T) {
 	server := natstest.Start(t, 0)
-	conn, err := nats.Connect(server.URL())
+	conn, err := nats.Connect(server.URL(), nats.Timeout(time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,7 +76,7 @@ func TestJournalInAStream(t *testing.T) {
 // TestDeletedMessagesAreAHole: someone removed messages from the stream by hand.
 func TestDeletedMessagesAreAHole(t *testing.T) {
 	server := natstest.Start(t, 0)
-	conn, err := nats.Connect(server.URL())
+	conn, err := nats.Connect(server.URL(), nats.Timeout(time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}

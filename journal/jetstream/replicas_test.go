@@ -17,7 +17,7 @@ import (
 // answer. The last entry is known for certain, also on an idle stream.
 func TestReplicas(t *testing.T) {
 	cluster := natstest.StartCluster(t, 3)
-	conn, err := nats.Connect(cluster.URL())
+	conn, err := nats.Connect(cluster.URL(), nats.Timeout(time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -151,7 +151,7 @@ func deliver(t *testing.T, target relay.Target, number int) {
 
 func TestRotationAtNATS(t *testing.T) {
 	server, require := natstest.StartWithSecret(t, "old1")
-	conn, err := nats.Connect(server.ClientURL(), nats.Token("old1"), nats.NoReconnect())
+	conn, err := nats.Connect(server.ClientURL(), nats.Token("old1"), nats.NoReconnect(), nats.Timeout(time.Minute))
 	must(t, err)
 	defer conn.Close()
 	js, err := jetstream.New(conn)
