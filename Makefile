@@ -9,6 +9,8 @@ FUZZFLAGS ?=
 RELEASE_FLAGS := $(shell cat internal/base/gobuild/flags)
 export CGO_ENABLED := 0
 export GOFLAGS     := $(strip $(RELEASE_FLAGS) -vet=off $(subst $(RELEASE_FLAGS) -vet=off,,$(shell $(GO) env GOFLAGS)))
+# A failed random test prints its seed, and leaves no file in the tree.
+export RAPID_NOFAILFILE := true
 
 E2E_BINARY := $(abspath build/e2e/lanternist)
 ENGINES    := $(abspath build/engines)
