@@ -52,7 +52,7 @@ func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 func (c *Client) WriteBytes() int { return c.size.Bytes() }
 
 // Close closes the connections. Operations under way fail.
-func (c *Client) Close() error { return commandsOf(c).Close() }
+func (c *Client) Close() error { return c.redis.(io.Closer).Close() } // importers inline it; see commandsOf
 
 // Check connects, and returns an error if documents cannot be kept in this Redis: it cannot be reached, refuses the
 // credentials, or may evict keys that cannot be restored.
