@@ -38,6 +38,14 @@ func findOutage(u *user) {
 		worstFirst([0, 2, 9, 60].map((lag_seconds) => ({ state: "running", lag_seconds }))).map((p) => p.lag_seconds).join())`); got != "60,9,0,2" {
 		u.Errorf("projectors are ordered by the lags %s", got)
 	}
+	if got := u.read(`import("./parts/problems.js").then(({ problemsAt, problemsOf }) => {
+		const projectors = ["cache", "search"].map((sink) => ({ projector: "a." + sink, view: "a", sink, state: "retrying", error: "no" }));
+		const all = problemsOf({ source: { connected: true }, load: {}, journal: {}, jobs: [], dead_letters: [], projectors,
+			sinks: [{ sink: "cache", circuit: { state: "open" } }] }, {});
+		return [problemsAt(all).map((p) => p.what), problemsAt(all, "views", "a").length].join();
+	})`); got != "Sink cache takes no writes,a.search is retrying,2" {
+		u.Errorf("with a sink down, the problems are %s", got)
+	}
 	u.await(`/peak [1-9]/.test(document.querySelector(".chart.events").ariaLabel)`)
 	u.activate("Freeze page")
 	u.see("header", "frozen")

@@ -41,7 +41,7 @@ func searchShowroom(u *user) {
 	search("lether couch")
 	shows("1,3")
 	u.see("tbody tr:first-child mark", "Leather", "sofa")
-	u.see(".notice", "Showing results for “leather couch”")
+	u.see(".notice.busy", "Showing results for “leather couch”")
 	search("cafe guest")
 	shows("4,5")
 	u.see(".notice", "No document has all words")

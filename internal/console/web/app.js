@@ -101,7 +101,7 @@ function Frame({ live, frozen, setFrozen }) {
       </header>
       <main tabindex="-1" ref=${main}>
         <${Failure} error=${error ?? listing.error}>${received && `This page shows the state of ${clock(received)}.`}<//>
-        <${Scopes.Provider} value=${has}><${ProblemCount.Provider} value=${problems.length}>
+        <${Scopes.Provider} value=${has}><${ProblemCount.Provider} value=${problemsAt(problems).length}>
           ${views && html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views, problems, overview }} />`}
         <//><//>
       </main>
@@ -113,7 +113,7 @@ function Menu({ entries, current, status, problems }) {
     if (name === "letters")
       return html`<${Count} total=${sum(status?.dead_letters ?? [], "letters")} noun="dead letter" />`;
     if (name === "schemas") return html`<${Count} of=${problems.filter((problem) => problem.paused)} />`;
-    return html`<${Count} of=${name ? problemsAt(problems, name) : problems} />`;
+    return html`<${Count} of=${name ? problemsAt(problems, name) : problemsAt(problems)} />`;
   };
   return html`
     <nav class="menu" aria-label="Screens">

@@ -44,8 +44,8 @@ export function Listing({ text = "" }) {
   return html`<pre class="listing">${text.split(/(?<=\n)/).map(line)}</pre>`;
 }
 
-export const Notes = ({ notes = [] }) =>
-  notes.map((note) => html`<p class="notice warn"><${Message} text=${note} /></p>`);
+export const Notes = ({ notes = [], tone = "warn" }) =>
+  notes.map((note) => html`<p class="notice ${tone}"><${Message} text=${note} /></p>`);
 
 export function Failure({ error, children }) {
   return error && html`<p class="notice bad" role="alert"><${Message} text=${error.message} /> ${children}</p>`;

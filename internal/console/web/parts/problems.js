@@ -7,13 +7,14 @@ import { Message } from "./layout.js";
 
 /**
  * @typedef {{what: string, since?: string, why?: string, hint?: string, command?: string, open?: string[],
- *   tone?: string, at?: string[], paused?: boolean}} Problem
+ *   tone?: string, at?: string[], paused?: boolean, secondary?: boolean}} Problem
  * Its command must only read. at has the screen and the object that show it. With paused, Schemas shows it too.
+ * A secondary problem only follows from another one.
  */
 
-/** Returns the problems that belong to a screen, or to one of its objects. */
+/** Returns the problems of a screen, or of one of its objects. Without a place, it returns all but the secondary ones. */
 export const problemsAt = (problems, ...place) =>
-  problems.filter(({ at }) => place.every((part, i) => at?.[i] === part));
+  problems.filter(({ at, secondary }) => (place.length ? place.every((part, i) => at?.[i] === part) : !secondary));
 
 /** Returns the screen and the object that show a projector, or undefined if only the start page does. */
 export function placeOf({ view, projector } = {}) {
@@ -70,10 +71,14 @@ function* statusProblems({ source, disks, load, sinks, projectors, journal, jobs
     yield { what: `The ${disk.store} waits for ${disk.path}`, since: disk.since, why: disk.error };
   for (const { table, error } of load.failing ?? [])
     yield { what: `${table} cannot be loaded`, why: error, command: check };
-  for (const { sink, circuit } of sinks.filter((s) => s.circuit.state !== "closed")) {
+  const down = sinks.filter((s) => s.circuit.state !== "closed");
+  for (const { sink, circuit } of down) {
     yield { what: `Sink ${sink} takes no writes`, since: circuit.since, why: circuit.error, command: check };
   }
-  for (const p of projectors) yield* projectorProblems(p).map((problem) => ({ ...problem, at: placeOf(p) }));
+  for (const p of projectors) {
+    const waits = p.state === "retrying" && down.some(({ sink }) => sink === p.sink);
+    yield* projectorProblems(p).map((problem, i) => ({ ...problem, at: placeOf(p), secondary: waits && i === 0 }));
+  }
   if (journal.archive?.error) yield { what: "The journal is not archived", why: journal.archive.error, command: check };
   if (source.slot?.holder?.seconds > 60)
     yield { tone: "warn", what: "A transaction holds the slot back", why: source.slot.holder.text };

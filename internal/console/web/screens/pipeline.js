@@ -5,7 +5,7 @@ import { Chart } from "../parts/chart.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
 import { Nodes } from "../parts/nodes.js";
-import { placeOf, Problems } from "../parts/problems.js";
+import { placeOf, Problems, problemsAt } from "../parts/problems.js";
 import { Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
 import { Recoveries } from "../parts/recoveries.js";
 
@@ -24,7 +24,8 @@ function screenOf(projector) {
 }
 
 /** The start page: what is wrong, and how changes flow from the source to the sinks. */
-export function Pipeline({ status, rates, problems }) {
+export function Pipeline({ status, rates, problems: all }) {
+  const problems = problemsAt(all);
   const explained = problems.some((problem) => problem.tone !== "warn");
   const tone = explained || !status.ready ? "bad" : problems.length ? "warn" : "good";
   const verdict = problems.length ? count(problems.length, "problem") : status.ready ? "healthy" : "not ready";

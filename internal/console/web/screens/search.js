@@ -101,10 +101,9 @@ function wordsOf(view, { q, meaning, in: fields }) {
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
-function notesOf({ notes = [], matched, corrected, total, pending }) {
+function notesOf({ notes = [], matched, total, pending }) {
   return [
     ...notes,
-    corrected && `Showing results for “${corrected}”.`,
     matched === "some" && total > 0 && "No document has all words. These have some of them.",
     pending > 0 && `Not yet found by meaning: ${count(pending, "document")}.`,
   ].filter(Boolean);
@@ -145,6 +144,7 @@ function Results({ view, params }) {
   const useful = (data) => data.facets?.filter((f) => kept.facets.length || picks.has(f.field) || groups(f)) ?? [];
   const facet = (f) => html`<${Facet} key=${f.field} ...${f} picked=${picks.get(f.field)} toggle=${toggle} />`;
   const content = (data) => html`
+    <${Notes} notes=${data.corrected && [`Showing results for “${data.corrected}”.`]} tone="busy" />
     <${Notes} notes=${notesOf(data)} />
     <div class="columns ${useful(data).length ? "with-aside" : ""}">
       <${Card} title="${data.exact ? "" : "More than "}${count(data.total, "document")}" aside="${data.took_ms} ms">
