@@ -11,9 +11,11 @@ import (
 
 func TestFollowTables(t *testing.T) {
 	former := follow.Tables{
-		"public.a": {"public", "a", 1, "public.b"}, "public.b": {"public", "b", 2, "public.b"},
-		"public.gone": {"public", "gone", 3, "public.gone"}, "public.kept": {"public", "kept", 4, "public.kept"},
-		"t_1.o": {"t_1", "o", 5, "t_1.o"},
+		"public.a":    {Namespace: "public", Name: "a", OID: 1, Last: "public.b"},
+		"public.b":    {Namespace: "public", Name: "b", OID: 2, Last: "public.b"},
+		"public.gone": {Namespace: "public", Name: "gone", OID: 3, Last: "public.gone"},
+		"public.kept": {Namespace: "public", Name: "kept", OID: 4, Last: "public.kept"},
+		"t_1.o":       {Namespace: "t_1", Name: "o", OID: 5, Last: "t_1.o"},
 	}
 	existing := []*row.Schema{
 		{OID: 2, Namespace: "other", Name: "c"}, {OID: 6, Namespace: "public", Name: "kept"}, {OID: 5, Namespace: "archive", Name: "o"},

@@ -28,10 +28,10 @@ var ErrChanged = errors.New("the model has changed")
 // model has the results of the probes, and the suspects, for one embedding hash.
 type model struct {
 	mu        sync.Mutex
-	reference []float32                              // the probe's first vector; nil before it is known
-	client    *client                                // that sent the last probe
-	probed    time.Time                              // when a probe was last answered
-	changed   error                                  // nil unless the last probe differed
+	reference []float32                             // the probe's first vector; nil before it is known
+	client    *client                               // that sent the last probe
+	probed    time.Time                             // when a probe was last answered
+	changed   error                                 // nil unless the last probe differed
 	suspects  lru.Cache[[sha256.Size]byte, suspect] // by the hash of the text
 }
 
