@@ -231,6 +231,7 @@ func startAtTime(u *user) {
 	for typed, want := range map[string]string{
 		"3:15": "T03:15:00+05:30", "03:15:07 UTC": "T03:15:07Z", "2026-01-31": "2026-01-31T00:00:00+05:30",
 		"2026-01-31 03:15:07 UTC-05:00": "2026-01-31T03:15:07-05:00", "0/16B3748": "0/16B3748",
+		"2026-01-31 03:15:07+00": "2026-01-31T03:15:07+00:00",
 	} {
 		if got := u.read(`import("./format.js").then((f) => f.moment(` + asJSON(typed) + `))`).(string); !strings.HasSuffix(got, want) {
 			u.Errorf("%q is sent as %q, want %q", typed, got, want)
@@ -238,7 +239,7 @@ func startAtTime(u *user) {
 	}
 	u.fill("From time", "last night")
 	u.press("Enter")
-	u.see("[role=alert]", "a time such as")
+	u.see("[role=alert]", "a time such as", "also takes 03:15")
 	u.expectRefusal(http.StatusUnprocessableEntity)
 }
 

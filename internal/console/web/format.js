@@ -43,14 +43,14 @@ export function clock(time) {
   return `${date.toLocaleString("sv").replace(`${today()} `, "")} UTC${offsetAt(date)}`;
 }
 
-const typedTime = /^(\d{4}-\d\d-\d\d)?[ T]?(?:(\d\d?):(\d\d)(:[\d.]+)?)? ?(Z|UTC)?([+-]\d\d:\d\d)?$/;
+const typedTime = /^(\d{4}-\d\d-\d\d)?[ T]?(?:(\d\d?):(\d\d)(:[\d.]+)?)? ?(Z|UTC)?([+-]\d\d(?::\d\d)?)?$/;
 
 /** Completes a time such as "3:15", or one that clock has returned, to the form of the API. Other text stays as it is. */
 export function moment(text) {
   const [, day, hour, minute = "00", second = ":00", utc, offset] = text.trim().match(typedTime) ?? [];
   if (!day && !hour) return text.trim();
   const local = `${day ?? today()}T${(hour ?? "").padStart(2, "0")}:${minute}${second}`;
-  return local + (offset || (!utc && offsetAt(new Date(local))) || "Z");
+  return local + (offset?.padEnd(6, ":00") || (!utc && offsetAt(new Date(local))) || "Z");
 }
 
 /** Reports whether a JSON value is an object or a list. */

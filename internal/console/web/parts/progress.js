@@ -10,6 +10,8 @@ export const State = ({ of }) => html`<${Badge} tone=${tones[of.state] ?? "busy"
 
 const lateAfter = 5; // seconds; a shorter lag is common in a burst, and must not move the rows of a table
 
+export const isLate = (projector) => projector.lag_seconds >= lateAfter;
+
 export function lag({ state, lag_seconds: seconds }) {
   if (seconds >= lateAfter) return html`<${Badge} tone="warn">${duration(seconds)} late<//>`;
   if (seconds >= 1) return `${duration(seconds)} behind`;
@@ -19,7 +21,7 @@ export function lag({ state, lag_seconds: seconds }) {
 /** Returns the projectors that have failed or are paused, then the late ones by their lag, then the others. */
 export function worstFirst(projectors) {
   const halted = (p) => ["bad", "warn"].includes(tones[p.state]);
-  const late = (p) => (p.lag_seconds >= lateAfter ? p.lag_seconds : 0);
+  const late = (p) => (isLate(p) ? p.lag_seconds : 0);
   return projectors.toSorted((a, b) => halted(b) - halted(a) || late(b) - late(a));
 }
 

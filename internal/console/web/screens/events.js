@@ -77,11 +77,11 @@ function Feed({ filter, text, after, journal }) {
     return () => clearInterval(timer);
   }, []);
   return html`
-    <${Failure} error=${error} />
+    <${Failure} error=${error}>${filter.from && error?.status === 422 && "From time also takes 03:15 or 2026-01-31 03:15."}<//>
     <${Card} title=${filter.from ? "Oldest first" : "Newest first"}
       aside=${held ? "held while you are in the list" : `up to ${eventsShown} events`}>
       <div ref=${list}>
-        <${Table} columns=${columns} rows=${events} keyOf=${(e) => e.offset} empty="Waiting for an event that matches…" />
+        <${Table} columns=${columns} rows=${events} keyOf=${(e) => e.offset} empty=${error ? "No events." : "Waiting for an event that matches…"} />
       </div>
       ${full && html`<a class="button" href=${link(["events"], { ...filter, text, after: events.at(-1).offset })}>Next page</a>`}
     <//>`;

@@ -6,7 +6,7 @@ import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
 import { Nodes } from "../parts/nodes.js";
 import { placeOf, Problems, problemsAt } from "../parts/problems.js";
-import { Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
+import { isLate, Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
 import { Recoveries } from "../parts/recoveries.js";
 
 const columns = [
@@ -26,9 +26,11 @@ function screenOf(projector) {
 /** The start page: what is wrong, and how changes flow from the source to the sinks. */
 export function Pipeline({ status, rates, problems: all }) {
   const problems = problemsAt(all);
+  const late = status.projectors.filter(isLate).length;
   const explained = problems.some((problem) => problem.tone !== "warn");
-  const tone = explained || !status.ready ? "bad" : problems.length ? "warn" : "good";
-  const verdict = problems.length ? count(problems.length, "problem") : status.ready ? "healthy" : "not ready";
+  const tone = explained || !status.ready ? "bad" : problems.length || late ? "warn" : "good";
+  const pace = late ? `${count(late, "projector")} late` : "healthy";
+  const verdict = problems.length ? count(problems.length, "problem") : status.ready ? pace : "not ready";
   const ready = html`<${Badge} tone=${tone}>${verdict}<//>`;
   return html`
     <${Page} title="Pipeline" lead="Changes on their way from Postgres into documents." actions=${ready}>
