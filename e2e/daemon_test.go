@@ -51,7 +51,7 @@ func (in *installation) daemonCommand(path string, more ...string) harness.Comma
 func startDemo(t *testing.T, args ...string) *harness.Daemon {
 	t.Helper()
 	demo := harness.Start(t, harness.Command{Args: append([]string{"demo"}, args...)})
-	t.Cleanup(func() { // a killed demo would leave its folders behind
+	t.Cleanup(func() { // a killed demo would leave its folders until the next one starts
 		if err := demo.Signal(os.Interrupt); !errors.Is(err, os.ErrProcessDone) {
 			_, waited := demo.Wait(readyWithin)
 			check(t, errors.Join(err, waited))

@@ -27,3 +27,9 @@ func TestDemoRefusesNumberOfNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestDemoRefusesNegativeWorkers(t *testing.T) {
+	if code, _, problems := lanternist("demo", "--workers=-1"); code != exitBadInput || !strings.Contains(problems, "--workers is -1") {
+		t.Errorf("exit code %d: %s", code, problems)
+	}
+}

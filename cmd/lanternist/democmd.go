@@ -38,6 +38,9 @@ func (c *demoCmd) Run(a *app) error {
 	if c.Nodes < 1 || c.Nodes > demo.MaxNodes {
 		return badInput(fmt.Errorf("--nodes is %d; it must be between 1 and %d", c.Nodes, demo.MaxNodes))
 	}
+	if c.Workers < 0 {
+		return badInput(fmt.Errorf("--workers is %d; it must be at least 1", c.Workers))
+	}
 	log := func(config.Log) *slog.Logger { return a.logger(config.Log{Level: "warn"}) }
 	if c.Verbose {
 		log = a.logger
@@ -48,6 +51,9 @@ func (c *demoCmd) Run(a *app) error {
 		Out: a.stdout, Messages: a.stderr, Log: log,
 		Progress: func(what, unit string) capture.Progress { return a.newProgress(what, unit) },
 	})
+	if s == nil && err == nil && c.Once {
+		return errors.New("interrupted; no document was compared")
+	}
 	if s == nil {
 		return err
 	}

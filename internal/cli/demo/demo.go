@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,20 +73,20 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 	began := time.Now()
 	stack, err := devstack.Start(ctx, devstack.Options{Postgres: &devstack.PostgresOptions{Version: c.Postgres}, Progress: o.Messages})
 	if err != nil {
-		return nil, fmt.Errorf("start Postgres: %w", err)
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("start Postgres: %w", err))
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	say("Postgres is up after %s.", output.Duration(time.Since(began)))
 
 	database, err := c.createShop(ctx, stack.Postgres())
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
-	dir, err := os.MkdirTemp("", "lanternist-demo-")
+	// The stack's folder is removed when it is closed, or at the next start if this process is killed.
+	dir, err := os.MkdirTemp(stack.Dir(), "demo-")
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if c.partners, err = startPartners(ctx, &o); err != nil {
 		return nil, err
 	}
@@ -330,12 +331,15 @@ Change something and read it back:
   token=$(%[2]s)
   curl "%[1]s/v1/views/order_summary/43?after=$token"
 
-`, base, writeCommand(c.cfg.Source.URL.Reveal(), "UPDATE orders SET note = 'seen' WHERE id = 43"))
-	if c.partners.LeaveOpen {
-		fmt.Fprintf(c.Out, `For one order in 100, a refund fails on purpose and is logged as an error. Find these orders:
-  lanternist processes stuck --config '%s'
+Commands such as lanternist status need the demo's configuration:
+  export LANTERNIST_CONFIG='%[3]s'
 
-`, c.cfg.File)
+`, base, writeCommand(c.cfg.Source.URL.Reveal(), "UPDATE orders SET note = 'seen' WHERE id = 43"), c.cfg.File)
+	if c.partners.LeaveOpen {
+		fmt.Fprint(c.Out, `For one order in 100, a refund fails on purpose and is logged as an error. Find these orders:
+  lanternist processes stuck
+
+`)
 	}
 	if len(c.nodes) > 0 {
 		fmt.Fprintf(c.Out, `The address above is a load balancer for %d nodes. Kill the leader, and watch another node take over:
