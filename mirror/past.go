@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
@@ -35,15 +34,14 @@ type Past struct {
 // undone has what a Past shows in place of the snapshot. The keys are those of the database; a nil value means that the
 // key does not exist.
 type undone struct {
-	entries sortedEntries
+	entries any // see entriesOf
 	tables  map[uint32]*undoneTable
 }
 
-// sortedEntries is a *btreemap.BTreeMap. With that type in a field, every importer would compile its methods again.
-type sortedEntries interface {
-	Get(key []byte) (storedKey, value []byte, found bool)
-	ReplaceOrInsert(key, value []byte) (oldKey, oldValue []byte, replaced bool)
-	Ascend(from btreemap.LowerBound[[]byte], to btreemap.UpperBound[[]byte]) iter.Seq2[[]byte, []byte]
+// entriesOf returns the entries. With their type in a field, every importer would compile its methods again. With an
+// interface for these methods, the visitors of all scans would be allocated on the heap.
+func entriesOf(u *undone) *btreemap.BTreeMap[[]byte, []byte] {
+	return u.entries.(*btreemap.BTreeMap[[]byte, []byte])
 }
 
 // undoneTable is a table whose changes are undone.
@@ -257,7 +255,7 @@ func (p *Past) reindexComputed(ix *index, columns []origin, ev *event.Event, old
 
 // set makes value what the Past shows under key.
 func (p *Past) set(key, value []byte) {
-	_, old, replaced := p.undone.entries.ReplaceOrInsert(key, value)
+	_, old, replaced := entriesOf(p.undone).ReplaceOrInsert(key, value)
 	p.bytes += len(value) - len(old)
 	if !replaced {
 		p.bytes += len(key) + entryBytes
@@ -293,7 +291,7 @@ func (u *undone) get(oid uint32, key []byte) (value []byte, held bool, err error
 	if err := u.known(oid); err != nil {
 		return nil, false, err
 	}
-	_, value, held = u.entries.Get(key)
+	_, value, held = entriesOf(u).Get(key)
 	return value, held, nil
 }
 
@@ -302,7 +300,7 @@ func (u *undone) merge(oid uint32, c *cursor, lower, upper []byte, each func(key
 	if err := u.known(oid); err != nil {
 		return err
 	}
-	for key, value := range u.entries.Ascend(btreemap.GE(lower), btreemap.LT(upper)) {
+	for key, value := range entriesOf(u).Ascend(btreemap.GE(lower), btreemap.LT(upper)) {
 		if err := c.forward(key, each); err != nil {
 			return err
 		}
