@@ -65,7 +65,7 @@ func (p *parser) environments(section *yaml.Node) (names []string, settings []*y
 		})
 	})
 	for _, problem := range w.Problems {
-		p.problems = append(p.problems, Problem(problem))
+		p.problems = append(p.problems, Problem{problem.File, problem.Line, problem.Text})
 	}
 	return names, settings
 }

@@ -31,7 +31,9 @@ type Problem struct {
 	Text string `json:"text"`
 }
 
-func (p Problem) Error() string { return diag.Problem(p).Error() }
+func (p Problem) Error() string {
+	return diag.Problem{File: p.File, Line: p.Line, Text: p.Text}.Error()
+}
 
 // Problems are all the mistakes of a file, in order of line.
 type Problems []Problem

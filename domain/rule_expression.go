@@ -74,8 +74,8 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 	if compiled == nil {
 		var mistakes []ruleMistake
 		for _, problem := range problems {
-			meant := s.meant(problem.Message)
-			if strings.HasPrefix(meant, " (") { // the hint knows columns, CEL only variables
+			meant, isName := s.meant(problem.Message)
+			if isName { // the hint knows columns, CEL only variables
 				problem.Message, _, _ = strings.Cut(problem.Message, " (did you mean ")
 			}
 			mistakes = append(mistakes, ruleMistake{e.line + problem.Line, fmt.Sprintf("%s: %s%s", what, problem, meant)})
@@ -127,15 +127,15 @@ var (
 	undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
 )
 
-// meant returns a suggestion for an unknown name, or nothing.
-func (s *scope) meant(message string) string {
+// meant returns a suggestion for an unknown name, or nothing. isName reports that it suggests another name.
+func (s *scope) meant(message string) (hint string, isName bool) {
 	if m := undeclaredName.FindStringSubmatch(message); m != nil {
 		for _, variable := range []string{"after", "row", "state"} {
 			if v, ok := s.rows[variable]; ok && v.column(m[1]) != nil {
-				return fmt.Sprintf(" (did you mean %q?)", variable+"."+m[1])
+				return fmt.Sprintf(" (did you mean %q?)", variable+"."+m[1]), true
 			}
 		}
-		return fmt.Sprintf(`; put quotes around text: "'%s'"`, m[1])
+		return fmt.Sprintf(`; put quotes around text: "'%s'"`, m[1]), false
 	}
 	if m := undefinedField.FindStringSubmatch(message); m != nil {
 		var names []string
@@ -143,9 +143,9 @@ func (s *scope) meant(message string) string {
 			names = append(names, columnNames(v.then)...)
 		}
 		slices.Sort(names)
-		return suggest.Hint(m[1], slices.Compact(names))
+		hint = suggest.Hint(m[1], slices.Compact(names))
 	}
-	return ""
+	return hint, hint != ""
 }
 
 // eval evaluates the expression of a rule until ctx ends. That is no failure of the rule.

@@ -46,11 +46,11 @@ func lookupValue(t *row.Type, text string) (string, error) {
 	case row.Bool:
 		return lookupBool(bare)
 	case row.Int:
-		return lookupNumber(bare, 0, "whole number such as 42")
+		return lookupNumber(bare, 0, false, "whole number such as 42")
 	case row.Numeric:
-		return lookupNumber(bare, scaleOf(t), "number such as 99.5")
+		return lookupNumber(bare, scaleOf(t), true, "number such as 99.5")
 	case row.Money:
-		return lookupNumber(bare, 2-t.Shift, "number such as 99.50")
+		return lookupNumber(bare, 2-t.Shift, false, "number such as 99.50")
 	case row.Float:
 		f, err := strconv.ParseFloat(bare, 64)
 		if err != nil && !errors.Is(err, strconv.ErrRange) {
@@ -128,10 +128,10 @@ var decimal = regexp.MustCompile(`^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d{1,3})?$`
 
 // lookupNumber writes a number with the decimals of its column. A number with more decimals equals no value of the
 // column, so it keeps them and nothing is found.
-func lookupNumber(text string, scale int, want string) (string, error) {
+func lookupNumber(text string, scale int, hasNaN bool, want string) (string, error) {
 	switch strings.ToLower(strings.TrimPrefix(text, "+")) {
 	case "nan", "infinity", "-infinity", "inf", "-inf":
-		if want == "number such as 99.5" {
+		if hasNaN {
 			f, err := strconv.ParseFloat(text, 64)
 			return string(row.AppendFloat(nil, f, false)), err
 		}

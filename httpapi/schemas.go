@@ -37,6 +37,9 @@ type TableSchema struct {
 	Paused   []string        `json:"paused,omitempty" doc:"Projectors that wait for an acknowledgement or for a corrected view."`
 	Personal []string        `json:"personal,omitempty" doc:"The columns with personal data, by their names in all versions."`
 	Versions []SchemaVersion `json:"versions" doc:"The oldest first."`
+
+	CausesPause bool   `json:"causes_pause,omitempty" doc:"One of the paused projectors waits because of this table."`
+	Ack         string `json:"ack,omitempty" doc:"What an acknowledgement does for the paused projectors: suffices, or helps. It is absent if none is advised."`
 }
 
 // SchemaVersion is one definition of a table.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -120,7 +119,7 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 		return nil, err
 	}
 	for _, sink := range c.Sinks {
-		if status := sink.Projector.Status(); resumesByItself(status) {
+		if status := sink.Projector.Status(); resumesByItself(sink.Projector, status) {
 			return nil, pausedProblem(v.name(), strings.Join(status.Paused, "; ")).retryAfter(time.Second)
 		}
 	}
@@ -151,8 +150,9 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 }
 
 // resumesByItself reports whether a projector is paused only until it has followed a migration.
-func resumesByItself(s projectors.Status) bool {
-	return len(s.Paused) > 0 && s.Refused == nil && !slices.ContainsFunc(s.Paused, func(why string) bool { return !strings.Contains(why, "; the view continues ") })
+func resumesByItself(projector any, s projectors.Status) bool {
+	p, ok := projector.(interface{ ResumesByItself() bool })
+	return len(s.Paused) > 0 && s.Refused == nil && ok && p.ResumesByItself()
 }
 
 func (s *storedRoutes) read(ctx context.Context, in *storedDocumentsInput) (*storedOutput, error) {

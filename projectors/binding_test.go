@@ -163,7 +163,7 @@ func TestRollbackAfterAMigrationNamesItsFix(t *testing.T) {
 	}}}}
 	_, err = d.compile(t.Context(), Info{Definition: defs[0].Source()})
 	const want = `cannot be continued, because its definition no longer fits the tables (column "note" is not in public.orders); undo the migration first`
-	if got := refusedDefinition(err.Error()); got != want {
+	if got := refusedDefinition(err); got != want {
 		t.Errorf("got %s", got)
 	}
 }

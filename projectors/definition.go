@@ -95,7 +95,7 @@ type definitions struct {
 
 type compilation struct {
 	def     *definition
-	refusal string // why there is none
+	refusal error // why there is none
 }
 
 func (c *compiled) get(info Info) compilation {
@@ -148,7 +148,7 @@ func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition,
 	def, err := d.compile(ctx, info)
 	if err != nil {
 		if ctx.Err() == nil {
-			d.compiled.put(info, compilation{refusal: err.Error()})
+			d.compiled.put(info, compilation{refusal: err})
 		}
 		return nil, err
 	}
@@ -212,9 +212,9 @@ func (d *definitions) serve(def *definition) {
 	case was.hash != def.hash || was.binding == def.binding:
 		d.compiled.keep(was)
 	case views.SameRules(was.binding, def.binding):
-		d.compiled.put(built, compilation{refusal: errReplacedTable.Error()})
+		d.compiled.put(built, compilation{refusal: errReplacedTable})
 	default:
-		d.compiled.put(built, compilation{refusal: errOtherRules.Error()})
+		d.compiled.put(built, compilation{refusal: errOtherRules})
 	}
 	d.compiled.keep(def)
 	d.serving.Notify()

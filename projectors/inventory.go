@@ -2,10 +2,10 @@ package projectors
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -161,12 +161,12 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 }
 
 // refusedDefinition explains that a generation cannot be continued because of its definition.
-func refusedDefinition(reason string) string {
-	text := "cannot be continued, because " + cmp.Or(reason, "its definition has not been read yet")
+func refusedDefinition(reason error) string {
+	text := "cannot be continued, because " + cmp.Or(reason, errors.New("its definition has not been read yet")).Error()
 	switch {
-	case reason == errReplacedTable.Error() || reason == errOtherRules.Error(): // no edit of the file helps
+	case errors.Is(reason, errReplacedTable), errors.Is(reason, errOtherRules): // no edit of the file helps
 		return text
-	case strings.HasPrefix(reason, errChangedTables.Error()):
+	case errors.Is(reason, errChangedTables):
 		return text + "; undo the migration first"
 	}
 	return text + "; put the old definition into the view's file, and run `lanternist apply`"

@@ -105,8 +105,8 @@ func (gs *generationSet) pending() string {
 	case gs.requested.Load():
 		text = "definition changed: it is being built"
 	}
-	if known := gs.knownDefinition(live.info); known.def == nil && known.refusal != "" {
-		text += "; until then the documents stay as they are: " + known.refusal
+	if known := gs.knownDefinition(live.info); known.def == nil && known.refusal != nil {
+		text += "; until then the documents stay as they are: " + known.refusal.Error()
 	}
 	return text
 }

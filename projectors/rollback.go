@@ -61,7 +61,7 @@ func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*update
 func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, error) {
 	def, err := gs.definitionOf(ctx, info)
 	if err != nil {
-		return nil, errBuild{refusedDefinition(err.Error())}
+		return nil, errBuild{refusedDefinition(err)}
 	}
 	generation, cp, err := gs.resume(ctx, def, info)
 	if _, unusable := errors.AsType[errBuild](err); unusable || err == nil {

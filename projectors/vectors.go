@@ -139,7 +139,7 @@ func (r *Runner) EmbeddingHashes() (hashes []string, known bool) {
 		found := gs.knownDefinition(g.info)
 		if found.def != nil {
 			defs = append(defs, found.def)
-		} else if found.refusal == "" {
+		} else if found.refusal == nil {
 			return nil, false
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
@@ -58,7 +59,7 @@ func (c *compiler) warnOfMissing(p *program, isCondition bool) {
 }
 
 func (c *compiler) objectExpression(o *object, def *exprDef, withDoc bool) *program {
-	p := c.expression(def, expr.Config{Variables: o.variables(withDoc)}, func(message string) string { return c.meantInExpr(o, message, "row", withDoc) })
+	p := c.expression(def, expr.Config{Variables: o.variables(withDoc)}, func(message string) (string, diag.Kind) { return c.meantInExpr(o, message, "row", withDoc) })
 	if p == nil {
 		return nil
 	}
@@ -102,7 +103,7 @@ func (c *compiler) exprEnv(def *exprDef, cfg expr.Config) *expr.Env {
 
 // expression compiles an expression over the variables of cfg. After a problem it returns nil, and adds the suggestion
 // that meant returns to the message.
-func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) string) *program {
+func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) (string, diag.Kind)) *program {
 	compiled, problems := c.exprEnv(def, cfg).Compile(def.text)
 	if compiled == nil {
 		if hint := celHint(def.text); hint != "" {
@@ -111,7 +112,8 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 		}
 	}
 	for _, problem := range problems {
-		c.failf(def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), meant(problem.Message))
+		hint, kind := meant(problem.Message)
+		c.failAs(kind, def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), hint)
 	}
 	if compiled == nil {
 		return nil
@@ -179,39 +181,39 @@ func nullHint(message string) string {
 	return ""
 }
 
-// meantInExpr returns a suggestion for an unknown name in an expression of object o, or "". rowName is the variable
-// that has the columns.
-func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool) string {
+// meantInExpr returns a suggestion for an unknown name in an expression of object o, or "", and the kind of the problem.
+// rowName is the variable that has the columns.
+func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool) (string, diag.Kind) {
 	if m := undeclaredName.FindStringSubmatch(message); m != nil {
 		if m[1] == "doc" && rowName == "row" {
-			return "; only row can be used here"
+			return "; only row can be used here", diag.Other
 		}
 		if withDoc && c.env.members[o][m[1]] != nil && (o.parent == nil || o.column(m[1]) < 0) {
-			return fmt.Sprintf("; did you mean %q?", "doc."+m[1])
+			return fmt.Sprintf("; did you mean %q?", "doc."+m[1]), diag.Other
 		}
 		if o.column(m[1]) >= 0 {
-			return fmt.Sprintf("; did you mean %q?", rowName+"."+m[1])
+			return fmt.Sprintf("; did you mean %q?", rowName+"."+m[1]), diag.Other
 		}
-		return ""
+		return "", diag.Other
 	}
 	m := undefinedField.FindStringSubmatch(message)
 	if m == nil {
-		return ""
+		return "", diag.Other
 	}
 	if o.group != nil && o.group.table.Column(m[1]) >= 0 && o.column(m[1]) < 0 {
-		return "; column " + o.group.notAKey(m[1])
+		return "; column " + o.group.notAKey(m[1]), diag.Other
 	}
 	if why := unsent(o.schema, m[1]); why != "" {
-		return fmt.Sprintf("; column %q of %s %s", m[1], o.schema.QualifiedName(), why)
+		return fmt.Sprintf("; column %q of %s %s", m[1], o.schema.QualifiedName(), why), diag.Other
 	}
 	if f, declared := c.env.members[o][m[1]]; declared && f == nil {
-		return "; it is computed further down"
+		return "; it is computed further down", diag.Other
 	}
 	names := columnNames(o.schema)
 	for _, other := range c.made.objects {
 		names = append(names, c.env.names(other)...)
 	}
-	return suggestion(m[1], names)
+	return suggestion(m[1], names), diag.NoColumn
 }
 
 // bareVariable returns "doc" or "row" if the expression uses that variable other than to select a field from it.

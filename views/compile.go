@@ -81,6 +81,10 @@ func (c *compiler) failf(line int, format string, args ...any) {
 	c.problems.Addf(c.def.File, line, format, args...)
 }
 
+func (c *compiler) failAs(kind diag.Kind, line int, format string, args ...any) {
+	c.problems.Causef(diag.Cause{Kind: kind}, c.def.File, line, format, args...)
+}
+
 // view compiles the definition.
 func (c *compiler) view() *View {
 	v := &View{name: c.def.Name, file: c.def.File, def: c.def, byTable: map[uint32][]*object{}}
@@ -255,11 +259,11 @@ func (c *compiler) table(w word) *row.Schema {
 			names = append(names, s.QualifiedName())
 		}
 	}
-	hint := "; correct the name, or add the table to source.tables"
+	brief, advice := fmt.Sprintf("table %q is not among the captured tables", w.text), "; correct the name, or add the table to source.tables"
 	if near, ok := tablename.Nearest(name, names); ok {
-		hint = fmt.Sprintf("; did you mean %q? If not, add it to source.tables", near)
+		brief, advice = fmt.Sprintf("%s; did you mean %q?", brief, near), " If not, add it to source.tables"
 	}
-	c.failf(w.line, "table %q is not among the captured tables%s", w.text, hint)
+	c.problems.Causef(diag.Cause{Kind: diag.NoTable, Table: w.text, Brief: brief}, c.def.File, w.line, "%s%s", brief, advice)
 	return nil
 }
 
@@ -293,7 +297,7 @@ func (c *compiler) noColumn(o *object, w word) {
 		c.failf(w.line, "%q is not a column of %s: %s", w.text, o.schema.QualifiedName(), hint)
 		return
 	}
-	c.failf(w.line, "column %q is not in %s%s", w.text, o.schema.QualifiedName(), suggestion(w.text, columnNames(o.schema)))
+	c.failAs(diag.NoColumn, w.line, "column %q is not in %s%s", w.text, o.schema.QualifiedName(), suggestion(w.text, columnNames(o.schema)))
 }
 
 // unsent returns the reason why a column that the table has is not captured, or "".

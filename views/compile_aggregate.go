@@ -6,6 +6,7 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -97,7 +98,7 @@ func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
 	case head != w.text:
 		c.failf(w.line, "%s of %q: no join %q is declared in the fields of %s%s", def.op.text, def.of.text, head, o.path, suggestion(head, names))
 	case unsent(o.schema, head) == "" && suggestion(head, columns) == "" && suggestion(head, names) != "":
-		c.failf(w.line, "%s of %q: %s has no column or field %q%s", def.op.text, def.of.text, o.path, head, suggestion(head, names))
+		c.failAs(diag.NoColumn, w.line, "%s of %q: %s has no column or field %q%s", def.op.text, def.of.text, o.path, head, suggestion(head, names))
 	case head == "":
 		c.failf(w.line, "%s of %q: the name of a column must follow the point", def.op.text, def.of.text)
 	default:

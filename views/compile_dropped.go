@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 func (s *slot) isDropped() bool { return s.column.Number == droppedNumber }
@@ -14,7 +16,7 @@ func (c *compiler) checkDropped(v *View) {
 	for _, o := range v.objects {
 		for i, s := range o.slots {
 			if s.isDropped() && (slices.Contains(o.inputs, i) || c.isReadAsField(o, i)) {
-				c.failf(cmp.Or(s.line, o.line), "column %q of %s no longer exists, and the view does not only show it: "+
+				c.failAs(diag.NeedsApply, cmp.Or(s.line, o.line), "column %q of %s no longer exists, and the view does not only show it: "+
 					"remove or replace it in the view's file, and run `lanternist apply`", s.name, o.schema.QualifiedName())
 			}
 		}

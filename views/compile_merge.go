@@ -7,6 +7,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
@@ -268,7 +269,7 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 	if hasColumn {
 		cfg.Columns = c.operandColumns(&target.slots[m.slot].typ)
 	}
-	m.function = c.expression(d.expr, cfg, func(message string) string { return c.meantInExpr(target, message, "a", false) })
+	m.function = c.expression(d.expr, cfg, func(message string) (string, diag.Kind) { return c.meantInExpr(target, message, "a", false) })
 	if m.function == nil {
 		return false
 	}

@@ -38,6 +38,8 @@ func (v *View) Conflicts(latest map[uint32]*row.Schema) Conflicts {
 	return Conflicts{Open: c.open.Sorted(), Replaced: c.replaced.Sorted()}
 }
 
+var needsAck, needsApply = diag.Cause{Kind: diag.NeedsAck}, diag.Cause{Kind: diag.NeedsApply}
+
 // conflicts collects Conflicts.
 type conflicts struct {
 	view           *View
@@ -63,20 +65,20 @@ func (c *conflicts) table(o *object, now *row.Schema) {
 		c.replaced.Addf(file, o.line, "table %s was dropped and created again", was)
 		return
 	case now == nil && o.tenant != "" && o.parent == nil:
-		c.open.Addf(file, o.line, "table %s no longer exists: `lanternist apply`, without an edit, removes the tenant", was)
+		c.open.Causef(needsApply, file, o.line, "table %s no longer exists: `lanternist apply`, without an edit, removes the tenant", was)
 		return
 	case now == nil:
 		c.open.Addf(file, o.line, "table %s no longer exists", was)
 		return
 	case now.QualifiedName() != was && taken:
-		c.open.Addf(file, o.line, "table %s is now %s, and another table has its name: `lanternist apply`, without an edit, builds the view from that one", was, now.QualifiedName())
+		c.open.Causef(needsApply, file, o.line, "table %s is now %s, and another table has its name: `lanternist apply`, without an edit, builds the view from that one", was, now.QualifiedName())
 	case now.QualifiedName() != was:
 		c.open.Addf(file, o.line, "table %s is now %s; did you mean %q?", was, now.QualifiedName(), now.QualifiedName())
 	}
 	if len(now.Key) == 0 {
 		c.open.Addf(file, o.line, "table %s no longer has a primary key, or a replica identity index in its place", was)
 	} else if !sameKeyColumns(o.schema, now) {
-		c.open.Addf(file, o.line, "the key of %s was %v and is now %v: `lanternist schemas ack %s` builds the view with that",
+		c.open.Causef(needsAck, file, o.line, "the key of %s was %v and is now %v: `lanternist schemas ack %s` builds the view with that",
 			was, keyColumns(o.schema), keyColumns(now), now.QualifiedName())
 	}
 	for i := range o.slots {
@@ -104,13 +106,13 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 		c.replaced.Addf(file, line, "column %q of %s was dropped and added again", s.name, table)
 		at = named
 	case now.Columns[at].Name != s.name && named >= 0:
-		c.open.Addf(file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
+		c.open.Causef(needsAck, file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
 			s.name, table, now.Columns[at].Name, now.QualifiedName())
 	case now.Columns[at].Name != s.name && !onlyKey:
 		c.open.Addf(file, line, "column %q of %s was renamed; did you mean %q?", s.name, table, now.Columns[at].Name)
 	}
 	if t := &now.Columns[at].Type; !sameMeaning(&s.typ, t) {
-		c.open.Addf(file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
+		c.open.Causef(needsAck, file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
 	} else if change := s.comparisonChange(o, now, at); change != "" {
 		c.replaced.Addf(file, line, "column %q of %s %s", s.name, table, change)
 	}

@@ -17,7 +17,7 @@ func (c *compiler) tenants(v *View) {
 	reported := map[Problem]bool{}
 	// A mistake in the definition would be reported for each schema.
 	isNew := func(p Problem, schema string) bool {
-		p.Text = strings.ReplaceAll(p.Text, schema+".", "")
+		p = Problem{File: p.File, Line: p.Line, Text: strings.ReplaceAll(p.Text, schema+".", "")}
 		known := reported[p]
 		reported[p] = true
 		return !known

@@ -88,7 +88,7 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 		}
 	}
 	c.state.update(func(next *state) {
-		next.changeView(view, func(v *deployedView) { v.accepted, v.refusal = a, "" })
+		next.changeView(view, func(v *deployedView) { v.accepted, v.refusal = a, nil })
 	})
 	return nil
 }
@@ -274,6 +274,6 @@ func withPrecedents(now *state, registry *schemas.Registry, defs ...*views.Defin
 
 // accept stores that a view, which was compiled with the tables, continues with them.
 func (c *compiler) accept(ctx context.Context, v *views.View, tables tableSet) error {
-	c.state.setChecked(v, tables, "")
+	c.state.setChecked(v, tables, nil)
 	return c.acceptDefinitions(ctx, v, tables)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -68,8 +70,8 @@ func TestBuildThatWasAskedForOutlastsARestart(t *testing.T) {
 	}
 	swapped := c.orders("id", "note", "status")
 	r, v := c.open(swapped)
-	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || !open || !strings.Contains(strings.Join(reasons, ""), "lanternist schemas ack public.orders") {
-		t.Fatalf("paused for %q, open: %t", reasons, open)
+	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || !open || !reasons.AllAre(diag.NeedsAck) || !strings.Contains(strings.Join(reasons.Texts(), ""), "lanternist schemas ack public.orders") {
+		t.Fatalf("paused for %v, open: %t", reasons, open)
 	}
 	next, err := CompileViews(r.cfg, defs, r.state.get().tables.captured())
 	if err != nil {
@@ -79,12 +81,12 @@ func TestBuildThatWasAskedForOutlastsARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, v = c.open(swapped)
-	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || open || !strings.Contains(strings.Join(reasons, ""), "continues when they are loaded") {
-		t.Errorf("paused for %q, open: %t; want the view to be built", reasons, open)
+	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || open || !reasons.AllAre(diag.Passing) || !strings.Contains(strings.Join(reasons.Texts(), ""), "continues when they are loaded") {
+		t.Errorf("paused for %v, open: %t; want the view to be built", reasons, open)
 	}
 	r, v = c.open(c.orders("id", "status_old", "note", "status"))
 	if reasons, open := r.pauses.conflicts(v); !open {
-		t.Errorf("the table has changed again, and nobody is asked: %q", reasons)
+		t.Errorf("the table has changed again, and nobody is asked: %v", reasons)
 	}
 	if err := r.compiler.acceptDefinitions(t.Context(), next[0], r.state.get().tables); err != nil {
 		t.Fatal(err)
@@ -113,13 +115,13 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.pauses.onDefinition(changed)
-	r.state.setChecked(v, r.state.get().tables, "no")
-	if why := r.state.get().refusalOf(v); why != "no" {
-		t.Errorf("refused for %q", why)
+	r.state.setChecked(v, r.state.get().tables, follow.Pauses{{Text: "no"}})
+	if why := r.state.get().refusalOf(v); len(why) != 1 {
+		t.Errorf("refused for %v", why)
 	}
 	r.pauses.onDefinition(was)
-	if why := r.state.get().refusalOf(v); why != "" {
-		t.Errorf("still refused for %q", why)
+	if why := r.state.get().refusalOf(v); why != nil {
+		t.Errorf("still refused for %v", why)
 	}
 }
 

@@ -29,8 +29,8 @@ type deployedView struct {
 	indexed    bool // the mirror has the indexes of wanted
 	// accepted is the stored acceptance of the view; the zero value if nothing is stored.
 	accepted acceptance
-	refusal  string // why the view cannot be compiled with its tables as they are; "" if it can
-	checked  string // the result of tableSet.definitions when its tables were last checked
+	refusal  follow.Pauses // why the view cannot be compiled with its tables as they are; nil if it can
+	checked  string        // the result of tableSet.definitions when its tables were last checked
 
 	unfit      map[string]string // see views.View.Unfit
 	atStart    *views.View       // the definition that was accepted before the start; may be nil

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/engine/follow"
@@ -33,6 +34,10 @@ func TestFollowLacksOnlyNames(t *testing.T) {
 		}
 		if _, err = views.Compile(defs, []*row.Schema{items}); err == nil || follow.LacksOnlyNames(err, []string{"items", "public.stamps"}) != want {
 			t.Errorf("%s: want %v for: %v", text, want, err)
+		}
+		if reason := follow.Reason(err, []string{"items", "public.stamps"}); want && strings.Contains(reason, "source.tables") ||
+			!strings.HasPrefix(err.Error(), strings.Split(reason, "\n")[0]) || !want && reason != err.Error() {
+			t.Errorf("%s: the reason is %q, for: %v", text, reason, err)
 		}
 	}
 }

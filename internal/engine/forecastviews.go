@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -21,7 +22,7 @@ func (f *Forecast) migrateView(ctx context.Context, served *views.View) (*Effect
 	now, next := f.state.get(), served
 	if f.pauses.tablesChanged(served, now) {
 		if compiled, refusal := f.compileNow(served, f.defs, now.tables); refusal != nil {
-			f.state.setChecked(served, now.tables, f.pauses.shorten(refusal.Error()))
+			f.state.setChecked(served, now.tables, follow.Refusal(refusal, f.pauses.shorten))
 		} else if err := f.serve(ctx, compiled); err != nil {
 			return nil, err
 		} else {

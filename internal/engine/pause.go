@@ -8,10 +8,13 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -28,32 +31,34 @@ type pauser struct {
 
 // conflicts returns why a view is paused, and whether a person must decide. It returns nothing if the view is not
 // paused.
-func (ps *pauser) conflicts(v *views.View) (reasons []string, open bool) {
+func (ps *pauser) conflicts(v *views.View) (reasons follow.Pauses, open bool) {
 	now := ps.state.get()
 	return ps.conflictsWith(v, now, now.tables.catalog(true))
 }
 
 // conflictsWith is conflicts with the given tables.
-func (ps *pauser) conflictsWith(v *views.View, now *state, known follow.Catalog) (reasons []string, open bool) {
+func (ps *pauser) conflictsWith(v *views.View, now *state, known follow.Catalog) (reasons follow.Pauses, open bool) {
 	found, problems := known.Conflicts(v)
 	for _, problem := range found.Open {
-		reasons = append(reasons, ps.shorten(problem.Error()))
+		reasons = append(reasons, follow.Pause{Kind: diag.CauseOf(problem).Kind, Text: ps.shorten(problem.Error())})
 	}
 	for _, s := range v.Schemas() {
 		reasons = append(reasons, ps.halted(v, now, s)...)
 	}
 	asked := len(reasons) > 0 && now.isAsked(v)
 	if asked {
-		reasons = []string{"a change of its tables was accepted; the view continues when they are loaded and its new generation is built"}
+		reasons = follow.Pauses{{Kind: diag.Passing, Text: "a change of its tables was accepted; the view continues when they are loaded and its new generation is built"}}
 	}
 	open = len(reasons) > 0 && !asked || len(problems) > 0
-	reasons = append(reasons, problems...)
+	for _, problem := range problems {
+		reasons = append(reasons, follow.Pause{Text: problem})
+	}
 	for _, problem := range found.Replaced {
-		text := ps.shorten(problem.Error())
+		reason := follow.Pause{Text: ps.shorten(problem.Error())}
 		if !open {
-			text += "; the view continues by itself if its definition still fits"
+			reason = follow.Pause{Kind: diag.Passing, Text: reason.Text + "; the view continues by itself if its definition still fits"}
 		}
-		reasons = append(reasons, text)
+		reasons = append(reasons, reason)
 	}
 	return slices.Compact(reasons), open
 }
@@ -71,7 +76,7 @@ func (s *state) isAsked(v *views.View) bool {
 
 // halted returns the changes of a view's table that source.schema_change requires an acknowledgement for. used is the
 // table as it was when the view was compiled.
-func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons []string) {
+func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons follow.Pauses) {
 	name, latest := used.QualifiedName(), now.tables.latest[used.OID]
 	accepted, known := ps.stores.Registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
 	if !ps.cfg.Source.Halts(name) || !known || latest == nil && !now.tables.isTaken(name) {
@@ -82,15 +87,15 @@ func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons [
 		changes = schemas.Diff(accepted, latest)
 	}
 	for _, change := range changes {
-		reasons = append(reasons, fmt.Sprintf("%s: %s; `lanternist schemas ack %s` goes on", name, change, name))
+		reasons = append(reasons, follow.Pause{Kind: diag.NeedsAck, Text: fmt.Sprintf("%s: %s; `lanternist schemas ack %s` goes on", name, change, name)})
 	}
 	return reasons
 }
 
-// refusalOf returns why a view cannot be compiled with its tables as they are, or "".
-func (s *state) refusalOf(v *views.View) string {
+// refusalOf returns why a view cannot be compiled with its tables as they are, or nil.
+func (s *state) refusalOf(v *views.View) follow.Pauses {
 	if s.tables.areUnchanged(v) && (!s.tables.follows || len(v.Stale(s.tables.latest)) == 0) {
-		return "" // a change was taken back
+		return nil // a change was taken back
 	}
 	return s.view(v.Name()).refusal
 }
@@ -138,22 +143,67 @@ func (ps *pauser) updateOne(r *runner) {
 	}
 }
 
+// comparedRunner is the projector of a verify.Sink. Package httpapi looks for its method.
+type comparedRunner struct {
+	*projectors.Runner
+	pauses *pauser
+}
+
+// ResumesByItself reports whether the projector's pause, if it has one, ends without a person.
+func (p comparedRunner) ResumesByItself() bool {
+	reasons, _ := p.pauses.reasonsOf(p.Definition().View, p.pauses.state.get())
+	return reasons.AllAre(diag.Passing)
+}
+
 // pauseOf returns why a view is paused, and what a person can do. It returns no reasons if the view continues.
-func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint string) {
+func (ps *pauser) pauseOf(v *views.View, now *state) (texts []string, hint string) {
+	reasons, hint := ps.reasonsOf(v, now)
+	return reasons.Texts(), hint
+}
+
+// reasonsOf is pauseOf with the kinds of the reasons.
+func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, hint string) {
 	reasons, open := ps.conflicts(v)
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
-		return []string{"its migration has run; the view continues when its new generation is built"}, ""
+		return follow.Pauses{{Kind: diag.Passing, Text: "its migration has run; the view continues when its new generation is built"}}, ""
 	case deployed.lacksCorrection(v) && (healing.Of(ps.cfg).PausesUncorrected || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
-		return []string{"its values are now read or compared by other rules, and the corrected generation was not promoted; " +
-			"correct the rows and run `lanternist apply`, or add --allow-missing"}, ""
+		return follow.Pauses{{Kind: diag.NeedsApply, Text: "its values are now read or compared by other rules, and the corrected generation was not promoted; " +
+			"correct the rows and run `lanternist apply`, or add --allow-missing"}}, ""
 	}
-	if why := now.refusalOf(v); why != "" && !open {
-		reasons, open = strings.Split(why, "\n"), true
-	} else if why != "" && now.view(v.Name()).checked == now.tables.definitions(v) {
+	if why := now.refusalOf(v); why != nil && !open {
+		reasons, open = why, true
+	} else if why != nil && now.view(v.Name()).checked == now.tables.definitions(v) {
 		reasons = follow.StillBlocking(reasons, why)
 	}
-	return reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != "")
+	return reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != nil)
+}
+
+// describe adds the paused projectors that use a table, and what its acknowledgement does for them.
+func (ps *pauser) describe(t *httpapi.TableSchema) {
+	now, helps, suffices := ps.state.get(), false, true
+	alone := follow.Catalog{Follows: now.tables.follows, Known: map[uint32]*row.Schema{t.OID: now.tables.latest[t.OID]}}
+	for _, r := range now.projectors() {
+		if len(r.Paused()) == 0 {
+			continue
+		}
+		v := r.view()
+		at := slices.IndexFunc(v.Schemas(), func(used *row.Schema) bool { return used.OID == t.OID })
+		if at < 0 {
+			continue
+		}
+		found, _ := alone.Conflicts(v)
+		t.Paused = append(t.Paused, r.Name())
+		t.CausesPause = t.CausesPause || t.Problem != "" || len(found.All())+len(ps.halted(v, now, v.Schemas()[at])) > 0
+		reasons, hint := ps.reasonsOf(v, now)
+		helps = helps || hint != "" && now.refusalOf(v) == nil || slices.ContainsFunc(reasons, func(p follow.Pause) bool { return p.Kind == diag.NeedsAck })
+		suffices = suffices && reasons.AllAre(diag.NeedsAck)
+	}
+	if helps && suffices {
+		t.Ack = "suffices"
+	} else if helps {
+		t.Ack = "helps"
+	}
 }
 
 // hasShiftedMoney reports whether a table has money without two decimals. Releases showed all such values wrongly, so
@@ -209,7 +259,7 @@ func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
 	deployed := now.view(v.Name())
 	unchecked := !now.tables.areUnchanged(v) && !strings.HasPrefix(deployed.checked, now.tables.usedDefinitions(v))
 	if now.tables.follows {
-		waits := len(reasons) > 0 || deployed.refusal != "" || now.tables.catalog(false).TenantsMayChange(v, now.tables.names, deployed.unfit)
+		waits := len(reasons) > 0 || deployed.refusal != nil || now.tables.catalog(false).TenantsMayChange(v, now.tables.names, deployed.unfit)
 		return !open && (unchecked || deployed.switching != nil || waits && deployed.checked != now.tables.definitions(v))
 	}
 	return !open && (len(reasons) > 0 || unchecked)
@@ -218,7 +268,7 @@ func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
 // explainConflicts returns why a view cannot be compiled, with the fix if it is known.
 func (ps *pauser) explainConflicts(v *views.View, err error) error {
 	if reasons, open := ps.conflicts(v); open {
-		return errors.New(strings.Join(follow.StillBlocking(reasons, ps.shorten(err.Error())), "\n"))
+		return errors.New(strings.Join(follow.StillBlocking(reasons, follow.Refusal(err, ps.shorten)).Texts(), "\n"))
 	}
 	return err
 }

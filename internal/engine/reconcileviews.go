@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -58,7 +59,7 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
 		if err != nil {
 			served := v.projectors[0].view()
-			r.state.setChecked(served, now.tables, r.pauses.shorten(err.Error()))
+			r.state.setChecked(served, now.tables, follow.Refusal(err, r.pauses.shorten))
 			errs = append(errs, r.pauses.explainConflicts(served, err))
 			continue
 		}

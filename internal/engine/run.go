@@ -32,6 +32,9 @@ const (
 	stopFull       = time.Second     // for ingest while a disk is full: it only waits, and loses nothing
 )
 
+// LogStopping names the record of the log that says why the daemon stops.
+const LogStopping = "stopping"
+
 // ErrStuck is wrapped by the error of a stage that did not stop in time. The stores that it uses are then not closed.
 // This loses no durable data.
 var ErrStuck = errors.New("did not stop in time")
@@ -109,13 +112,13 @@ func (n *Daemon) run(ctx context.Context) error {
 	journalLost, mirrorLost, controlLost := n.disks.Failures()
 	select {
 	case <-ctx.Done():
-		n.log.Info("stopping", "why", context.Cause(ctx).Error())
+		n.log.Info(LogStopping, "why", context.Cause(ctx).Error())
 	case cause = <-failed:
 		if lost := n.disks.Lost(); lost != nil {
 			cause = lost
 		}
 		if !errors.Is(cause, capture.ErrResumable) && !n.stores.StateRestarted() {
-			n.log.Error("stopping", "error", cause)
+			n.log.Error(LogStopping, "error", cause)
 		}
 	case <-n.reopen:
 		cause = errReopen

@@ -44,7 +44,7 @@ func (r *reconciler) onTables(tables []ingest.TableState) {
 
 // setChecked records that a view continues with the tables, or why it cannot be compiled with them. A table that has
 // changed since is examined again.
-func (s *stateStore) setChecked(v *views.View, tables tableSet, refusal string) {
+func (s *stateStore) setChecked(v *views.View, tables tableSet, refusal follow.Pauses) {
 	s.update(func(next *state) {
 		next.changeView(v.Name(), func(now *deployedView) { now.checked, now.refusal = tables.definitions(v), refusal })
 	})

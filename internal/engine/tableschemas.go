@@ -45,11 +45,7 @@ func (a *schemaAPI) TableSchemas() []httpapi.TableSchema {
 		}
 		slices.Sort(t.Personal)
 		t.Personal = slices.Compact(t.Personal)
-		for _, r := range a.state.get().projectors() {
-			if len(r.Paused()) > 0 && slices.ContainsFunc(r.view().Schemas(), func(used *row.Schema) bool { return used.OID == s.OID }) {
-				t.Paused = append(t.Paused, r.Name())
-			}
-		}
+		a.reconciler.pauses.describe(&t)
 		tables = append(tables, t)
 	}
 	return tables

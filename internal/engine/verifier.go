@@ -77,7 +77,7 @@ func (n verifier) verify(ctx context.Context, view string, o verify.Options, pro
 // comparedSink returns the live generation of a projector, for a comparison.
 func comparedSink(open *sinks.Set, r *runner) verify.Sink {
 	return verify.Sink{
-		Name: r.sink, Projector: r.Runner, Documents: documentsOf(open, r),
+		Name: r.sink, Projector: comparedRunner{r.Runner, r.owner.pauses}, Documents: documentsOf(open, r),
 		SharedGet: r.sink == sinks.Search, // search.Store.GetShared
 	}
 }

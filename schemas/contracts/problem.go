@@ -15,7 +15,9 @@ type Problem struct {
 }
 
 // Error returns "file:line: text".
-func (p Problem) Error() string { return diag.Problem(p).Error() }
+func (p Problem) Error() string {
+	return diag.Problem{File: p.File, Line: p.Line, Text: p.Text}.Error()
+}
 
 // Problems are all mistakes found, sorted by file and line.
 type Problems []Problem
@@ -32,7 +34,7 @@ func errorOf(found diag.List) error {
 	slices.SortFunc(found, func(a, b diag.Problem) int { return cmp.Compare(a.Text, b.Text) })
 	var all Problems
 	for _, p := range found.Sorted() {
-		all = append(all, Problem(p))
+		all = append(all, Problem{p.File, p.Line, p.Text})
 	}
 	return all
 }

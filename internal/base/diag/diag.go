@@ -14,7 +14,32 @@ type Problem struct {
 	File string
 	Line int // 0: the file as a whole
 	Text string
+
+	cause Cause // unexported, because views.Problem is this type
 }
+
+// Kind tells code what a problem or a pause is. The text is only for people.
+type Kind uint8
+
+// The kinds. A problem has its own only if code must recognize it.
+const (
+	Other      Kind = iota
+	NoTable         // no captured table has the name
+	NoColumn        // a table lacks a column that a migration could add
+	NeedsAck        // `lanternist schemas ack` ends it, as its text says
+	NeedsApply      // its text says what to apply
+	Passing         // it ends without a person
+)
+
+// Cause is the kind of a problem, with its details.
+type Cause struct {
+	Kind  Kind
+	Table string // of NoTable, as the file has it
+	Brief string // of NoTable: the text without the advice to capture the table
+}
+
+// CauseOf returns the cause of a problem.
+func CauseOf(p Problem) Cause { return p.cause }
 
 // Error returns "file:line: text", or "file: text" if there is no line.
 func (p Problem) Error() string {
@@ -29,7 +54,12 @@ type List []Problem
 
 // Addf adds a problem.
 func (l *List) Addf(file string, line int, format string, args ...any) {
-	*l = append(*l, Problem{File: file, Line: line, Text: fmt.Sprintf(format, args...)})
+	l.Causef(Cause{}, file, line, format, args...)
+}
+
+// Causef adds a problem with a cause.
+func (l *List) Causef(c Cause, file string, line int, format string, args ...any) {
+	*l = append(*l, Problem{File: file, Line: line, Text: fmt.Sprintf(format, args...), cause: c})
 }
 
 // Sorted returns each problem once, by file and line. Those of one line keep their order.

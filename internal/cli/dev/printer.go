@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/engine"
 )
 
 // rememberedMax limits how many texts a printer remembers.
@@ -63,7 +64,7 @@ func (h warningHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 func (h warningHandler) WithGroup(string) slog.Handler { return h }
 
 func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
-	if r.Message == "stopping" {
+	if r.Message == engine.LogStopping {
 		return nil // the run prints why a session has ended
 	}
 	text := "Warning: " + r.Message

@@ -1,15 +1,15 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -32,28 +32,21 @@ func (a *Ahead) Until() string {
 // AheadFix is the advice for a file that waits.
 const AheadFix = "run the migration, or correct the file and run `lanternist apply`"
 
-// The compiler's messages about names that the tables lack.
-var (
-	lacksTable  = regexp.MustCompile(`\btable (".*") is not among the captured tables`)
-	lacksColumn = regexp.MustCompile(`\bcolumn "[^"]*" is not in [^:]*$|has no column or field "|undefined field '[^']*'[^;]*(; did you mean.*)?$`)
-)
-
 // LacksOnlyNames reports whether new columns, and new tables that source.tables includes, would end all problems of a
 // compilation.
 func LacksOnlyNames(misfit error, configured []string) bool {
 	problems, ok := errors.AsType[views.Problems](misfit)
 	covered := matcher(configured...)
 	return ok && !slices.ContainsFunc(problems, func(p views.Problem) bool {
-		m := lacksTable.FindStringSubmatch(p.Text)
-		if m == nil {
-			return !lacksColumn.MatchString(p.Text)
+		cause := diag.CauseOf(p)
+		if cause.Kind != diag.NoTable {
+			return cause.Kind != diag.NoColumn
 		}
-		name, err := strconv.Unquote(m[1])
-		if !strings.Contains(name, ".") {
-			name = "public." + name
+		schema, table, qualified := strings.Cut(cause.Table, ".")
+		if !qualified {
+			schema, table = "public", cause.Table
 		}
-		schema, table, _ := strings.Cut(name, ".")
-		return err != nil || !covered(&row.Schema{Namespace: schema, Name: table})
+		return !covered(&row.Schema{Namespace: schema, Name: table})
 	})
 }
 
@@ -62,7 +55,12 @@ func Reason(misfit error, configured []string) string {
 	if !LacksOnlyNames(misfit, configured) {
 		return misfit.Error()
 	}
-	return strings.NewReplacer("; correct the name, or add the table to source.tables", "", " If not, add it to source.tables", "").Replace(misfit.Error())
+	problems, _ := errors.AsType[views.Problems](misfit)
+	brief := slices.Clone(problems)
+	for i, p := range problems {
+		brief[i].Text = cmp.Or(diag.CauseOf(p).Brief, p.Text)
+	}
+	return brief.Error()
 }
 
 // Unmatched returns the entries of source.tables that include none of some tables.

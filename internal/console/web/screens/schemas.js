@@ -17,7 +17,7 @@ export function Schemas({ args, params, status }) {
   const listing = useResource("/v1/event-types", { version: JSON.stringify(schemas.data ?? null) });
   const first = useRef(); // the table shown without a name in the address; it stays when its views resume
   const content = ({ tables }, { types }) => {
-    const changed = changedTables(tables, status);
+    const changed = changedTables(tables);
     first.current ??= (changed[0] ?? tables.find((t) => !/^(lanternist|folds)\./.test(t.table)) ?? tables[0])?.table;
     const name = args[0] ?? first.current;
     const table = tables.find((t) => t.table === name);
@@ -47,10 +47,9 @@ export function Schemas({ args, params, status }) {
     <//>`;
 }
 
-/** Returns the tables that have paused views. The API marks all tables of such a view; its reasons name the cause. */
-function changedTables(tables, { projectors }) {
-  const words = projectors.flatMap((p) => p.paused ?? []).flatMap((reason) => reason.split(/[\s:,;`]/));
-  const named = tables.filter((t) => words.includes(t.table));
+/** Returns the tables that have paused views: those that are the cause, or else all tables of such a view. */
+function changedTables(tables) {
+  const named = tables.filter((t) => t.causes_pause);
   return named.length ? named : tables.filter((t) => t.paused);
 }
 
@@ -85,7 +84,7 @@ function TableSchema({ table, params, status }) {
       .filter((p) => p.paused)
       .flatMap(projectorProblems)
       .map((p) => ({ ...p, open: null }))} />
-    ${table.paused && html`<${Resume} paused=${projectors.filter((p) => p.paused)} run=${() => action.run(resume)} />`}
+    ${table.ack && html`<${Resume} suffices=${table.ack === "suffices"} run=${() => action.run(resume)} />`}
     <${Outcome} of=${action} />
     <${Versions} name=${table.table} versions=${versions} params=${params} />
     <${Card} title="Views">
@@ -93,11 +92,8 @@ function TableSchema({ table, params, status }) {
     <//>`;
 }
 
-/** Offers `schemas ack` only if the daemon advises it. It is the main button if it ends every reason of the pauses. */
-function Resume({ paused, run }) {
-  const advises = (text) => text?.includes("lanternist schemas ack");
-  if (!paused.some((p) => [...p.paused, p.hint].some(advises))) return null;
-  const suffices = paused.every((p) => p.paused.every(advises));
+/** Offers `schemas ack`. It is the main button if it ends every reason of the pauses. */
+function Resume({ suffices, run }) {
   return html`<div><button class=${suffices ? "primary" : ""} onClick=${run}>Resume the paused views</button></div>`;
 }
 

@@ -118,7 +118,9 @@ function Results({ view, params }) {
   const chosen = (paths, offered, usual) => (paths.length ? offered.filter((f) => paths.includes(f.path)) : usual);
   const scalars = scalarsOf(view);
   const columns = chosen(kept.columns, plainFields, scalars.filter((f) => !/(^|\.)id$/.test(f.path)).slice(0, 5));
-  const [listsRefused, setListsRefused] = useState(false); // a list may be indexed for full text only
+  // A list may be indexed for full text only. So a refused search is tried again without the facets of lists.
+  const [refused, setRefused] = useState(null); // its parameters; without any, the facets were the cause
+  const listsRefused = refused === "" || refused === params.toString();
   const likely = likelyFacets(countable).filter((f) => !listsRefused || (f.keyword && scalars.includes(f)));
   const facets = chosen(kept.facets, countable, likely.slice(0, facetsTried));
   const picks = picksOf(kept.pick, countable);
@@ -135,7 +137,7 @@ function Results({ view, params }) {
   const at = path`/v1/views/${view.name}/search` + query({ ...search, size, single_page: true });
   const result = useResource(at, { every: 10000, keep: true });
   useEffect(() => {
-    if (!kept.facets.length && result.error?.message.includes("facets: ")) setListsRefused(true);
+    if (!kept.facets.length && !listsRefused && result.error?.status === 400) setRefused(params.toString());
   }, [result.error]);
   const href = (changes) => link(["search", view.name], { ...asked, ...kept, ...changes });
   const toggle = (pick) =>
