@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -31,12 +31,7 @@ func CheckReplacements(ctx context.Context, m *mirror.Mirror, j *journal.Journal
 
 func checkDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *views.View, at Moment, offset event.Offset, counts func(mirror.Doubt) bool) error {
 	for _, table := range v.Schemas() {
-		last := m.Doubt(table.OID)
-		doubts := slices.Clip(last.Past)
-		if last.Open {
-			doubts = append(doubts, last)
-		}
-		for _, d := range doubts {
+		for _, d := range trust.OfTable(m, table.OID).Gaps() {
 			if !v.InDoubt(table.OID, mirror.Doubt{Open: true, Columns: d.Columns}) {
 				continue
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
@@ -67,8 +68,8 @@ func (s *Set) scanStream(ctx context.Context, stream string, visit func(*domain.
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
 	at = snapshot.Progress()
-	doubt := s.mirror.Doubt(load.Events)
-	if now, loaded := s.load(); !loaded || now != load || doubt.Open || at.Offset < doubt.Ended.Offset {
+	events := trust.OfTable(s.mirror, load.Events)
+	if now, loaded := s.load(); !loaded || now != load || events.Misses(at.Offset) {
 		return at, ErrIncomplete
 	}
 	return at, snapshot.Scan(load.Events, row.KeyOf(stream), func(_ []byte, rec mirror.Record) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -168,10 +169,7 @@ func (w *walk) undo(tx *transaction, p *journal.Part) error {
 // endAtLoad ends the past of a table at a difference whose doubt has loaded the table. Such an event only repeats a
 // loaded row for consumers, and does not have what the table was before.
 func (w *walk) endAtLoad(ev *event.Event) error {
-	d := w.mirror.Doubt(ev.Schema.OID)
-	if i := slices.IndexFunc(d.Past, func(past mirror.Doubt) bool { return ev.Offset <= past.Ended.Offset }); i >= 0 {
-		d = d.Past[i]
-	}
+	d := trust.OfTable(w.mirror, ev.Schema.OID).GapOf(ev.Offset)
 	state, _, err := w.mirror.LoadState(ev.Schema.OID)
 	if state.LoadedAt > d.Right {
 		w.past.Before(state.LoadedAt - 1)

@@ -17,7 +17,7 @@ import (
 func (p *projector) doubted(v *views.View, at event.Offset) *row.Schema {
 	for _, oid := range v.Tables() {
 		// The columns of a doubt that has ended are not known, but the next round reaches its end.
-		if d := p.mirror.Doubt(oid); at < d.Ended.Offset || v.InDoubt(oid, d) {
+		if t := trust.OfTable(p.mirror, oid); at < t.Floor.Offset || t.Affects(v) {
 			tables := v.Schemas()
 			return tables[slices.IndexFunc(tables, func(s *row.Schema) bool { return s.OID == oid })]
 		}

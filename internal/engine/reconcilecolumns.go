@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/used"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -114,7 +115,7 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 			registry.SetUse(u.readers.With(users, registry))
 			r.tables.Look()
 		}
-		isBusy := func(s *row.Schema) bool { return !m.Loaded(s.OID) || m.Doubt(s.OID).Open } // it would begin again
+		isBusy := func(s *row.Schema) bool { return !m.Loaded(s.OID) || trust.OfTable(m, s.OID).Comparing } // it would begin again
 		if u.released == version || u.coming != nil || !now.isAtRest() || slices.ContainsFunc(now.tables.captured(), isBusy) {
 			return nil
 		}
@@ -143,6 +144,6 @@ func (a *applyProgress) lacksColumn(name string) bool {
 	return slices.ContainsFunc(tables.captured(), func(s *row.Schema) bool {
 		column, ok := strings.CutPrefix(name, s.QualifiedName()+".")
 		at := s.Column(column)
-		return ok && at >= 0 && !s.Columns[at].Unused() && tables.problems[s.QualifiedName()] == "" && a.stores.Mirror.Doubt(s.OID).Lacks(&s.Columns[at])
+		return ok && at >= 0 && !s.Columns[at].Unused() && tables.problems[s.QualifiedName()] == "" && trust.OfTable(a.stores.Mirror, s.OID).Lacks(s.Columns[at])
 	})
 }

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
@@ -73,14 +73,15 @@ func (s *Sender) next(ctx context.Context, r *run, atLeast event.Offset) (*strea
 
 // loaded returns the position of a table's load, or why the mirror does not have its present rows.
 func (s *Sender) loaded(t Table) (at pglogrepl.LSN, obstacle string) {
-	switch {
-	case t.Problem != "":
+	if t.Problem != "" {
 		return 0, t.Problem
+	}
+	switch rows := trust.OfTable(s.parts.Mirror, t.Schema.OID); {
 	case len(t.Schema.Key) == 0:
 		return 0, "the table has no primary key"
-	case t.HasEvents && s.parts.Mirror.Doubt(t.Schema.OID).Open:
+	case t.HasEvents && rows.Comparing:
 		return 0, "the table is being compared with the source"
-	case slices.ContainsFunc(t.Schema.Columns, func(c row.Column) bool { return s.parts.Mirror.Doubt(t.Schema.OID).Lacks(&c) }):
+	case rows.Lacks(t.Schema.Columns...):
 		return 0, "columns that were unused are not loaded yet"
 	}
 	complete := s.parts.Mirror.Loaded(t.Schema.OID) // false before the rows of a dropped table are gone

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 )
@@ -57,7 +58,7 @@ func (s *Sender) toHistory(ctx context.Context, chunk *stream.Chunk, c cursor, a
 		return err
 	}
 	if c.LoadedAt > last { // a recovery may have sent the loaded rows again, which gives them its positions
-		last = max(c.LoadedAt, s.parts.Mirror.Doubt(c.OID).Ended.LSN)
+		last = max(c.LoadedAt, trust.OfTable(s.parts.Mirror, c.OID).Floor.LSN)
 	}
 	all, number := chunk.Rows, c.Rows-int64(len(chunk.Rows))
 	chunk.At, chunk.Leads, chunk.Rows = after, true, all[:0]

@@ -1,4 +1,4 @@
-// Package trust answers up to which position a view can be trusted, and if not further, why.
+// Package trust answers up to which position a view or a table can be trusted, and if not further, why.
 //
 // The facts have different writers and no common lock. Of reads them in the order that misses no disturbance. It does
 // no I/O, and leaves waiting and the wording of messages to its callers.

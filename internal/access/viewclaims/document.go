@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -123,11 +124,11 @@ func loadsOf(m *mirror.Mirror, v *views.View) (l loads) {
 	for _, oid := range v.Tables() {
 		loaded := m.Loaded(oid)
 		state, _, err := m.LoadState(oid)
-		doubt := m.Doubt(oid)
-		if v.InDoubt(oid, doubt) && (!l.doubted || doubt.Noticed.Before(l.noticed)) {
-			l.doubted, l.noticed = true, doubt.Noticed
+		t := trust.OfTable(m, oid)
+		if t.Affects(v) && (!l.doubted || t.Since.Before(l.noticed)) {
+			l.doubted, l.noticed = true, t.Since
 		}
-		l.sum += state.LoadedAt + state.CopiedAt + doubt.Ended.LSN
+		l.sum += state.LoadedAt + state.CopiedAt + t.Floor.LSN
 		l.running = l.running || !loaded || err != nil
 	}
 	return l

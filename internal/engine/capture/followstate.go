@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -79,7 +80,7 @@ func (f *Follower) readPostponed(ctx context.Context, tables []*row.Schema) ([]u
 		return nil, nil
 	}
 	oids, err := ingest.Recovering(ctx, f.stores.Control)
-	return slices.DeleteFunc(oids, func(oid uint32) bool { return m.Loaded(oid) || m.Doubt(oid).Open }), err
+	return slices.DeleteFunc(oids, func(oid uint32) bool { return m.Loaded(oid) || trust.OfTable(m, oid).Comparing }), err
 }
 
 // readTables returns the definitions of the captured tables, and of the folds that are complete or declared.

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/recoverylog"
 	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -173,8 +174,5 @@ func (r *redoer) mark(ctx context.Context) error {
 // awaitsInputs reports whether recovered rows of an outbox may still follow.
 func (r *redoer) awaitsInputs() bool {
 	h, at := r.feed.host, r.feed.projector.Status().Offset
-	return slices.ContainsFunc(outboxesOf(h), func(o outbox) bool {
-		doubt := h.Mirror.Doubt(o.table.OID)
-		return doubt.Open || at < doubt.Ended.Offset
-	})
+	return slices.ContainsFunc(outboxesOf(h), func(o outbox) bool { return trust.OfTable(h.Mirror, o.table.OID).Misses(at) })
 }
