@@ -275,3 +275,28 @@ func (n *node) wantGenerated(v *viewgen.View) {
 		n.t.Fatalf("%d documents, want %d\n%s", len(got), len(want), v.YAML())
 	}
 }
+
+// The first migration runs after an apply, and the second while the daemon is stopped.
+func TestWaitingFilesUseColumns(t *testing.T) {
+	testplan.Subject(t, "columns")
+	t.Parallel()
+	c, n := installPosts(t, "columns: used")
+	n.put("titles", "view: titles\nfrom: public.posts\nfields: {id: , title: , weight: , size: {cel: row.depth * 2}}\npostgres: {}\n")
+	n.want(t, 0, "as soon as its file fits", "apply")
+	c.database.Exec(`ALTER TABLE posts ADD weight int, ADD token text`, `UPDATE posts SET weight = 7, title = 'weighed'`)
+	n.wantDocument("titles/1", http.StatusOK, "weighed")
+	n.awaitUnused(`"public.posts.body","public.posts.hits","public.posts.pin","public.posts.token"`)
+	n.stop()
+	log := n.last.Log()
+	c.database.Exec(`ALTER TABLE posts ADD depth int`, `UPDATE posts SET depth = 4`)
+	n.put("later", "view: later\nfrom: public.posts\nfields: {id: , color: , shade: }\npostgres: {}\n")
+	c.database.Exec(`ALTER TABLE posts ADD color text`, `UPDATE posts SET color = 'red'`)
+	n.start().ready()
+	c.database.Exec(`ALTER TABLE posts ADD shade text`, `UPDATE posts SET shade = 'dark'`)
+	for path, want := range map[string]string{"titles/1": `"weight":7,"size":8`, "later/1": `"color":"red","shade":"dark"`} {
+		devstack.Eventually(t, readyWithin, func() error { return n.shows("/v1/views/"+path, want) })
+	}
+	if log += n.last.Log(); mentions(log, "it was stored without") {
+		t.Errorf("the table was read again:\n%s", tail(log, 30))
+	}
+}

@@ -244,7 +244,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		return nil, problems
 	}
 	t.compiled = compiled
-	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
+	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled), t.waiting.files()...)
 	add(err)
 	if wanted != nil {
 		wanted.Respelled = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Respelled(compiled, usable)
@@ -341,13 +341,13 @@ func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, p
 }
 
 // Describe returns the deployment that a configuration wants.
-func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, compiled []*views.View) (*plan.Deployment, error) {
+func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, compiled []*views.View, coming ...*views.Definition) (*plan.Deployment, error) {
 	d := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
 	rows, err := cdc.EstimateRows(ctx, capture.SourceConfig(cfg), tables)
 	if err != nil {
 		return nil, err
 	}
-	for i, s := range used.Mark(cfg, tables, compiled) {
+	for i, s := range used.Mark(cfg, tables, compiled, coming...) {
 		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
 		d.Unused = append(d.Unused, used.Omitted(s)...)
 	}

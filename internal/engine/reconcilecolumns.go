@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -37,11 +38,14 @@ func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row
 	declared, _ := events.DeclaredFolds(d.cfg, d.contracts, tables)
 	tables = slices.Concat(tables, folds.Definitions(declared))
 	var list []*views.View
+	var coming []*views.Definition
 	for _, def := range defs {
-		one, _ := views.Compile([]*views.Definition{def.After(views.Precedent{Lenient: true})}, tables)
-		list = append(list, one...)
+		one, misfit := views.Compile([]*views.Definition{def.After(views.Precedent{Lenient: true})}, tables)
+		if list = append(list, one...); misfit != nil {
+			coming = append(coming, def)
+		}
 	}
-	d.Registry.SetUse(used.ReadersOf(d.cfg).With(list, d.Registry))
+	d.Registry.SetUse(used.ReadersOf(d.cfg).With(list, d.Registry, coming...))
 }
 
 // beginWithColumns declares the columns of a target, and calls begin. So its first events and new tables have them.
@@ -54,8 +58,9 @@ func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 	defer u.mu.Unlock()
 	readers := used.ReadersOf(t.config)
 	readers.Rules = u.readers.Rules // they change only at a start
-	users, _ := r.state.get().columnUsers()
-	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry))
+	now := r.state.get()
+	users, _ := now.columnUsers()
+	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry, append(now.comingFiles(), t.waiting.files()...)...))
 	r.tables.Look()
 	u.declared, u.released = "", ""
 	err := begin()
@@ -72,7 +77,20 @@ func (u *columnUse) endApply() {
 	u.coming, u.declared, u.released = nil, "", ""
 }
 
-// columnUsers returns the wanted and the served views, and a text that changes with them, their generations and tables.
+// comingFiles returns the files that are not compiled yet, and whose columns are stored all the same. A column that a
+// migration adds for them then needs no load.
+func (s *state) comingFiles() []*views.Definition { return s.waiting().files() }
+
+// files returns the definitions in the order of their names.
+func (w waitingFiles) files() (list []*views.Definition) {
+	for _, name := range slices.Sorted(maps.Keys(w)) {
+		list = append(list, w[name].File)
+	}
+	return list
+}
+
+// columnUsers returns the wanted and the served views. version changes with them, their generations and tables, and with
+// comingFiles.
 func (s *state) columnUsers() (list []*views.View, version string) {
 	list, version = s.wantedViews(), s.tables.version()
 	for _, p := range s.projectors() {
@@ -85,6 +103,9 @@ func (s *state) columnUsers() (list []*views.View, version string) {
 	}
 	for _, v := range list {
 		version += v.Hash() + v.Binding()
+	}
+	for _, def := range s.comingFiles() {
+		version += def.Source()
 	}
 	return list, version
 }
@@ -107,12 +128,13 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 		defer u.mu.Unlock()
 		now := r.state.get()
 		users, version := now.columnUsers()
+		files := now.comingFiles()
 		if u.coming != nil {
-			users = append(users, u.coming.compiled...)
+			users, files = append(users, u.coming.compiled...), append(files, u.coming.waiting.files()...)
 		}
 		if u.declared != version {
 			u.declared = version
-			registry.SetUse(u.readers.With(users, registry))
+			registry.SetUse(u.readers.With(users, registry, files...))
 			r.tables.Look()
 		}
 		isBusy := func(s *row.Schema) bool { return !m.Loaded(s.OID) || trust.OfTable(m, s.OID).Comparing } // it would begin again
@@ -127,7 +149,7 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 			file, _ := r.compiler.compileText(v.rejected.Source) // a rebuild returns to it, or reports the error
 			kept = append(kept, file...)
 		}
-		registry.SetUse(u.readers.With(append(users, kept...), registry))
+		registry.SetUse(u.readers.With(append(users, kept...), registry, files...))
 		for _, s := range now.tables.captured() {
 			if err := registry.Release(ctx, s.OID); err != nil {
 				return err

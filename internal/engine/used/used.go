@@ -74,8 +74,9 @@ func (r Readers) needAll(s *row.Schema) bool {
 		slices.ContainsFunc(r.Rules, func(rule *domain.Rule) bool { return rule.Reads(s.QualifiedName()) })
 }
 
-// With returns the columns that the readers and some views use. registry may be nil.
-func (r Readers) With(list []*views.View, registry *schemas.Registry) schemas.Use {
+// With returns the columns that the readers and some views use, and those that files may use once they can be compiled.
+// registry may be nil.
+func (r Readers) With(list []*views.View, registry *schemas.Registry, coming ...*views.Definition) schemas.Use {
 	ofViews := columnsOf(list, registry)
 	return func(s *row.Schema) func(*row.Column) bool {
 		var versions privacy.Versions
@@ -87,7 +88,10 @@ func (r Readers) With(list []*views.View, registry *schemas.Registry) schemas.Us
 			return nil
 		}
 		ids := r.privacy.IDColumns(s, versions)
-		return func(c *row.Column) bool { return ofViews.has(s, c) || slices.Contains(ids, c.Name) }
+		return func(c *row.Column) bool {
+			return ofViews.has(s, c) || slices.Contains(ids, c.Name) ||
+				slices.ContainsFunc(coming, func(d *views.Definition) bool { return d.MayRead(s, c.Name) })
+		}
 	}
 }
 
@@ -139,11 +143,11 @@ func (all columns) has(s *row.Schema, c *row.Column) bool {
 
 // Mark returns copies of the catalog's tables in which the columns are row.Column.Unused that a new deployment would not
 // store. Without source.columns: used, it returns the tables themselves.
-func Mark(cfg *config.Config, tables []*row.Schema, compiled []*views.View) []*row.Schema {
+func Mark(cfg *config.Config, tables []*row.Schema, compiled []*views.View, coming ...*views.Definition) []*row.Schema {
 	if cfg.Source.Columns != config.ColumnsUsed {
 		return tables
 	}
-	use, marked := ReadersOf(cfg).With(compiled, nil), make([]*row.Schema, len(tables))
+	use, marked := ReadersOf(cfg).With(compiled, nil, coming...), make([]*row.Schema, len(tables))
 	for n, s := range tables {
 		marked[n] = new(*s)
 		marked[n].Columns = slices.Clone(s.Columns)
