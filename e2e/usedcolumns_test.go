@@ -300,3 +300,31 @@ func TestWaitingFilesUseColumns(t *testing.T) {
 		t.Errorf("the table was read again:\n%s", tail(log, 30))
 	}
 }
+
+func TestExcludingAnUnusedColumn(t *testing.T) {
+	testplan.Subject(t, "columns")
+	t.Parallel()
+	c, n := installPosts(t, "columns: used")
+	n.put("bodies", bodiesView)
+	n.want(t, 0, "Done", "apply", "--wait")
+	n.drop("bodies")
+	n.want(t, 0, "Done", "apply", "--wait")
+	n.awaitUnused(`"public.posts.body","public.posts.hits","public.posts.pin"`)
+
+	n.setInSource("exclude_columns: [public.posts.pin]")
+	if code, out, stderr := n.run("apply", "--wait"); code != 0 || mentions(out, "was unused") {
+		t.Errorf("apply ends with %d:\n%s%s", code, out, stderr)
+	}
+	n.awaitUnused(`"public.posts.body","public.posts.hits"`)
+	c.database.Exec(`UPDATE posts SET title = 'second', pin = pin || '!'`)
+	n.wantDocument("titles/1", http.StatusOK, "second")
+	if log := n.last.Log(); mentions(log, "table is loaded again") || strings.Count(log, "table is compared with the source") > 2 {
+		t.Errorf("the table was read again for a column that was never stored:\n%s", tail(log, 30))
+	}
+
+	n.replace("[public.posts.pin]", "[public.posts.pin, public.posts.body]")
+	n.want(t, 0, "Done", "apply", "--wait")
+	if log := n.last.Log(); !mentions(log, "table is loaded again without excluded columns") {
+		t.Errorf("the mirror's files keep a column that was once stored:\n%s", tail(log, 30))
+	}
+}

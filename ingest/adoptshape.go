@@ -199,7 +199,7 @@ func (w *watcher) reloadReason(table *row.Schema, was, now *cdc.Shape, failure s
 		return failure, reloadNeeded
 	case task.state.hasStaleRows() && !task.canCompare(w.mirror, table):
 		return task.Why, rowsUnusable
-	case was != nil && len(excludedSince(was.Definition, now.Definition)) > 0:
+	case was != nil && len(excludedSince(was.Definition, now.Definition, w.registry.Versions(table.OID)...)) > 0:
 		return "a column is now excluded; " + earlierValues, reloadNeeded
 	}
 	return "", in

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 )
 
 // keyColumns is the key of the cdc.ColumnMemory. Older releases did not store one.
@@ -49,12 +51,20 @@ func DropChangedTables(ctx context.Context, store control.Store, m *mirror.Mirro
 	if err != nil {
 		return err
 	}
+	open := sync.OnceValues(func() (*schemas.Registry, error) { return schemas.Open(ctx, store) })
 	for _, now := range tables {
 		was := shapes[now.OID]
 		if was == nil {
 			continue
 		}
 		excluded, gained := excludedSince(was.Definition, now), gainedSince(was.Definition, now)
+		if len(excluded) > 0 { // rarely, so the registry is not read at each start
+			registry, err := open()
+			if err != nil {
+				return err
+			}
+			excluded = excludedSince(was.Definition, now, registry.Versions(now.OID)...)
+		}
 		if len(excluded)+len(gained) == 0 {
 			continue
 		}
@@ -82,11 +92,15 @@ func DropChangedTables(ctx context.Context, store control.Store, m *mirror.Mirro
 // earlierValues tells a person what excluding a captured column does not remove.
 const earlierValues = "earlier values remain in the journal until its retention ends, and in the archive, dead letters and documents that have them"
 
-// excludedSince returns the names of the columns that one definition has and a newer one excludes.
-func excludedSince(was, now *row.Schema) (names []string) {
+// excludedSince returns the names of the columns that one definition has and a newer one excludes. With the versions of
+// the table, it leaves out those that none has stored. The mirror's files may still have a column that is unused only now.
+func excludedSince(was, now *row.Schema, versions ...*row.Schema) (names []string) {
 	for _, u := range now.Unsent {
 		same := func(c row.Column) bool { return c.Number == u.Number || c.Number == 0 && c.Name == u.Name }
-		if u.Excluded && slices.ContainsFunc(was.Columns, same) {
+		stores := func(s *row.Schema) bool {
+			return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return !c.Unused() && (same(c) || c.Likely != 0 && c.Likely == u.Number) })
+		}
+		if u.Excluded && slices.ContainsFunc(was.Columns, same) && (len(versions) == 0 || stores(was) || slices.ContainsFunc(versions, stores)) {
 			names = append(names, u.Name)
 		}
 	}

@@ -349,7 +349,7 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 	}
 	for i, s := range used.Mark(cfg, tables, compiled, coming...) {
 		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
-		d.Unused = append(d.Unused, used.Omitted(s)...)
+		d.Unused = append(d.Unused, used.Unstored(s)...)
 	}
 	for _, v := range compiled {
 		for _, sink := range sinks.Configured(cfg).Of(v) {

@@ -169,3 +169,12 @@ func Omitted(s *row.Schema) (names []string) {
 	}
 	return names
 }
+
+// Unstored is Omitted with the columns that are not captured, such as excluded ones. No plan loads any of them.
+func Unstored(s *row.Schema) []string {
+	names := Omitted(s)
+	for _, u := range s.Unsent {
+		names = append(names, s.QualifiedName()+"."+u.Name)
+	}
+	return names
+}
