@@ -57,6 +57,25 @@ func (d *Definition) Drift(other *Definition) Drift {
 	return drift
 }
 
+// SameValue reports whether a path has the same value in the documents that two definitions both have. Of the members
+// of a joined object at the path, only those count that a text names.
+func (d *Definition) SameValue(other *Definition, path, text string) (same bool) {
+	own := d.rootsByBranch()
+	for branch, was := range other.rootsByBranch() {
+		if now, kept := own[branch]; kept {
+			c := func() *fieldComparison {
+				c := newComparison(was)
+				c.expressions, c.otherValues = c.expressions+text, d.sqlValues != other.sqlValues
+				return c
+			}
+			if same = now.rows == was.rows && c().samePath(was.fields, now.fields, path) && c().samePath(now.fields, was.fields, path); !same {
+				break
+			}
+		}
+	}
+	return same
+}
+
 // declaredRoot is a view or a branch, with the fields that schemas and group_by imply.
 type declaredRoot struct {
 	rows    string // identifies the table and the groups

@@ -194,15 +194,29 @@ func (l *Ledger) Correct(ctx context.Context, ids []string) error {
 	return l.correct(ctx, live, func(id string) string { return id + ` IN (` + strings.Join(list, ", ") + `)` }, "")
 }
 
-// Documents returns those of some documents that exist, by id. Just after a promotion, they may be of the earlier
-// generation.
+// Live returns the generation that was last found to be live, or the zero value. It does no I/O.
+func (l *Ledger) Live() (info projectors.Info) {
+	if live := l.live.Load(); live != nil {
+		info = live.Info
+	}
+	return info
+}
+
+// Documents is Read without the generation.
 func (l *Ledger) Documents(ctx context.Context, ids []string) (found map[string][]byte, err error) {
+	found, _, err = l.Read(ctx, ids)
+	return found, err
+}
+
+// Read returns those of some documents that exist, by id, and their generation. Just after a promotion, that may be the
+// earlier one.
+func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byte, from projectors.Info, err error) {
 	c, live := l.store.client, l.live.Load()
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
 	if live == nil {
 		if live, err = l.findLive(ctx); err != nil {
-			return nil, err
+			return nil, from, err
 		}
 	}
 	rows, err := c.pool.Query(ctx, `SELECT id, (SELECT _doc FROM `+c.table(live.table)+` WHERE _id = asked.id) FROM unnest($1::text[]) AS asked (id)`, ids)
@@ -219,9 +233,9 @@ func (l *Ledger) Documents(ctx context.Context, ids []string) (found map[string]
 	}
 	if err != nil {
 		l.live.CompareAndSwap(live, nil) // it may have been retired
-		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), l.store.view, err)
+		return nil, from, fmt.Errorf("read %d documents of %s: %w", len(ids), l.store.view, err)
 	}
-	return found, nil
+	return found, live.Info, nil
 }
 
 // DropLedger drops the ledger with a name, if it exists, and its triggers.
