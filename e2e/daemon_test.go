@@ -97,7 +97,7 @@ func (d *daemon) ready() {
 			return err
 		}
 		for _, p := range s.Projectors {
-			if p.View == "" && p.State != "running" && p.State != "retrying" {
+			if p.View == "" && p.State != "running" && p.State != "retrying" && p.State != "waiting" {
 				return fmt.Errorf("%s is %s", p.Projector, p.State)
 			}
 		}

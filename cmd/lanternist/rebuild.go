@@ -12,6 +12,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
@@ -74,6 +76,9 @@ func (c *rebuildCmd) Run(a *app) error {
 	}
 	bar := a.newProgress(c.kind()+" "+c.View, things)
 	outcomes, err := c.ask(a, client, bar)
+	if err == nil && c.Rollback && !c.JSON {
+		defer c.warnOfConsumers(a, cfg, client)
+	}
 	if errors.Is(err, remote.ErrNoDaemon) {
 		outcomes, err = c.alone(a, cfg, bar)
 	}
@@ -82,6 +87,19 @@ func (c *rebuildCmd) Run(a *app) error {
 		return err
 	}
 	return c.print(a, outcomes)
+}
+
+// warnOfConsumers prints the consumers of the view that wait.
+func (c *rebuildCmd) warnOfConsumers(a *app, cfg *config.Config, client *remote.Client) {
+	var s httpapi.Status
+	if err := client.Get(a.ctx, "/v1/status", nil, &s); err != nil { // the rollback is done, and status reports this error
+		return
+	}
+	for _, p := range s.Projectors {
+		if _, name, _ := strings.Cut(p.Projector, "."); p.View == "" && p.State == projectors.StateWaiting && cfg.Events.Consumers[name].View == c.View {
+			fmt.Fprint(a.stderr, escape.Sprintf("Warning: %s: %s; apply the earlier files of view and consumer\n", p.Projector, p.Error))
+		}
+	}
 }
 
 func (c *rebuildCmd) print(a *app, outcomes []engine.RebuildOutcome) error {

@@ -25,6 +25,9 @@ const (
 // ErrNotReady means that a document differs from its last notice, so that a later one is on its way.
 var ErrNotReady = errors.New("the journal does not have the present state of a document yet")
 
+// ErrUnfit is wrapped by the error of State.Documents if the consumer's filter cannot be applied to them.
+var ErrUnfit = errors.New("the consumer waits for the definition that its filter was applied with")
+
 // State is what a Feed reads of a deployment, for one view. It must be safe for concurrent use.
 type State interface {
 	// Recorded returns the ledger's rows as of an offset of the journal, or a later one. A missing row is nil. It returns
@@ -40,7 +43,7 @@ type State interface {
 	IsJournalFull(context.Context) bool
 }
 
-// Feed makes the events of one consumer. All exported fields are required. It is safe for concurrent use.
+// Feed makes the events of one consumer. All exported fields but Earlier are required. It is safe for concurrent use.
 type Feed struct {
 	View   string
 	Table  *row.Schema // the ledger; only its name counts
@@ -48,6 +51,9 @@ type Feed struct {
 	State  State
 	// Selects reports whether the consumer wants a stored document.
 	Selects func(*event.Envelope) (bool, error)
+	// Refiltered and Earlier decide about the existing rows that follow a changed filter; see existing.Sender.
+	Refiltered func(started time.Time) (changed, known bool)
+	Earlier    func(*event.Envelope) (bool, error)
 	// Resend durably requests all documents. It is called before each delivery of a gap of the source.
 	Resend func(context.Context) error
 
@@ -223,14 +229,29 @@ func (f *Feed) isCorrectionDue() bool {
 func (f *Feed) result(ev *event.Event, document []byte) Result {
 	if document != nil {
 		e := f.envelope(ev, Stored, document)
+		changed, known := false, false
+		if ev.Op == event.Existing {
+			changed, known = f.Refiltered(ev.Transaction.CommitTime)
+		}
 		switch selected, err := f.Selects(&e); {
 		case err != nil:
 			return Result{new(f.envelope(ev, Stored, nil)), err}
+		case known && f.agreesWithEarlier(&e, selected):
+			return Result{}
 		case selected:
 			return Result{Envelope: &e}
-		case ev.Op == event.Insert || ev.Op == event.Existing: // the receiver does not have it
+		case ev.Op == event.Insert || ev.Op == event.Existing && !changed: // the receiver does not have it
 			return Result{}
 		}
 	}
 	return Result{Envelope: new(f.envelope(ev, Removed, nil))}
+}
+
+// agreesWithEarlier reports whether the earlier filter had the same result for a document.
+func (f *Feed) agreesWithEarlier(e *event.Envelope, selected bool) bool {
+	if f.Earlier == nil {
+		return false
+	}
+	was, err := f.Earlier(e)
+	return err == nil && was == selected
 }

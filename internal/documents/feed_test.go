@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
@@ -212,6 +213,41 @@ func TestOnlyGapsWithoutDifferencesAreSent(t *testing.T) {
 	for i, r := range results {
 		if sent := r.Envelope != nil && r.Envelope.Type == "gap"; sent != (i < 2) {
 			t.Errorf("event %d became %+v", i, r.Envelope)
+		}
+	}
+}
+
+func TestRowsAfterChangedFilter(t *testing.T) {
+	for name, c := range map[string]struct {
+		changed, known bool
+		want           string
+	}{
+		"a first load":          {false, false, "both.stored new.stored"},
+		"of one earlier filter": {true, true, "new.stored old.removed"},
+		"of an unknown mixture": {true, false, "both.stored new.stored old.removed none.removed"},
+	} {
+		m, f := newModel()
+		having := func(id string) func(*event.Envelope) (bool, error) {
+			return func(e *event.Envelope) (bool, error) { return e.Subject == "v/both" || e.Subject == "v/"+id, nil }
+		}
+		f.Selects, f.Earlier = having("new"), having("old")
+		f.Refiltered = func(time.Time) (bool, bool) { return c.changed, c.known }
+		for _, id := range []string{"both", "new", "old", "none"} {
+			m.write(id, "1")
+		}
+		m.record()
+		for i := range m.backlog {
+			m.backlog[i].Op = event.Existing
+		}
+		results, err := f.Complete(t.Context(), m.backlog)
+		var got []string
+		for _, r := range results {
+			if e := r.Envelope; e != nil {
+				got = append(got, e.Subject[len("v/"):]+e.Type[len("v"):])
+			}
+		}
+		if err != nil || strings.Join(got, " ") != c.want {
+			t.Errorf("%s: %v, want %s: %v", name, got, c.want, err)
 		}
 	}
 }

@@ -225,7 +225,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
 	sinks.AddSections(&merged, cfg)
-	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
+	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now, Views: defs})
 	add(err)
 	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
 	if !capture.SameExclusions(n.cfg, &merged) {

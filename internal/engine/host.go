@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // host is a kind.Host with the parts that only this package uses: the whole state, the cluster, and the open kinds.
@@ -62,6 +63,33 @@ func (s *state) ProjectorStatus(name string) (status projectors.Status) {
 	return status
 }
 
+// CompiledView implements kind.State.
+func (s *state) CompiledView(name, sink string) (wanted, served *views.View) {
+	if p := s.projector(name + "." + sink); p != nil {
+		served = p.view()
+	}
+	return s.view(name).wanted, served
+}
+
+// viewFiles returns kind.Target.Views for the start.
+func (s *state) viewFiles() (files []*views.Definition, err error) {
+	for _, v := range s.views {
+		switch {
+		case v.ahead != nil:
+			files = append(files, v.ahead.File)
+		case v.rejected.Source != "":
+			rejected, err := views.ParseStored(storedFile, v.rejected.Source)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, rejected...)
+		case v.wanted != nil:
+			files = append(files, v.wanted.Declared())
+		}
+	}
+	return files, nil
+}
+
 // CapturedTables implements kind.State.
 func (s *state) CapturedTables() []*row.Schema { return s.tables.captured() }
 
@@ -87,7 +115,7 @@ func (s *state) TableProblem(t *row.Schema) string {
 // ObjectStatus implements kind.State.
 func (s *state) ObjectStatus(name string) kind.ObjectStatus {
 	o := s.object(name)
-	status := kind.ObjectStatus{Wanted: o.wanted != nil, Current: o.isCurrent(), Kept: o.intent.Keep}
+	status := kind.ObjectStatus{Target: o.wanted, Wanted: o.wanted != nil, Current: o.isCurrent(), Kept: o.intent.Keep}
 	if o.open != nil {
 		status.Open = &o.open.Definition.Object
 	}

@@ -37,6 +37,11 @@ type run struct {
 	Started  time.Time `json:"started"` // identifies the run, also in the ids of events
 	Finished time.Time `json:"finished,omitzero"`
 	Tables   []cursor  `json:"tables"`
+
+	// Only a consumer with a view has these. Release 0.5.0 ignores them, and stores none.
+	Filter     string    `json:"filter,omitempty"`    // Selection.Filter
+	Refiltered time.Time `json:"refiltered,omitzero"` // the start of the last run for a changed filter
+	Earlier    string    `json:"earlier,omitempty"`   // the filter that this run replaces, if all rows were sent with that
 }
 
 // cursor records how far a table was sent.

@@ -122,10 +122,20 @@ func (s *Sender) Covers(table *row.Schema) bool {
 
 // begin stores a new run. The caller holds storing.
 func (s *Sender) begin(ctx context.Context, chosen []*row.Schema) error {
+	return s.beginAfter(ctx, chosen, "")
+}
+
+// beginAfter is begin with run.Earlier.
+func (s *Sender) beginAfter(ctx context.Context, chosen []*row.Schema, earlier string) error {
 	last := s.run.Load()
-	r := &run{Format: runFormat, State: Running, Started: time.Now().UTC().Truncate(time.Microsecond)}
+	r := &run{Format: runFormat, State: Running, Started: time.Now().UTC().Truncate(time.Microsecond), Filter: s.cfg.Selection.Filter, Earlier: earlier}
 	if last != nil && !r.Started.After(last.Started) { // the clock was set back
 		r.Started = last.Started.Add(time.Microsecond)
+	}
+	if last != nil {
+		if r.Refiltered = last.Refiltered; last.leavesRemovals(r.Filter) {
+			r.Refiltered = r.Started
+		}
 	}
 	for _, t := range chosen {
 		r.Tables = append(r.Tables, cursor{Name: t.QualifiedName(), OID: t.OID, State: Pending})

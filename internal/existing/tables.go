@@ -25,6 +25,7 @@ type Selection struct {
 	Wants      func(eventType string) bool
 	OnlyOutbox bool   // the consumer's form of messages exists only for the events of outboxes
 	Ledger     string // the only table of a consumer with a view
+	Filter     string // identifies the documents that such a consumer selects
 }
 
 // RefusedError lists why the requested rows cannot be sent.

@@ -15,6 +15,8 @@ const (
 	documentsTimeout = 10 * time.Second
 	// documentPause is how long a message waits whose document is not ready.
 	documentPause = 20 * time.Millisecond
+	// unfitPause is how long a worker waits between its pulls while the documents do not fit the filter.
+	unfitPause = 250 * time.Millisecond
 	// maxReplaced is how many messages a pull removes because later ones replace them, before it returns.
 	maxReplaced = 10_000
 )

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -66,7 +68,8 @@ func (q *Queue) Pull(ctx context.Context, limit int, lease time.Duration) ([]Del
 			}
 		}
 	})
-	if len(p.deliveries) == 0 { // else the next pull reports it
+	unfit := errors.Is(p.unread, documents.ErrUnfit)            // the status reports it
+	if q.unfit.Store(unfit); len(p.deliveries) == 0 && !unfit { // else the next pull reports it
 		err = cmp.Or(err, p.unread)
 	}
 	if err != nil {
@@ -92,6 +95,9 @@ func (q *Queue) fill(ctx context.Context, p *pull) error {
 // Wait blocks until a message can be pulled, the queue is closed, or ctx ends. Another worker may pull that
 // message first.
 func (q *Queue) Wait(ctx context.Context) error {
+	if q.unfit.Load() {
+		return delay.For(ctx, unfitPause)
+	}
 	return q.await(ctx, func(s *snapshot) bool { return s.stats.ReadyKeys > 0 || errors.Is(s.err, ErrClosed) })
 }
 

@@ -67,6 +67,7 @@ type Queue struct {
 	projector string
 	log       *slog.Logger
 	published atomic.Pointer[snapshot]
+	unfit     atomic.Bool // the last pull has ended with documents.ErrUnfit
 
 	lock   chan struct{} // holds a token during an operation, and guards the fields below
 	cfg    Config        // Handle also reads it, which never runs during Reconfigure

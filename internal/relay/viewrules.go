@@ -49,6 +49,29 @@ func (r Rules) CheckForView(fields []views.Field) (problems []string) {
 	return problems
 }
 
+// DocumentPaths returns the paths in data.document that the rules read. "" stands for the whole document.
+func (r Rules) DocumentPaths() (paths []string) {
+	var read [][]string
+	add := func(path []string) { // a path is visited just before those that continue it
+		if n := len(read) - 1; n >= 0 && len(path) > len(read[n]) && slices.Equal(path[:len(read[n])], read[n]) {
+			read = read[:n]
+		}
+		if len(path) > 0 && (path[0] == "data" || path[0] == "detail") {
+			read = append(read, path)
+		}
+	}
+	for _, program := range r.programs() {
+		ast.PostOrderVisit(program.Tree(), ast.NewExprVisitor(func(e ast.Expr) { add(pathOf(e)) }))
+	}
+	visitPattern(r.Pattern, nil, add)
+	for _, path := range read {
+		if len(path) == 1 || path[1] == "document" {
+			paths = append(paths, strings.Join(path[min(len(path), 2):], "."))
+		}
+	}
+	return paths
+}
+
 // pathOf returns the names in a.b or a["b"]. The first is "" unless it is that of a variable.
 func pathOf(e ast.Expr) []string {
 	if e.Kind() == ast.SelectKind {

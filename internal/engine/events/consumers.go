@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // consumerPrefix begins the names of the consumers that read events through the API.
@@ -117,6 +118,7 @@ func ConsumerParts(now kind.State) (senders []*existing.Sender, queues []*queue.
 type consumerSpec struct {
 	config.Consumer
 	kind.Opening
+	definition      *kind.Definition
 	name, projector string
 	policy          config.Policy
 	redelivery      config.Duration // of a queue
@@ -190,12 +192,16 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 		if !strings.HasPrefix(projector, prefix) {
 			continue
 		}
-		def := &kind.Definition{Open: func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
+		def := &kind.Definition{}
+		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return open(ctx, &consumerSpec{
-				Consumer: consumer, Opening: o, name: name, projector: projector,
+				Consumer: consumer, Opening: o, definition: def, name: name, projector: projector,
 				policy: t.Config.Projectors.Policy(projector), redelivery: t.Config.FirstRedelivery(projector),
 			})
-		}}
+		}
+		if i := slices.IndexFunc(t.Views, func(v *views.Definition) bool { return v.Name == consumer.View }); i >= 0 {
+			def.Value = t.Views[i]
+		}
 		if def.Object, err = describeConsumer(t.Config, name); err != nil {
 			return nil, err
 		}

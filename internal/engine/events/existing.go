@@ -32,6 +32,9 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 	}
 	if l := c.ledgerOf(spec); l != nil {
 		selection.Ledger = l.name.QualifiedName()
+		if selection.Filter, err = filterText(&spec.Consumer); err != nil {
+			return nil, err
+		}
 	}
 	sender := spec.previousParts().sender
 	if sender != nil {

@@ -130,6 +130,9 @@ func (ls *ledgers) sweep(ctx context.Context, known map[string]*row.Schema) erro
 // advance does the next step for a ledger if one may be due, and reports whether another follows at once.
 func (l *viewLedger) advance(ctx context.Context) (more bool) {
 	generation := l.status().Generation
+	if _, served := l.compiled(); served != l.served { // a generation can get another definition in place
+		l.served, l.checked = served, time.Time{}
+	}
 	if generation == l.generation && time.Since(l.checked) < ledgerCheck || generation == 0 || l.host.Guard.IsAway() {
 		return false
 	}

@@ -32,12 +32,12 @@ func queueNames(cfg *config.Config) (names []string) {
 type queueProjector struct {
 	*stream.Projector
 	queue  *queue.Queue
-	ledger *viewLedger // nil without a view
+	reader *viewReader // nil without a view
 }
 
 // Status implements httpapi.Replayer.
 func (p queueProjector) Status() projectors.Status {
-	return p.ledger.addTo(p.queue.Status(p.Projector.Status()))
+	return p.reader.addTo(p.queue.Status(p.Projector.Status()))
 }
 
 // Redrive implements httpapi.Redriver.
@@ -69,9 +69,9 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
 	settings.Backoff.Min = spec.redelivery.D()
-	ledger := c.ledgerOf(spec)
-	if ledger != nil {
-		settings.Documents, settings.Route = ledger.feed(route, sender)
+	reader := c.readerOf(spec)
+	if reader != nil {
+		settings.Documents, settings.Route = reader.feed(route, sender)
 		cfg.Select = func() func(*event.Event) bool { return settings.Documents.CandidatesWith(consumer.Wants, true) }
 	}
 	q := spec.previousParts().queue
@@ -93,7 +93,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		return nil, err
 	}
 	return &kind.Instance{
-		Projector: queueProjector{filling, q, ledger}, Value: &openConsumer{sender: sender, queue: q},
+		Projector: queueProjector{filling, q, reader}, Value: &openConsumer{sender: sender, queue: q},
 		Tasks: []func(context.Context){
 			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, filling.Run) },
 			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, q.Run) },

@@ -25,14 +25,14 @@ const RelayPrefix = "relay."
 type relaying struct {
 	*stream.Projector
 	relay  *relay.Relay
-	ledger *viewLedger // nil without a view
+	reader *viewReader // nil without a view
 }
 
 // Status implements httpapi.Replayer. The messages that the target has stored count as writes.
 func (r *relaying) Status() projectors.Status {
 	s := r.Projector.Status()
 	s.Documents = r.relay.Sent()
-	return r.ledger.addTo(s)
+	return r.reader.addTo(s)
 }
 
 func relayNames(cfg *config.Config) (names []string) {
@@ -92,9 +92,9 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
 		Tombstones: spec.To.Tombstones, Recovered: spec.Recovered, KeepsCopy: spec.keepsCopy(sender),
 	}
-	r := &relaying{ledger: c.ledgerOf(spec)}
-	if r.ledger != nil {
-		settings.Translator, settings.Route = r.ledger.feed(route, sender)
+	r := &relaying{reader: c.readerOf(spec)}
+	if r.reader != nil {
+		settings.Translator, settings.Route = r.reader.feed(route, sender)
 	}
 	r.relay = relay.New(settings, target)
 	r.relay.Configure(&cfg)

@@ -9,12 +9,10 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/existing"
-	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
@@ -93,22 +91,18 @@ func (c *consumerObjects) ledgerOf(spec *consumerSpec) *viewLedger {
 	return c.ledgers.of(spec.View)
 }
 
-// feed returns the feed of a consumer, and what is left of its route.
-func (l *viewLedger) feed(route *relay.Route, sender *existing.Sender) (*documents.Feed, *relay.Route) {
-	f := &documents.Feed{View: l.view, Table: l.name, Source: l.host.Source, State: l, Resend: sender.Restart}
-	f.Selects, route = route.Split()
-	return f, route
-}
-
-// requestDocuments requests all documents, unless a consumer has got those of this ledger, and can continue.
+// requestDocuments requests all documents, unless a consumer has got those of this ledger, and can continue. Then
+// it requests only those for which a changed filter has another result.
 func (c *consumerObjects) requestDocuments(ctx context.Context, spec *consumerSpec, sender *existing.Sender) error {
 	cp, continues, err := c.checkpoint(ctx, spec.projector)
 	if err == nil && continues {
 		continues, err = c.CanContinue(cp)
 	}
-	l := c.ledgerOf(spec)
-	if err != nil || continues && sender.Covers(cmp.Or(l.table(c.State()), l.name)) {
+	if err != nil {
 		return err
+	}
+	if l := c.ledgerOf(spec); continues && sender.Covers(cmp.Or(l.table(c.State()), l.name)) {
+		return sender.Refilter(ctx)
 	}
 	return sender.Restart(ctx)
 }

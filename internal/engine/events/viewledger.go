@@ -16,12 +16,13 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // mirrorWait is how long a delivery waits for the mirror, which is behind the journal during a large transaction.
 const mirrorWait = 250 * time.Millisecond
 
-// viewLedger is the ledger of a view in a deployment. It implements documents.State.
+// viewLedger is the ledger of a view in a deployment.
 type viewLedger struct {
 	*postgres.Ledger
 	host    *kind.Host
@@ -31,6 +32,7 @@ type viewLedger struct {
 
 	// Only ledgers.run uses these.
 	generation int
+	served     *views.View
 	checked    time.Time
 }
 
@@ -45,18 +47,6 @@ func (l *viewLedger) problem() string {
 // status returns that of the view's projector.
 func (l *viewLedger) status() projectors.Status {
 	return l.host.State().ProjectorStatus(l.view + "." + sinks.Postgres)
-}
-
-// addTo adds the ledger's problem and the lag of the view to the status of a consumer. l is nil if that has no view.
-func (l *viewLedger) addTo(s projectors.Status) projectors.Status {
-	if l == nil {
-		return s
-	}
-	s.LagSeconds = max(s.LagSeconds, l.status().LagSeconds)
-	if problem := l.problem(); problem != "" && s.State != projectors.StateStopped {
-		s.State, s.Error = projectors.StateRetrying, problem
-	}
-	return s
 }
 
 // table returns the captured ledger, or nil. For a moment, the state may also have one that it has replaced.

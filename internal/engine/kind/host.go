@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Host has what kinds use of a deployment.
@@ -68,6 +69,9 @@ type State interface {
 	HasView(name string) bool
 	// ProjectorStatus returns the status of a view's projector on any node, or the zero value.
 	ProjectorStatus(name string) projectors.Status
+	// CompiledView returns the view that is to be in a sink, and the one that readers see there. Each may be nil. served
+	// may be outdated if another node runs the projector.
+	CompiledView(name, sink string) (wanted, served *views.View)
 
 	// CapturedTables returns the captured tables, in the order of their OIDs.
 	CapturedTables() []*row.Schema
@@ -91,6 +95,7 @@ type State interface {
 // ObjectStatus describes one object of a State.
 type ObjectStatus struct {
 	Open    *plan.Object // the definition of the open instance; nil if no instance is open
+	Target  *Definition  // as the last apply has configured it; nil unless Wanted
 	Wanted  bool         // it is configured
 	Current bool         // the open instance has the wanted definition
 	Kept    bool         // it was removed, and its data stays

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // ObjectKind makes and removes the objects of one kind that apply can change, such as relays. The names of its objects
@@ -43,6 +44,8 @@ type Target struct {
 	File   *config.Config // as the file has it; nil at the start
 	Tables []*row.Schema  // that are to be captured
 	Now    State
+	// Views has the files of the views, also of those that wait for a migration or were rolled back.
+	Views []*views.Definition
 }
 
 // Changes reports whether an object of a target is new, or differs from the open one.
