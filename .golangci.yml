@@ -206,7 +206,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
         data:
           files:
-            - '${config-path}/{ingest,cdc,journal,mirror,control,internal/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,client,eventstore,migrations}/**'
+            - '${config-path}/{ingest,cdc,journal,mirror,control,internal/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,internal/configtexts,client,eventstore,migrations}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/eventstore/decider/**'
@@ -288,6 +288,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/internal/configtexts, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}

@@ -13,6 +13,8 @@ package config
 
 import (
 	"time"
+
+	"github.com/lanternist/lanternist/internal/configtexts"
 )
 
 // Config is the content of lanternist.yaml.
@@ -67,6 +69,8 @@ type Config struct {
 	Dir string `yaml:"-"`
 	// File is the path the configuration was read from, for messages.
 	File string `yaml:"-"`
+	// Texts is set by a running daemon: the files that it has accepted. Load leaves it empty, and no method uses it.
+	Texts configtexts.Set `yaml:"-"`
 
 	lines    map[string]int // of the file: dotted path of a key → its line
 	warnings Problems       // see Overlooked

@@ -157,7 +157,7 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 		}
 		return err
 	}
-	n.applied.Store(t.sinks)
+	n.applied.Store(&accepted{t.sinks, p.KeepData})
 	if leader == nil {
 		return nil
 	}
@@ -195,8 +195,10 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if n.options.Derive != nil {
 		n.options.Derive(cfg)
 	}
+	cfg = WithTexts(cfg)
 	now := n.state.get()
 	adopted := adoptSettings(now, cfg)
+	adopted.Views.Files, adopted.Texts.Views = cfg.Views.Files, cfg.Texts.Views
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access

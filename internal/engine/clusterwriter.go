@@ -36,8 +36,8 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 	}
 	d.stored = stored.Target != nil && !d.options.Adopt
 	digest, digestErr := shared.DigestOf(d.cfg)
-	files, filesErr := shared.TargetOf(d.cfg)
 	if !d.stored {
+		files, filesErr := shared.TargetOf(d.cfg)
 		d.shared = shared.Config{Target: files, Digest: digest}
 		if err := errors.Join(digestErr, filesErr); err != nil {
 			return badinput.Mark(err)
@@ -54,7 +54,8 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 	if err := shared.CompareSettings(digest, stored.Digest); err != nil {
 		return badinput.Mark(fmt.Errorf("%w; use the files of the leader", err))
 	}
-	shared.WarnOfFiles(d.log, stored.Target, files, filesErr)
+	files, err := shared.TargetOf(WithTexts(d.cfg)) // they may have been updated for an apply on another node
+	shared.WarnOfFiles(d.log, stored.Target, files, err)
 	return nil
 }
 

@@ -46,10 +46,10 @@ type Deployment struct {
 
 // OpenDeployment opens the stores of a configuration and becomes their writer. On error nothing stays open.
 func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (*Deployment, error) {
-	return openDeploymentOn(ctx, cfg, log, stores.NewDisks(cfg, log), o)
+	return openDeploymentOn(ctx, WithTexts(cfg), log, stores.NewDisks(cfg, log), o)
 }
 
-// openDeploymentOn is OpenDeployment on disks that another goroutine watches.
+// openDeploymentOn is OpenDeployment on disks that another goroutine watches. cfg has its texts already.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on stores.Disks, o Options) (*Deployment, error) {
 	var defs []*views.Definition
 	var err error
@@ -59,10 +59,8 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		}
 	}
 	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
-	if a := o.carriedApply(); a != nil {
-		defs = a.target.defs
-		d.state.update(func(next *state) { next.keepData = a.options.KeepData })
-	} else if cfg.Cluster == nil {
+	d.state.update(func(next *state) { next.keepData = o.keepData })
+	if cfg.Cluster == nil {
 		if defs, err = ParseViews(cfg); err != nil {
 			return nil, badinput.Mark(err)
 		}

@@ -34,9 +34,11 @@ func describeDefinitions(wanted []deployedObject) []plan.Object {
 	return all
 }
 
-// adoptSettings returns a copy of the configuration of a state with those settings of next that belong to objects.
+// adoptSettings returns a copy of the configuration of a state with those settings of next that belong to objects, and
+// with its view files.
 func adoptSettings(now *state, next *config.Config) *config.Config {
 	merged := *now.config
+	merged.Views.Files, merged.Texts.Views = next.Views.Files, next.Texts.Views
 	overrides := map[string]config.Policy{}
 	for name, policy := range merged.Projectors.Overrides {
 		if now.object(name).kind == nil {

@@ -1,15 +1,16 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -29,20 +30,38 @@ func zeroAsNone(setting *int) int {
 	return *setting
 }
 
-// ParseViews reads all view files. Its error holds every problem of every file.
+// WithTexts returns a copy of a configuration that keeps the present texts of the files that it names. Whatever parses a
+// text reports the error of reading it.
+func WithTexts(c *config.Config) *config.Config {
+	next, read := *c, configtexts.Read
+	next.Texts = configtexts.Set{
+		Views: read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles), Edition: c.Edition,
+		Contracts: configtexts.ReadContracts(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility),
+	}
+	return &next
+}
+
+// acceptedViews parses the views of the start or of the last apply. In a cluster, these are the stored ones.
+func (r *reconciler) acceptedViews() ([]*views.Definition, error) {
+	if r.host != nil && r.host.leader != nil {
+		return r.host.leader.Settings.Target().Definitions()
+	}
+	return ParseViews(cmp.Or(r.state.get().config, r.cfg))
+}
+
+// ParseViews parses all view files. Its error holds every problem of every file.
 func ParseViews(c *config.Config) ([]*views.Definition, error) {
-	files, err := c.ViewFiles()
+	files, err := c.Texts.Views.OrRead(c.ViewFiles)
 	if err != nil {
 		return nil, err
 	}
 	var defs []*views.Definition
 	var problems []string
 	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("read view: %w", err)
+		if file.Err != nil {
+			return nil, fmt.Errorf("read view: %w", file.Err)
 		}
-		some, err := views.Parse(file, data)
+		some, err := views.Parse(file.Path, file.Text)
 		if err != nil {
 			problems = append(problems, err.Error())
 		}

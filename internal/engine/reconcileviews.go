@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +40,7 @@ func (r *reconciler) compileChanged(now *state) []schedule.Step {
 // requested it. The error lists each view that fails, with the reason. The caller holds lockViews.
 func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, asked bool) error {
 	defer r.pauses.update()
-	defs, _ := ParseViews(cmp.Or(r.state.get().config, r.cfg)) // a view whose file cannot be read continues with the text that it has
+	defs, _ := r.acceptedViews() // a view that is not among them continues with the text that it has
 	var errs []error
 	for _, v := range list {
 		now := r.state.update(func(next *state) {

@@ -57,9 +57,9 @@ type Daemon struct {
 	services   services
 	api        *httpapi.Server
 
-	applied atomic.Pointer[config.Config] // what the last apply has put in force; nil before the first
-	reopen  chan struct{}                 // closed by an apply that changes the excluded columns
-	resumed atomic.Pointer[begunApply]    // what the next Prepare returns; usually nil
+	applied atomic.Pointer[accepted]   // nil before the first apply
+	reopen  chan struct{}              // closed by an apply that changes the excluded columns
+	resumed atomic.Pointer[begunApply] // what the next Prepare returns; usually nil
 }
 
 // newDaemon creates the parts that run, and starts none of them.

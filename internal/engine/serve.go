@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -41,6 +40,7 @@ type Options struct {
 	lockWait  time.Duration    // see stores.Options
 	serving   bool             // set by prepare; commands do not wait for the source
 	again     bool             // see capture.Source.AllowOutage
+	keepData  bool             // the last apply keeps the documents of removed views
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
 
 	carried *atomic.Pointer[begunApply] // from one daemon of the process to the next; set by prepare
@@ -58,7 +58,7 @@ func (o *Options) prepare(cfg *config.Config, log *slog.Logger) (err error) {
 }
 
 // Serve runs a daemon without a cluster until ctx ends or a person must act. After a promotion, an upgrade or an
-// outage of the source it opens everything again, with the changes that were applied meanwhile.
+// outage of the source it opens everything again, with the settings and texts of the start or of the last apply.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
 	if err := o.prepare(cfg, log); err != nil {
 		return err
@@ -74,6 +74,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 		return err
 	}
 	defer func() { err = errors.Join(err, entrance.Close()) }()
+	cfg = WithTexts(cfg)
 	for {
 		applied, err := serveOnce(ctx, cfg, log, entrance, o)
 		switch {
@@ -86,14 +87,23 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 		default:
 			return err
 		}
-		if cfg, o.again = cmp.Or(applied, cfg), true; !stores.AwaitState(ctx, cfg) {
+		if applied != nil {
+			cfg, o.keepData = applied.cfg, applied.keepData
+		}
+		if o.again = true; !stores.AwaitState(ctx, cfg) {
 			return nil
 		}
 	}
 }
 
-// serveOnce is Serve until everything is opened again. applied is the configuration of the last apply, or nil.
-func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entrance *httpapi.Entrance, o Options) (applied *config.Config, err error) {
+// accepted is what an apply has put in force.
+type accepted struct {
+	cfg      *config.Config
+	keepData bool
+}
+
+// serveOnce is Serve until everything is opened again. applied is nil if this daemon has accepted no apply.
+func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entrance *httpapi.Entrance, o Options) (applied *accepted, err error) {
 	disks := stores.NewDisks(cfg, log)
 	entrance.Disks().Set(disks.Waiting)
 	d, err := openUnlessStuck(reportWaits(ctx, entrance.Report, log), cfg, log, disks, o)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/row"
@@ -17,9 +18,14 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// LoadContracts reads the declared event types. Its error holds every problem of every file.
+// LoadContracts returns the declared event types. Its error holds every problem of every file.
 func LoadContracts(c *config.Config) (*contracts.Registry, error) {
-	return contracts.Load(contracts.Config{Dir: c.Path(c.Events.Contracts.Dir), Compatibility: contracts.Mode(c.Events.Contracts.Compatibility)})
+	read := contractsOf(c)
+	return read.Types, read.Err
+}
+
+func contractsOf(c *config.Config) *configtexts.Contracts {
+	return c.Texts.Contracts.OrRead(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility)
 }
 
 // CheckContracts returns the errors of the declared event types. It also returns an error for each consumer that wants

@@ -3,7 +3,6 @@ package events
 import (
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
@@ -36,17 +35,16 @@ func DeclaredRules(cfg *config.Config) (domain.Config, error) {
 		d.Outboxes = append(d.Outboxes, domain.Outbox{Table: o.Table, Columns: o.Columns})
 	}
 	var errs []error
-	files, err := cfg.RuleFiles()
+	files, err := cfg.Texts.Rules.OrRead(cfg.RuleFiles)
 	errs = append(errs, err)
 	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("read rules: %w", err))
+		if file.Err != nil {
+			errs = append(errs, fmt.Errorf("read rules: %w", file.Err))
 			continue
 		}
-		rules, err := domain.ParseRules(file, data)
+		rules, err := domain.ParseRules(file.Path, file.Text)
 		for _, r := range rules {
-			r.UseEdition(cfg.Edition)
+			r.UseEdition(cfg.Texts.RulesEdition(cfg.Edition))
 		}
 		d.Rules = append(d.Rules, rules...)
 		errs = append(errs, err)

@@ -18,7 +18,9 @@ const FoldPrefix = "fold."
 // with its table. It is removed when nothing uses the table any more.
 func FoldKind() kind.Kind {
 	return kind.Kind{
-		Adopt: func(running, next *config.Config) { running.Events.Folds = next.Events.Folds },
+		Adopt: func(running, next *config.Config) {
+			running.Events.Folds, running.Texts.Folds = next.Events.Folds, next.Texts.Folds
+		},
 		Describe: func(cfg *config.Config) (all []plan.Object, err error) {
 			types, err := LoadContracts(cfg)
 			if err != nil {

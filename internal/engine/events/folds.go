@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -23,16 +22,15 @@ import (
 // DeclaredFolds returns the folds of the configuration, also those of processes, and all of their errors. tables are
 // the captured tables; nil if they are unknown. types are nil if they have errors of their own.
 func DeclaredFolds(cfg *config.Config, types *contracts.Registry, tables []*row.Schema) ([]*domain.Fold, error) {
-	files, err := cfg.FoldFiles()
+	files, err := cfg.Texts.Folds.OrRead(cfg.FoldFiles)
 	errs := []error{err}
 	var parsed []*domain.Fold
 	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("read folds: %w", err))
+		if file.Err != nil {
+			errs = append(errs, fmt.Errorf("read folds: %w", file.Err))
 			continue
 		}
-		some, err := domain.ParseFolds(file, data)
+		some, err := domain.ParseFolds(file.Path, file.Text)
 		parsed, errs = append(parsed, some...), append(errs, err)
 	}
 	processes, err := DeclaredProcesses(cfg)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
@@ -17,16 +16,15 @@ import (
 
 // DeclaredProcesses returns the valid processes of the configuration, and the errors of all others.
 func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
-	files, err := cfg.ProcessFiles()
+	files, err := cfg.Texts.Processes.OrRead(cfg.ProcessFiles)
 	errs := []error{err}
 	services, defined := slices.Sorted(maps.Keys(cfg.Processes.Services)), map[string]string{}
 	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("read processes: %w", err))
+		if file.Err != nil {
+			errs = append(errs, fmt.Errorf("read processes: %w", file.Err))
 			continue
 		}
-		some, err := processfile.Parse(file, data)
+		some, err := processfile.Parse(file.Path, file.Text)
 		errs = append(errs, err)
 		for _, p := range some {
 			if first := defined[p.Name]; first != "" {
@@ -34,7 +32,7 @@ func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
 				continue
 			}
 			p.SQLValues = p.SQLValues || cmp.Or(p.Edition, cfg.Edition) >= edition.Of2027
-			all, defined[p.Name] = append(all, p), file
+			all, defined[p.Name] = append(all, p), file.Path
 			for _, use := range p.Uses() {
 				if use.Service != "" && !slices.Contains(services, use.Service) {
 					errs = append(errs, p.Problemf(use.Line, "there is no service %q%s; set processes.services.%s.url in %s",

@@ -4,14 +4,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/plan"
@@ -30,38 +28,27 @@ type Rules struct {
 func ReadRules(cfg *config.Config, types *contracts.Registry) (*Rules, error) {
 	d, err := DeclaredRules(cfg)
 	d.Contracts = types
-	return &Rules{Config: d, digests: digestEventFiles(cfg, types)}, err
+	return &Rules{Config: d, digests: digestEventFiles(cfg)}, err
 }
 
 // digestEventFiles returns digests of the files of rules and contracts. The error of a file counts as its content.
-func digestEventFiles(cfg *config.Config, types *contracts.Registry) map[string]string {
-	digest := func(paths []string) string {
+func digestEventFiles(cfg *config.Config) map[string]string {
+	digest := func(files []configtexts.File) string {
 		sum := sha256.New()
-		for _, path := range paths {
-			err := filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
-				if err != nil || entry.IsDir() {
-					return err
-				}
-				text, err := os.ReadFile(file)
-				fmt.Fprintf(sum, "%s %d %s", file, len(text), text)
-				return err
-			})
-			fmt.Fprint(sum, err)
+		for _, f := range files {
+			fmt.Fprintf(sum, "%s %d %s %v", f.Path, len(f.Text), f.Text, f.Err)
 		}
 		return fmt.Sprintf("%x", sum.Sum(nil))
 	}
-	rules, _ := cfg.RuleFiles() // a missing file changes the digest
-	var folders []string
-	for _, t := range types.Types() {
-		folders = append(folders, filepath.Join(cfg.Path(cfg.Events.Contracts.Dir), t.Name)+string(filepath.Separator))
-	}
-	return map[string]string{"events.rules": digest(rules), "events.contracts.dir": digest(folders)}
+	rules, _ := cfg.Texts.Rules.OrRead(cfg.RuleFiles) // a missing file changes the digest
+	return map[string]string{"events.rules": digest(rules), "events.contracts.dir": digest(contractsOf(cfg).Files)}
 }
 
 // ChangedFiles returns the settings whose files differ from those of the start. running is the configuration in force.
 func (r *Rules) ChangedFiles(running *config.Config) (changes []plan.SettingChange) {
-	types, _ := LoadContracts(running) // faulty files differ from those of the start
-	now := digestEventFiles(running, types)
+	onDisk := *running
+	onDisk.Texts = configtexts.Set{}
+	now := digestEventFiles(&onDisk)
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if now[name] != r.digests[name] {
 			changes = append(changes, plan.SettingChange{Name: name, Deployed: "the files as of the start", Configured: "changed files"})

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
@@ -134,7 +135,11 @@ const adoptWithin = 30 * time.Second
 // digest. It refuses settings with which the stored views cannot run.
 func (n *node) prepareAdoption(ctx context.Context) error {
 	now := n.settings.get()
-	cfg, digest, err := reloadNode(now.cfg, n.engine.Access())
+	cfg, err := reloadNode(now.cfg, n.engine.Access())
+	if err != nil {
+		return err
+	}
+	digest, err := shared.DigestOf(cfg)
 	if err != nil {
 		return err
 	}
@@ -163,7 +168,7 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 			"or stop all nodes and start this one with: lanternist run --adopt"))
 	}
 	n.settings.update(func(next *settingsState) {
-		next.cfg, next.digest, next.opened, next.invalid, next.adopt = cfg, digest, digest, nil, time.Now().Add(adoptWithin)
+		next.cfg, next.digest, next.opened, next.adopt = cfg, digest, digest, time.Now().Add(adoptWithin)
 	})
 	return nil
 }

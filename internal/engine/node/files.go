@@ -40,7 +40,7 @@ func (n *node) handlePeers() {
 		if err != nil {
 			return nil, err
 		}
-		return readNodeFiles(cfg)
+		return readNodeFiles(engine.WithTexts(cfg))
 	}))
 	n.front.Handle("POST "+routeOrigins, peerHandler(n.reloadOrigins))
 	n.front.Handle("POST "+routeSave, peerHandler(n.saveDraft))

@@ -3,8 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
@@ -29,14 +27,6 @@ func (l *leadership) Store(ctx context.Context, store control.Store, cfg *config
 	if err != nil {
 		return err
 	}
-	was := l.settings.get().stored.Digest
-	startOnly := []string{"events.rules", "events.contracts.dir"} // changed files are not in force
-	maps.DeleteFunc(digest, func(section, _ string) bool { return slices.Contains(startOnly, section) })
-	for _, section := range startOnly {
-		if hash, ok := was[section]; ok {
-			digest[section] = hash
-		}
-	}
 	next := shared.Config{Target: target, Digest: digest}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
@@ -52,6 +42,6 @@ func (l *leadership) Store(ctx context.Context, store control.Store, cfg *config
 // Use implements engine.Settings.
 func (l *leadership) Use(cfg *config.Config, c shared.Config) {
 	l.settings.update(func(next *settingsState) {
-		next.cfg, next.stored, next.digest, next.opened, next.invalid = cfg, c, c.Digest, c.Digest, nil
+		next.cfg, next.stored, next.digest, next.opened = cfg, c, c.Digest, c.Digest
 	})
 }

@@ -71,6 +71,7 @@ const leaveTimeout = 2 * time.Second
 
 // Serve is engine.Serve for a configuration that has a cluster section.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o engine.Options) (err error) {
+	cfg = engine.WithTexts(cfg)
 	n := &node{nodeParts: &nodeParts{name: cfg.Cluster.Node, version: o.Version, timeout: cfg.Cluster.Timeout.D(), process: ctx, log: log}, adopt: o.Adopt}
 	if n.engine, err = engine.NewProcess(cfg, func() *config.Config { return n.settings.get().cfg }, log, o); err != nil {
 		return err

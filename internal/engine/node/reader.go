@@ -76,7 +76,7 @@ func (s *settingsState) mayRead() bool {
 	if s.stored.Digest[shared.SectionAccess] != "" && s.cfg.HTTP.Token.IsZero() {
 		return false // the node would give every caller what the cluster protects
 	}
-	return s.mismatch() == nil || s.invalid == nil && !affectsReader(s.digest, s.stored.Digest)
+	return s.mismatch() == nil || !affectsReader(s.digest, s.stored.Digest)
 }
 
 // affectsReader reports whether two sets of settings lead to different documents.

@@ -12,13 +12,14 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
 const (
 	storedEvery = time.Second     // between two reads of the stored configuration
-	filesEvery  = 3 * time.Second // between two reads of the node's files
+	filesEvery  = 3 * time.Second // between two reads of the files of a node whose settings differ
 )
 
 // nodeSettings compares the configuration of a node with the stored one. It is safe for concurrent use.
@@ -33,10 +34,9 @@ type nodeSettings struct {
 
 // settingsState is what a node knows of its configuration and of the cluster's. It is immutable.
 type settingsState struct {
-	cfg     *config.Config
-	digest  shared.Digest // of cfg and its files
-	invalid error         // why the files have no digest
-	hashed  time.Time
+	cfg    *config.Config
+	digest shared.Digest // of cfg and its texts
+	hashed time.Time
 
 	known  bool // stored was read
 	stored shared.Config
@@ -80,14 +80,9 @@ func (s *nodeSettings) update(change func(next *settingsState)) {
 }
 
 // mismatch returns why the node's settings are not the cluster's, or nil.
-func (s *settingsState) mismatch() error {
-	if s.invalid != nil {
-		return fmt.Errorf("%w: %w", shared.ErrOtherSettings, s.invalid)
-	}
-	return shared.CompareSettings(s.digest, s.stored.Digest)
-}
+func (s *settingsState) mismatch() error { return shared.CompareSettings(s.digest, s.stored.Digest) }
 
-func (s *settingsState) adopting() bool { return s.invalid == nil && time.Now().Before(s.adopt) }
+func (s *settingsState) adopting() bool { return time.Now().Before(s.adopt) }
 
 // refresh reads the stored configuration. If the node's differs, it reads that again and uses it if it then matches.
 func (s *nodeSettings) refresh(ctx context.Context) error {
@@ -116,19 +111,41 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	return nil
 }
 
-// readFiles computes the digest again, because a new leader reads the files of rules, folds and processes.
+// readFiles reads the node's files if the cluster has stored other settings, and uses them if they match these.
 func (s *settingsState) readFiles(a *callers.Control) {
 	s.hashed = time.Now()
-	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
-		cfg, digest, err := reloadNode(s.cfg, a)
-		if err != nil || shared.CompareSettings(digest, s.stored.Digest) != nil {
-			return
+	if s.mismatch() != nil && !s.adopting() && !s.useIfStored(engine.WithTexts(s.cfg)) {
+		if cfg, err := reloadNode(s.cfg, a); err == nil {
+			s.useIfStored(cfg)
 		}
-		s.cfg, s.digest, s.invalid = cfg, digest, nil
 	}
 	if s.mismatch() == nil {
 		s.opened = s.digest
 	}
+}
+
+// useIfStored uses a configuration that was just read, and reports true, if it has the stored digest. It first replaces
+// the files that the cluster has not changed by the node's present texts, because edits of these are not applied.
+func (s *settingsState) useIfStored(cfg *config.Config) bool {
+	was, unchanged := s.cfg, func(section string) bool { return s.digest[section] == s.stored.Digest[section] }
+	if unchanged("events.rules") {
+		cfg.Events.Rules, cfg.Texts.Rules, cfg.Texts.Edition = was.Events.Rules, was.Texts.Rules, was.Texts.Edition
+	}
+	if unchanged("events.contracts.dir") && cfg.Events.Contracts.Compatibility == was.Events.Contracts.Compatibility {
+		cfg.Events.Contracts.Dir, cfg.Texts.Contracts = was.Events.Contracts.Dir, was.Texts.Contracts
+	}
+	if unchanged("events.folds") {
+		cfg.Events.Folds, cfg.Texts.Folds = was.Events.Folds, was.Texts.Folds
+	}
+	if unchanged("events.processes") {
+		cfg.Events.Processes, cfg.Texts.Processes = was.Events.Processes, was.Texts.Processes
+	}
+	digest, err := shared.DigestOf(cfg)
+	if err != nil || shared.CompareSettings(digest, s.stored.Digest) != nil {
+		return false
+	}
+	s.cfg, s.digest = cfg, digest
+	return true
 }
 
 func (s *nodeSettings) logChange(was, now *settingsState) {
@@ -148,23 +165,22 @@ func (s *nodeSettings) logChange(was, now *settingsState) {
 
 // reloadNode reads the configuration of a running node again. The settings of the parts that a node opens only once keep
 // their values.
-func reloadNode(running *config.Config, a *callers.Control) (*config.Config, shared.Digest, error) {
+func reloadNode(running *config.Config, a *callers.Control) (*config.Config, error) {
 	cfg, err := config.Reload(running.File)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if cfg.Cluster == nil {
-		return nil, nil, errors.New(running.File + " has no cluster section")
+		return nil, errors.New(running.File + " has no cluster section")
 	}
 	if err := a.CheckAdded(cfg); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	section, journal := *running.Cluster, running.Journal
 	section.Views, journal.Retention = cfg.Cluster.Views, cfg.Journal.Retention
 	cfg.Cluster, cfg.Journal, cfg.HTTP, cfg.Mirror, cfg.Privacy = &section, journal, running.HTTP, running.Mirror, running.Privacy
 	cfg.Source.URL, cfg.Source.Slot = running.Source.URL, running.Source.Slot
-	digest, err := shared.DigestOf(cfg)
-	return cfg, digest, err
+	return engine.WithTexts(cfg), nil
 }
 
 // affectsFollower reports whether a follower must be opened again after its settings have changed.

@@ -23,7 +23,7 @@ func Kind() kind.Kind {
 	return kind.Kind{
 		Names: processNames, Check: checkProcesses, Describe: describeProcesses,
 		Adopt: func(running, next *config.Config) {
-			running.Events.Processes, running.Processes = next.Events.Processes, next.Processes
+			running.Events.Processes, running.Texts.Processes, running.Processes = next.Events.Processes, next.Texts.Processes, next.Processes
 		},
 	}
 }

@@ -4,15 +4,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/internal/configtexts"
 )
 
 // Digest has a hash of each section of the settings that must be equal on all nodes, by the section's name.
@@ -80,15 +78,15 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 		lines["embedders."+name] = []string{fmt.Sprintf("%q %d %t %d %d %d", e.Model, e.Dimensions, e.Personal, e.Batch, e.Concurrency, e.RequestsPerMinute)}
 	}
 	var errs [4]error
-	lines["events.rules"], errs[0] = hashFiles(cfg.RuleFiles())
-	lines["events.folds"], errs[1] = hashFiles(cfg.FoldFiles())
-	lines["events.processes"], errs[2] = hashFiles(cfg.ProcessFiles())
+	lines["events.rules"], errs[0] = hashFiles(cfg.Texts.Rules.OrRead(cfg.RuleFiles))
+	lines["events.folds"], errs[1] = hashFiles(cfg.Texts.Folds.OrRead(cfg.FoldFiles))
+	lines["events.processes"], errs[2] = hashFiles(cfg.Texts.Processes.OrRead(cfg.ProcessFiles))
 	lines["events.contracts.dir"], errs[3] = hashContracts(cfg)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	if rules := lines["events.rules"]; len(rules) > 0 && cfg.Edition != 0 { // it decides which events they make
-		lines["events.rules"] = append(rules, fmt.Sprint("edition=", cfg.Edition))
+	if rules, year := lines["events.rules"], cfg.Texts.RulesEdition(cfg.Edition); len(rules) > 0 && year != 0 { // it decides which events they make
+		lines["events.rules"] = append(rules, fmt.Sprint("edition=", year))
 	}
 	d := Digest{}
 	for section, list := range lines {
@@ -105,10 +103,12 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 // FilesHash returns a hash of the texts that apply reads: the configuration, and its views, folds and processes. It
 // depends neither on the paths of these files nor on the environment.
 func FilesHash(cfg *config.Config) (string, error) {
-	views, viewsErr := cfg.ViewFiles()
-	folds, foldsErr := cfg.FoldFiles()
-	processes, processesErr := cfg.ProcessFiles()
-	hashes, err := hashFiles(slices.Concat([]string{cfg.File}, views, folds, processes), errors.Join(viewsErr, foldsErr, processesErr))
+	views, viewsErr := cfg.Texts.Views.OrRead(cfg.ViewFiles)
+	folds, foldsErr := cfg.Texts.Folds.OrRead(cfg.FoldFiles)
+	processes, processesErr := cfg.Texts.Processes.OrRead(cfg.ProcessFiles)
+	text, err := os.ReadFile(cfg.File)
+	own := []configtexts.File{{Text: text, Err: err}}
+	hashes, err := hashFiles(slices.Concat(own, views, folds, processes), errors.Join(viewsErr, foldsErr, processesErr))
 	return hashLines(hashes), err
 }
 
@@ -143,37 +143,27 @@ func hash(text []byte) string {
 }
 
 // hashFiles returns a hash of the content of each file. It passes on the error of listing them.
-func hashFiles(paths []string, listing error) (hashes []string, err error) {
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
+func hashFiles(files []configtexts.File, listing error) (hashes []string, err error) {
+	for _, file := range files {
+		if file.Err != nil {
+			return nil, file.Err
 		}
-		hashes = append(hashes, hash(text))
+		hashes = append(hashes, hash(file.Text))
 	}
 	return hashes, listing
 }
 
 // hashContracts returns the path and a hash of each file in the folders of the declared event types, except hidden ones.
 func hashContracts(cfg *config.Config) (lines []string, err error) {
-	c := cfg.Events.Contracts
-	types, err := contracts.Load(contracts.Config{Dir: cfg.Path(c.Dir), Compatibility: contracts.Mode(c.Compatibility)})
-	if err != nil {
-		return nil, err
+	read := cfg.Texts.Contracts.OrRead(cfg.Path(cfg.Events.Contracts.Dir), cfg.Events.Contracts.Compatibility)
+	if read.Err != nil {
+		return nil, read.Err
 	}
-	dir := os.DirFS(cfg.Path(c.Dir))
-	for _, t := range types.Types() {
-		err := fs.WalkDir(dir, filepath.ToSlash(t.Name), func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
-				return err
-			}
-			text, err := fs.ReadFile(dir, path)
-			lines = append(lines, path+" "+hash(text))
-			return err
-		})
-		if err != nil {
-			return nil, fmt.Errorf("read contracts: %w", err)
+	for _, file := range read.Files {
+		if file.Err != nil {
+			return nil, fmt.Errorf("read contracts: %w", file.Err)
 		}
+		lines = append(lines, file.Path+" "+hash(file.Text))
 	}
 	return lines, nil
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -39,9 +38,9 @@ type File struct {
 	Text string `json:"text"`
 }
 
-// TargetOf reads the view files of a configuration. It does not parse them.
+// TargetOf returns the view files of a configuration. It does not parse them.
 func TargetOf(cfg *config.Config) (*Target, error) {
-	paths, err := cfg.ViewFiles()
+	files, err := cfg.Texts.Views.OrRead(cfg.ViewFiles)
 	if err != nil {
 		return nil, err
 	}
@@ -55,10 +54,10 @@ func TargetOf(cfg *config.Config) (*Target, error) {
 	if cfg.Cluster != nil {
 		t.Placement = cfg.Cluster.Views
 	}
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, fmt.Errorf("read view: %w", err)
+	for _, file := range files {
+		path, text := file.Path, file.Text
+		if file.Err != nil {
+			return nil, fmt.Errorf("read view: %w", file.Err)
 		}
 		if size += len(text); size > maxViewBytes {
 			return nil, cfg.Problem("views", fmt.Sprintf("the view files of a cluster may have at most %v together", config.Size(maxViewBytes)))

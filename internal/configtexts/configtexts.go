@@ -1,0 +1,97 @@
+// Package configtexts keeps the files that a configuration names, as they were when a start or an apply read them. A
+// daemon continues with these texts whenever it opens its stores again, so an edit that nobody has applied has no effect.
+//
+// Invariant: a List or a Contracts is immutable, so copies of a configuration share it. Files of secrets and
+// certificates are not kept.
+package configtexts
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// Set has the texts of a configuration. A nil field means that those files are read at each use.
+type Set struct {
+	Views, Folds, Processes *List // an apply replaces these
+
+	Rules     *List // only a start reads rules and contracts
+	Contracts *Contracts
+	Edition   int // with which Rules were read
+}
+
+// RulesEdition returns the edition of the rules, given that of the configuration, which an apply may have changed.
+func (s Set) RulesEdition(configured int) int {
+	if s.Rules == nil {
+		return configured
+	}
+	return s.Edition
+}
+
+// File is a file with its text, or with the error of reading it.
+type File struct {
+	Path string
+	Text []byte
+	Err  error
+}
+
+// List has the files of one setting.
+type List struct {
+	files []File
+	err   error // of listing them
+}
+
+// Read reads the files that list returns.
+func Read(list func() ([]string, error)) *List {
+	paths, err := list()
+	l := &List{err: err}
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		l.files = append(l.files, File{path, text, err})
+	}
+	return l
+}
+
+// OrRead returns the files, and the error of listing them. If l is nil, it reads those that list returns.
+func (l *List) OrRead(list func() ([]string, error)) ([]File, error) {
+	if l == nil {
+		l = Read(list)
+	}
+	return l.files, l.err
+}
+
+// Contracts has the results of contracts.Load, and the files in the folders of the types, except hidden ones.
+type Contracts struct {
+	Types *contracts.Registry
+	Err   error
+	Files []File // their paths are relative to the folder of all types, and have slashes
+}
+
+// ReadContracts reads a folder of event types. dir may be "".
+func ReadContracts(dir, compatibility string) *Contracts {
+	c, folder := &Contracts{}, os.DirFS(dir)
+	c.Types, c.Err = contracts.Load(contracts.Config{Dir: dir, Compatibility: contracts.Mode(compatibility)})
+	for _, t := range c.Types.Types() {
+		_ = fs.WalkDir(folder, filepath.ToSlash(t.Name), func(path string, entry fs.DirEntry, err error) error { // Files has the errors
+			if err != nil {
+				c.Files = append(c.Files, File{Path: path, Err: err})
+			} else if !entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+				text, err := fs.ReadFile(folder, path)
+				c.Files = append(c.Files, File{path, text, err})
+			}
+			return nil
+		})
+	}
+	return c
+}
+
+// OrRead returns c, or reads the folder if c is nil.
+func (c *Contracts) OrRead(dir, compatibility string) *Contracts {
+	if c == nil {
+		return ReadContracts(dir, compatibility)
+	}
+	return c
+}
