@@ -94,6 +94,9 @@ func (g *gate) boundBody(next http.Handler) http.Handler {
 		if g.node != nil && strings.HasPrefix(r.URL.Path, NodesPath) {
 			size = maxNodeBodyBytes
 		}
+		if isApply(r) { // its checks have no common limit, and the client must learn their result
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // fails only on a closed connection
+		}
 		if r.Method == http.MethodPost && isAppend(r.URL.Path) {
 			size = maxAppendBytes
 			select {
@@ -129,6 +132,9 @@ func (g *gate) withoutPrefix(next http.Handler) http.Handler {
 func isPublic(r *http.Request) bool {
 	return isProbe(r.URL.Path) || console.Serves(r.URL.EscapedPath()) || strings.HasPrefix(r.URL.Path, subscriptionsPath)
 }
+
+// isApply reports whether a request, whose path has no prefix, starts an apply.
+func isApply(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Path == "/v1/apply" }
 
 // isProbe reports whether a path is that of health or readiness.
 func isProbe(path string) bool { return path == healthPath || path == readyPath }

@@ -62,7 +62,7 @@ func (c *applyCmd) Run(a *app) error {
 			return err
 		}
 	}
-	answer, err := c.start(a.ctx, cfg, client)
+	answer, err := c.start(a, cfg, client)
 	if err != nil {
 		return err
 	}
@@ -90,10 +90,10 @@ func (c *applyCmd) Run(a *app) error {
 
 // start asks the daemon to apply its own file, which may not be the given one. It refuses a plan that removes what the
 // given file has.
-func (c *applyCmd) start(ctx context.Context, cfg *config.Config, client *remote.Client) (applyAnswer, error) {
+func (c *applyCmd) start(a *app, cfg *config.Config, client *remote.Client) (applyAnswer, error) {
 	// The plan is needed even if the paths are equal, because the daemon may run on another machine.
 	if c.DryRun || len(cfg.Events.Consumers) > 0 || len(cfg.Events.Processes) > 0 {
-		planned, err := c.post(ctx, client, cfg.Cluster != nil, true)
+		planned, err := c.post(a, client, cfg.Cluster != nil, true)
 		if err != nil {
 			return planned, err
 		}
@@ -105,11 +105,11 @@ func (c *applyCmd) start(ctx context.Context, cfg *config.Config, client *remote
 			return planned, nil
 		}
 	}
-	return c.post(ctx, client, cfg.Cluster != nil, false)
+	return c.post(a, client, cfg.Cluster != nil, false)
 }
 
 // post sends the request, and explains a refusal.
-func (c *applyCmd) post(ctx context.Context, client *remote.Client, clustered, dryRun bool) (answer applyAnswer, err error) {
+func (c *applyCmd) post(a *app, client *remote.Client, clustered, dryRun bool) (answer applyAnswer, err error) {
 	query := url.Values{}
 	if dryRun {
 		query.Set("dry_run", "true")
@@ -123,7 +123,12 @@ func (c *applyCmd) post(ctx context.Context, client *remote.Client, clustered, d
 	if c.AllowMissing {
 		query.Set("allow_missing", "true")
 	}
-	err = client.Post(ctx, "/v1/apply?"+query.Encode(), &answer)
+	client.HTTP.Timeout = 0 // applyPatience replaces it, also in the requests that follow
+	ctx, cancel := context.WithTimeout(a.ctx, applyPatience)
+	defer cancel()
+	err = ifSlow(func() error { return client.Post(ctx, "/v1/apply?"+query.Encode(), &answer) }, func() {
+		fmt.Fprintln(a.stderr, "waiting: the daemon has not answered yet")
+	})
 	var refused *remote.AnswerError
 	switch {
 	case errors.Is(err, remote.ErrNoDaemon) && clustered:
@@ -132,6 +137,10 @@ func (c *applyCmd) post(ctx context.Context, client *remote.Client, clustered, d
 		err = fmt.Errorf("%w; lanternist run --config %s carries out what has changed when it starts; see it beforehand: lanternist check", err, c.File)
 	case errors.As(err, &refused) && refused.Status == http.StatusUnprocessableEntity:
 		err = badInput(errors.New(strings.ReplaceAll(refused.Text, "; configuration: ", "\n  ")))
+	case isUnanswered(err) && dryRun:
+		err = fmt.Errorf("nothing was changed: the daemon has not answered: %w", err)
+	case isUnanswered(err):
+		err = fmt.Errorf("the daemon has not answered, and may have accepted the change; to complete it, run lanternist apply --wait again: %w", err)
 	}
 	return answer, err
 }
@@ -165,13 +174,14 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 			return answer, fmt.Errorf("%w; the daemon goes on: lanternist status", context.Cause(ctx))
 		case <-time.After(pollEvery):
 		}
-		var next applyAnswer
-		if err := client.Get(ctx, "/v1/apply", nil, &next); isReopening(answer.Plan, err) {
-			continue
-		} else if err != nil {
+		next, err := pollApply(ctx, client, func(reason string) {
+			bar.Finish()
+			fmt.Fprintln(a.stderr, "waiting:", reason)
+		})
+		if err != nil {
 			return answer, err
 		}
-		if next.Replaces.Equal(answer.Started) {
+		if answer.isReplacedBy(next) {
 			answer.State, answer.Finished, answer.Error = stateReplaced, next.Started, "a later apply has replaced this one"
 			break
 		}
@@ -180,10 +190,10 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 	return answer, nil
 }
 
-// isReopening reports whether a request has timed out in a daemon that opens its stores again for a plan.
-func isReopening(p *plan.Plan, err error) bool {
-	refused, ok := errors.AsType[*remote.AnswerError](err)
-	return ok && p != nil && len(p.Exclusions) > 0 && (refused.Status == http.StatusServiceUnavailable || refused.Status == http.StatusGatewayTimeout)
+// isReplacedBy reports whether the daemon shows another apply. One of the same files that has replaced none continues
+// this one, as after a change of the excluded columns.
+func (a applyAnswer) isReplacedBy(next applyAnswer) bool {
+	return next.Replaces.Equal(a.Started) || !next.Started.Equal(a.Started) && next.Plan.Files != a.Plan.Files
 }
 
 // whatIsLeft returns who completes a failed apply. The daemon repeats the steps of objects by itself.

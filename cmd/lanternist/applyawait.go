@@ -29,7 +29,7 @@ func (c *applyCmd) awaitFiles(a *app, client *remote.Client) error {
 	}
 	deadline, printed := time.Now().Add(c.AwaitFiles), ""
 	for {
-		planned, err := c.post(a.ctx, client, cfg.Cluster != nil, true)
+		planned, err := c.post(a, client, cfg.Cluster != nil, true)
 		if err == nil && planned.Plan.Files != hash {
 			err = fmt.Errorf("the daemon's files differ from %s, or from its views, folds or processes", c.File)
 		}

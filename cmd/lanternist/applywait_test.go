@@ -26,19 +26,19 @@ func TestApplyWaitShowsWhyAStepRetries(t *testing.T) {
 }
 
 func TestApplyWaitsForASlowReopening(t *testing.T) {
-	for plan, passes := range map[string]bool{`{}`: false, `{"exclusions": [{}]}`: true} {
+	for status, want := range map[int]int{http.StatusGatewayTimeout: exitOK, http.StatusNotFound: 1} {
 		var polls atomic.Int64
 		code, stdout, stderr := applyAndWait(t, func(w http.ResponseWriter, r *http.Request) {
 			state := "done"
 			if r.Method == http.MethodPost {
 				state = "running"
 			} else if r.URL.Path == "/v1/apply" && polls.Add(1) == 1 {
-				w.WriteHeader(http.StatusGatewayTimeout)
+				w.WriteHeader(status)
 			}
-			fmt.Fprintf(w, `{"state": %q, "started": "2026-01-01T00:00:00Z", "plan": %s}`, state, plan)
+			fmt.Fprintf(w, `{"state": %q, "started": "2026-01-01T00:00:00Z", "plan": {}}`, state)
 		})
-		if (code == exitOK) != passes {
-			t.Errorf("plan %s: exit code %d:\n%s%s", plan, code, stdout, stderr)
+		if code != want {
+			t.Errorf("status %d: exit code %d:\n%s%s", status, code, stdout, stderr)
 		}
 	}
 }

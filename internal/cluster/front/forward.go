@@ -36,6 +36,8 @@ const (
 	writeGrace = time.Second
 	// statusTimeout bounds the wait for the leader's status. After it, the node answers with what it knows itself.
 	statusTimeout = 5 * time.Second
+	// applyTimeout bounds the wait for the leader to accept an apply. The command gives up earlier.
+	applyTimeout = 10 * time.Minute
 	// answerSlack is added to the time that the other node may take.
 	answerSlack = 2 * time.Second
 	// bufferedBytes is how much of an answer is read before the client gets any. Until then, a read can be repeated.
@@ -101,6 +103,8 @@ func (f *Front) patience(q *request) time.Duration {
 		return statusTimeout
 	case q.to == toSinks && q.view != "":
 		return max(0, time.Until(q.until)) + f.cfg.ReadTimeout + answerSlack
+	case q.r.Pattern == applyRoute:
+		return applyTimeout
 	case q.to == toStepDown:
 		return stepDownTimeout + answerSlack
 	}

@@ -28,6 +28,7 @@ const (
 	statusRoute   = "GET /v1/status"
 	whoamiRoute   = "GET /v1/whoami"
 	syncRoute     = "POST /v1/views/{view}/sync"
+	applyRoute    = "POST /v1/apply"
 	previewRoute  = "POST /v1/preview"
 
 	liveDocumentRoute   = "GET /v1/live/{view}/{id}"
@@ -64,7 +65,7 @@ var destinations = map[destination][]string{
 		"GET /v1/views/{view}/{id}/history", "GET /v1/views/{view}/{id}/diff",
 		"GET /v1/views/{view}/asof", "POST /v1/views/{view}/asof", "DELETE /v1/views/{view}/asof",
 
-		"GET /v1/deployment", "GET /v1/apply", "POST /v1/apply", previewRoute, "PUT /v1/definitions/{view}", "GET /v1/tables",
+		"GET /v1/deployment", "GET /v1/apply", applyRoute, previewRoute, "PUT /v1/definitions/{view}", "GET /v1/tables",
 		"GET /v1/schemas", "GET /v1/schemas/{table}", "POST /v1/schemas/{table}/ack", "POST /v1/source/accept-gap",
 
 		"GET /v1/events", "GET /v1/events/stream", "GET /v1/events/chain", "GET /v1/event-types", "GET /v1/asyncapi.json",
