@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -85,6 +86,9 @@ var ErrApplying = errors.New("a change is being carried out; see /v1/apply")
 // errApplyReplaced ends the job of a change that a later one has replaced.
 var errApplyReplaced = errors.New("replaced by a later apply")
 
+// errPartlyApplied is wrapped by an error of Change.Begin, which may have changed something before it failed.
+var errPartlyApplied = errors.New("a part of the change may be in force; apply again")
+
 type deploymentOutput struct {
 	Body *plan.Deployment
 }
@@ -150,6 +154,9 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "configuration", Message: text})
 		}
 		return nil, p
+	case errors.Is(err, errPartlyApplied):
+		s.log.Error("configuration not applied", "error", err)
+		return nil, problem(codeUnavailable, "%v", err).retryAfter(time.Second)
 	case errors.Is(err, errServerStops):
 		return nil, problem(codeConflict, "nothing was changed: %v", err)
 	case err != nil:
@@ -217,7 +224,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	if change.Begin != nil {
 		if err := change.Begin(ctx); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w: %w", errPartlyApplied, err)
 		}
 	}
 	replaces := replaceApply(earlier)

@@ -168,7 +168,11 @@ func (e *Entrance) routes() http.Handler {
 		if e.gate.cfg.allows(r.Context(), access.Monitor) {
 			reason = ": " + e.why()
 		}
-		writeProblem(w, problem(codeUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second).notRun(NotRun))
+		p := problem(codeUnavailable, "the daemon is starting%s", reason)
+		if isApply(r) {
+			p.Detail = "nothing was changed: " + p.Detail
+		}
+		writeProblem(w, p.retryAfter(time.Second).notRun(NotRun))
 	})
 	return mux
 }

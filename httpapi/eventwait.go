@@ -134,6 +134,7 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 	case err == nil:
 		return found, nil
 	case s.ending.Err() != nil:
+		s.cfg.leaveIfReopening(ctx)
 		return found, problem(codeUnavailable, "%v", errEnding).retryAfter(time.Second)
 	case errors.Is(err, errNotYet):
 		return found, problem(codeTimeout, "the event has not come in time; the journal was read from %d to %d",

@@ -91,13 +91,18 @@ func (s *foldRoutes) reach(ctx context.Context, f Freshness) error {
 	if err != nil || f.After == "" {
 		return err
 	}
-	if s.outages != nil && s.outages.Outage() != nil { // the token may be of another server's log
-		return problem(codeUnavailable, "the daemon does not read the source; try again, or read without after=").retryAfter(time.Second)
-	}
 	ctx, drained := untilDrained(ctx, s.wait.ending)
 	defer drained()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	if s.outages != nil && s.outages.Outage() != nil { // the token may be of another server's log
+		if leave, err := s.wait.enter(); err == nil {
+			<-ctx.Done() // an outage ends with this server
+			leave()
+		}
+		s.cfg.leaveIfReopening(ctx)
+		return problem(codeUnavailable, "the daemon does not read the source; try again, or read without after=").retryAfter(time.Second)
+	}
 	var want goal
 	if err := s.wait.addToken(ctx, nil, f.After, &want); err != nil {
 		return err

@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -14,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
-// lobbyWait is how long a request waits for the next Server before it is answered with 503.
+// lobbyWait is how long a request waits for the next Server before it is answered with 503, unless its wait is longer.
 const lobbyWait = 30 * time.Second
 
 // Lobby keeps the port and its connections open while a daemon replaces its Server. Requests wait for the next one.
@@ -72,7 +74,7 @@ func (l *Lobby) close() error {
 
 func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 	s, next := l.enter()
-	for {
+	for repeated := false; ; repeated = true {
 		if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
 			s, next = l.await(w, r, next)
 		}
@@ -80,7 +82,7 @@ func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 			l.starting.ServeHTTP(w, r)
 			return
 		}
-		if s.serveEntered(w, r) {
+		if s.serveEntered(w, r, repeated) {
 			return
 		}
 		s = nil
@@ -92,11 +94,13 @@ func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct
 	if len(l.disks.Waiting()) > 0 { // a person must make room first
 		return nil, nil
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // fails only on a closed connection
+	wait, _ := l.cfg.waitTime(r.URL.Query().Get("wait")) // the Server refuses a bad one
+	wait = max(wait, lobbyWait)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + l.http.WriteTimeout)) // fails only on a closed connection
 	select {
 	case <-next:
 		return l.enter()
-	case <-time.After(lobbyWait):
+	case <-time.After(wait):
 	case <-r.Context().Done():
 	case <-l.ended.Done():
 	}
@@ -104,17 +108,21 @@ func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct
 }
 
 // serveEntered serves a request after Lobby.enter. It reports false if the next Server must answer instead.
-func (s *Server) serveEntered(w http.ResponseWriter, r *http.Request) (answered bool) {
+func (s *Server) serveEntered(w http.ResponseWriter, r *http.Request, repeated bool) (answered bool) {
 	defer s.handlers.running.RUnlock()
-	if r.Method != http.MethodGet || !strings.HasPrefix(strings.TrimPrefix(r.URL.Path, s.cfg.Prefix), "/v1/views/") {
+	if !mayLeave(r.Method, strings.TrimPrefix(r.URL.Path, s.cfg.Prefix)) {
 		serveUntil(s.handlers.ctx, s.handler, w, r)
 		return true
 	}
-	answer := &leavable{ResponseWriter: w}
-	r = r.WithContext(context.WithValue(r.Context(), leavableKey{}, answer))
-	r.URL = new(*r.URL) // a Server changes the query
-	if serveUntil(s.handlers.ctx, s.handler, answer, r); answer.left {
+	answer, body := &leavable{ResponseWriter: w, repeated: repeated}, &bytes.Buffer{}
+	attempt := r.WithContext(context.WithValue(r.Context(), leavableKey{}, answer))
+	attempt.URL = new(*r.URL) // a Server changes the query
+	if r.Method == http.MethodPost {
+		attempt.Body = io.NopCloser(io.TeeReader(r.Body, body))
+	}
+	if serveUntil(s.handlers.ctx, s.handler, answer, attempt); answer.left {
 		clear(w.Header())
+		r.Body = io.NopCloser(body)
 	}
 	return !answer.left
 }

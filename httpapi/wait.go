@@ -209,9 +209,7 @@ func (w *waiter) refusal(ctx context.Context, status projectors.Status, err erro
 		changed.replaced = true
 		return changed
 	case errors.Is(err, errEnding):
-		if w.cfg.Reopens != nil && w.cfg.Reopens() {
-			leaveToNextServer(ctx)
-		}
+		w.cfg.leaveIfReopening(ctx)
 		return problem(codeUnavailable, "the daemon is stopping, or is about to open its stores again")
 	case ctx.Err() != nil && !errors.Is(err, context.DeadlineExceeded):
 		return problem(codeClientGone, "the client has gone")

@@ -45,7 +45,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
 	cfg := roleConfig(n.cfg, n.options, n.source.Lineage())
-	cfg.Reopens = func() bool { return n.options.carriedApply() != nil }
+	cfg.Reopens = n.reopens
 	parts := httpapi.Parts{
 		Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Changes: n, Source: n.capture, Outages: n.capture,

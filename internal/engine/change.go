@@ -93,9 +93,9 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if n.options.carriedApply() != nil {
 		return nil, errors.New("the daemon is changing its excluded columns; try again")
 	}
-	t, problems := n.target(ctx)
-	if len(problems) > 0 {
-		return nil, &httpapi.RefusedError{Problems: problems}
+	t, err := n.readTarget(ctx)
+	if err != nil {
+		return nil, err
 	}
 	file, err := filepath.Abs(n.cfg.File)
 	if err != nil {
@@ -180,8 +180,8 @@ func (n *Daemon) logAccess(p *plan.Plan) {
 }
 
 // target reads the configuration again and returns all of its problems. Settings that cannot change keep the values of
-// the start.
-func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
+// the start. away is set instead if the source does not answer.
+func (n *Daemon) target(ctx context.Context) (t *target, problems []string, away error) {
 	add := func(err error) {
 		for _, one := range kind.Flatten(err) {
 			problems = append(problems, one.Error())
@@ -190,7 +190,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	cfg, err := config.Reload(n.cfg.File)
 	add(err)
 	if cfg == nil {
-		return nil, problems
+		return nil, problems, nil
 	}
 	if n.options.Derive != nil {
 		n.options.Derive(cfg)
@@ -198,7 +198,6 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	cfg = WithTexts(cfg)
 	now := n.state.get()
 	adopted := adoptSettings(now, cfg)
-	adopted.Views.Files, adopted.Texts.Views = cfg.Views.Files, cfg.Texts.Views
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
@@ -211,7 +210,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		defs, err = ParseViews(&merged)
 	} else if files, err = l.Peers.AskedFiles(ctx, cfg); err != nil {
 		add(err)
-		return nil, problems
+		return nil, problems, nil
 	} else {
 		merged, cfg = *withTarget(&merged, files.Target), withTarget(cfg, files.Target)
 		defs, err = files.Target.Definitions()
@@ -220,10 +219,13 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(err)
 	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
 	some, err := n.readTables(ctx, t)
+	if away = capture.Away(err); away != nil {
+		return nil, nil, away
+	}
 	add(err)
 	tables, problems := t.tables, append(problems, some...)
 	if len(tables) == 0 {
-		return nil, problems
+		return nil, problems, nil
 	}
 	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
 	sinks.AddSections(&merged, cfg)
@@ -243,10 +245,13 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(n.host.past.CheckNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))
 	if len(problems) > 0 {
-		return nil, problems
+		return nil, problems, nil
 	}
 	t.compiled = compiled
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled), t.waiting.files()...)
+	if away = capture.Away(err); away != nil {
+		return nil, nil, away
+	}
 	add(err)
 	if wanted != nil {
 		wanted.Respelled = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Respelled(compiled, usable)
@@ -270,7 +275,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
 		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled),
 		n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim))
-	return t, problems
+	return t, problems, nil
 }
 
 // awaits is Policy.AwaitsMigrations for an apply. `lanternist dev` shows mistakes at once instead.
@@ -280,16 +285,19 @@ func (n *Daemon) awaits(t *target) bool {
 
 // readTables sets the names and the tables of a target, and returns their problems.
 func (n *Daemon) readTables(ctx context.Context, t *target) (problems []string, err error) {
-	var errs [3]error
+	var errs [4]error
 	source, follows := capture.SourceConfig(t.sinks), n.state.get().tables.follows
-	if source.Columns, errs[0] = n.source.CheckChange(ctx, t.sinks); follows {
+	if source.Columns, errs[0] = n.source.CheckChange(ctx, t.sinks); capture.Away(errs[0]) != nil {
+		return nil, errs[0]
+	}
+	if follows {
 		source.Tables, _, errs[1] = follow.TablesOf(n.stores.Registry).Read(ctx, source, source.Tables)
 	}
 	if n.awaits(t) && errs[1] == nil {
 		source.Tables, t.awaited, errs[2] = n.source.WithoutAwaited(ctx, source.Tables)
 	}
 	t.names = source.Tables
-	t.tables, problems = capturable(ctx, source)
+	t.tables, problems, errs[3] = capturable(ctx, source)
 	return problems, errors.Join(errs[:]...)
 }
 
@@ -311,12 +319,12 @@ func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Sche
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.
-func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, problems []string) {
+func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, problems []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	report, err := cdc.PreflightTables(ctx, source, source.Tables)
 	if err != nil {
-		return nil, []string{"source: " + err.Error()}
+		return nil, nil, fmt.Errorf("source: %w", err)
 	}
 	for _, p := range report.Problems {
 		if p.Severity == cdc.Warning {
@@ -329,17 +337,17 @@ func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, p
 		problems = append(problems, text)
 	}
 	if len(problems) > 0 {
-		return report.Tables, problems
+		return report.Tables, problems, nil
 	}
 	change, err := cdc.PlanPublication(ctx, source, source.Tables, nil)
 	switch {
 	case err != nil:
-		problems = append(problems, "source: "+err.Error())
+		return report.Tables, nil, fmt.Errorf("source: %w", err)
 	case len(change.SQL) > 0 && change.Refused != "":
 		refused := &cdc.PublicationError{Publication: change.Publication, Why: change.Refused, SQL: change.SQL}
 		problems = append(problems, "source: "+refused.Error())
 	}
-	return report.Tables, problems
+	return report.Tables, problems, nil
 }
 
 // Describe returns the deployment that a configuration wants.

@@ -33,13 +33,43 @@ type begunApply struct {
 // changeOf returns the part of an apply that follows Daemon.begin.
 func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
 	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		if capture.SameExclusions(n.cfg, a.target.sinks) {
-			return n.reconciler.apply(ctx, a.target, a.options, newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps))
+		if !capture.SameExclusions(n.cfg, a.target.sinks) {
+			close(n.reopen) // Prepare allows no second change
+			<-ctx.Done()
+			return nil
 		}
-		close(n.reopen) // Prepare allows no second change
-		<-ctx.Done()
-		return nil
+		err := n.reconciler.apply(ctx, a.target, a.options, newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps))
+		if err != nil && n.life.Err() != nil { // no step has failed: the next daemon continues them
+			<-ctx.Done()
+		}
+		return err
 	}}
+}
+
+// reopens reports whether the daemon has begun to stop, and the next one of the process follows.
+func (n *Daemon) reopens() bool {
+	cause := context.Cause(n.life)
+	return errors.Is(cause, capture.ErrResumable) || isNewSource(cause) || cause != nil && n.stores.StateRestarted()
+}
+
+// readTarget is target for a request. Only problems of the configuration are a RefusedError. A source that is away, or a
+// daemon that stops, causes other errors, which hide such problems.
+func (n *Daemon) readTarget(ctx context.Context) (*target, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(n.life, cancel)() // otherwise the API cuts the request off without an answer
+	t, problems, err := n.target(ctx)
+	switch {
+	case n.life.Err() != nil:
+		return nil, errors.New("the daemon is stopping, or is about to open its stores again; try again")
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case err != nil:
+		return nil, err
+	case len(problems) > 0:
+		return nil, &httpapi.RefusedError{Problems: problems}
+	}
+	return t, nil
 }
 
 // resumeApply continues the apply for which the deployment was opened again. The API does not answer yet.

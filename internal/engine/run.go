@@ -57,8 +57,10 @@ type Daemon struct {
 	services   services
 	api        *httpapi.Server
 
-	applied atomic.Pointer[accepted]   // nil before the first apply
-	reopen  chan struct{}              // closed by an apply that changes the excluded columns
+	applied atomic.Pointer[accepted] // nil before the first apply
+	reopen  chan struct{}            // closed by an apply that changes the excluded columns
+	life    context.Context          // ends, with the cause, when the daemon begins to stop
+	end     context.CancelCauseFunc
 	resumed atomic.Pointer[begunApply] // what the next Prepare returns; usually nil
 }
 
@@ -72,6 +74,7 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 		cfg: d.cfg, log: d.log, options: d.options, contracts: d.contracts, folds: d.folds, reopen: make(chan struct{}),
 		stores: d.Stores, disks: d.disks, source: d.source, capture: c, state: d.state, reconciler: d.reconciler, host: d.host,
 	}
+	n.life, n.end = context.WithCancelCause(context.Background())
 	n.reconciler.tables = c.Tables
 	d.host.past.SetKeepalive(c.Reader.RequestKeepalive)
 	d.host.pump, d.host.folds, d.host.thisSource, d.host.deployed = c.Pump, d.folds, d.source.PinnedConfig, n.Deployed
@@ -127,6 +130,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	case <-controlLost:
 	}
 	stopListening()
+	n.end(cause)
 	if err := n.disks.Lost(); err != nil {
 		return err // nothing can be drained; a goroutine may wait for the disk for ever
 	}

@@ -82,7 +82,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 			return err
 		case errors.Is(err, capture.ErrResumable):
 			log.Info("starting again", "why", err)
-		case errors.Is(err, cdc.ErrPromoted) || errors.Is(err, capture.ErrUpgraded):
+		case isNewSource(err):
 			log.Warn("source promoted or upgraded, starting again", "why", err)
 		default:
 			return err
@@ -94,6 +94,11 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 			return nil
 		}
 	}
+}
+
+// isNewSource reports whether a daemon has ended because its source was promoted or upgraded.
+func isNewSource(err error) bool {
+	return errors.Is(err, cdc.ErrPromoted) || errors.Is(err, capture.ErrUpgraded)
 }
 
 // accepted is what an apply has put in force.
@@ -113,10 +118,12 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entran
 			return nil, nil
 		}
 		if o.again && healing.Of(cfg).OutlastsState && errors.Is(err, journal.ErrUnreachable) {
+			entrance.Report("it waits for the server of its journal")
 			return nil, capture.Resume(ctx, err)
 		}
 		return nil, stores.ExplainDamage(cfg, err)
 	}
+	entrance.Report("")
 	if d.options.lobby, err = entrance.Lobby(ctx, log); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}

@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -66,11 +70,26 @@ func SameExclusions(a, b *config.Config) bool {
 	return slices.Equal(set(a), set(b))
 }
 
+// errOutage refuses a change while the daemon waits for its source, or recovers from a gap.
+var errOutage = errors.New("the daemon does not read the source now; apply again when it does, see: lanternist status")
+
+// Away returns one error for the user if err means that the source cannot be asked now, and otherwise nil.
+func Away(err error) error {
+	switch {
+	case errors.Is(err, errOutage):
+		return errOutage
+	case isConnectionError(err), errors.As(err, new(*pgconn.ConnectError)), isAny(err, io.EOF, context.DeadlineExceeded):
+		first, _, _ := strings.Cut(strings.ReplaceAll(err.Error(), "\n\t", " "), "\n") // each query has failed alike
+		return fmt.Errorf("the source does not answer; apply again when it does: %s", first)
+	}
+	return nil
+}
+
 // CheckChange returns an error during an outage, or if a start would refuse the excluded columns of a configuration. It
 // returns the memory with which the tables of that configuration are read. For other entries, that is a copy.
 func (s *Source) CheckChange(ctx context.Context, next *config.Config) (_ *cdc.ColumnMemory, err error) {
 	if s.outage.Load() != nil {
-		return nil, errors.New("the daemon does not read the source now; see: lanternist status")
+		return nil, errOutage
 	}
 	if SameExclusions(s.cfg, next) {
 		return s.columns, nil
