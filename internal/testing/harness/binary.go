@@ -62,7 +62,7 @@ func build(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("list the sources of the daemon: %w", err)
 	}
-	lock, err := os.Open(filepath.Join(root, "go.mod"))
+	lock, err := os.Open(filepath.Join(root, "Makefile")) // not go.mod, which the go command locks itself
 	if err != nil {
 		return "", err
 	}
