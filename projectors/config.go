@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Config configures a Runner. Zero fields have their defaults.
@@ -49,9 +50,12 @@ type Config struct {
 	// Serving is called when readers begin to see documents of another definition: after a promotion, or when the
 	// runner has found out which generation is live. It must not wait for the runner. Default: nothing is called.
 	Serving func(Definition)
-	// Changed is called after the runner has entered a State or stopped. It must not wait for the runner. Default:
-	// nothing is called.
+	// Changed is called after the runner has entered a State or StepWaiting, or has stopped. It must not wait for the
+	// runner. Default: nothing is called.
 	Changed func()
+	// Switch reports whether a generation of a definition may be promoted now, with a channel that is closed when that
+	// may have changed. Until then the generation follows the journal. It must not wait. Default: each one may.
+	Switch func(*views.View) (open bool, changed <-chan struct{})
 	// AllowMissing is asked before a generation is refused with a MissingError, and may allow its promotion. Default:
 	// only a context from the function AllowMissing allows it.
 	AllowMissing func() bool

@@ -24,7 +24,7 @@
 // The documents belong to a generation. A runner builds one by itself only if no generation is live, or if the live one
 // cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the runner still
 // updates the live generation by its own definition. It fills the new one from a snapshot, lets it catch up, and
-// promotes it in one step.
+// promotes it in one step when its switch is open. Usually that is at once; see Prepare and Config.Switch.
 //
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
 // last. With Config.InPlace, neither does a load or another compilation of the same definition (Redefine). The affected

@@ -24,6 +24,7 @@ type generationSet struct {
 	shown     atomic.Pointer[Generation]   // the live generation; nil, or a pointer to nil, if none could be opened
 	reachable atomic.Pointer[[]Reachable]  // nil until the sink has told which generation is live
 	refused   atomic.Pointer[MissingError] // of the last change; may be nil
+	waiting   atomic.Pointer[Waiting]      // nil except in StepWaiting
 	leftovers chan struct{}                // has a value if the removal of a generation was blocked
 }
 

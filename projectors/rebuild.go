@@ -78,6 +78,11 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 		case now.ctx != nil && request.inPlace && request.def.continues(served):
 			tasks = r.projector.mailbox.tasks
 		case now.ctx != nil:
+			if found, err := r.endPreparation(ctx, request.def); err != nil {
+				return err
+			} else if found {
+				continue
+			}
 			bound, cancel := bind(ctx, now.ctx)
 			err := r.replace(bound, request)
 			cancel()

@@ -25,6 +25,9 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return err
 	}
 	defer cancel()
+	if _, err := r.endPreparation(ctx, nil); err != nil {
+		return err
+	}
 	if !r.generations.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}

@@ -29,6 +29,8 @@ type Runner struct {
 
 	changing  atomic.Bool // a Rebuild, Redefine, Rollback or Retire is running
 	replaying atomic.Bool // a Replay is running
+
+	preparing atomic.Pointer[preparation] // the present attempt of Prepare; may be nil
 }
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the

@@ -22,7 +22,7 @@ const (
 type Step string
 
 // The steps, in the order in which they are taken. Only a rebuild takes the first three and StepVerifying, only a
-// rollback StepOpening. Kind.Steps does not list StepEmbedding, which few rebuilds take.
+// rollback StepOpening. Kind.Steps does not list StepEmbedding and StepWaiting, which few rebuilds take.
 const (
 	StepCreating         Step = "creating"                   // the new generation in the sink, which no reader sees
 	StepFilling          Step = "filling"                    // the new generation, from one snapshot of the mirror
@@ -32,6 +32,7 @@ const (
 	StepVerifying        Step = "verifying"                  // a sample of its documents against the mirror
 	StepEmbedding        Step = "embedding"                  // the texts, if the live generation has vectors of another embedding hash
 	StepPreparing        Step = "preparing the promotion"    // does what is possible before the live updater stops
+	StepWaiting          Step = "waiting for its switch"     // it follows the journal meanwhile; see Prepare and Config.Switch
 	StepHandingOver      Step = "handing over"               // to the runner's loop, which then catches up with the rest
 	StepSavingLive       Step = "saving the live checkpoint" // of the generation that is still live, for a later rollback
 	StepPromoting        Step = "promoting"                  // readers are sent to the other generation, in one atomic step

@@ -15,6 +15,8 @@ type switchRequest struct {
 	caller   context.Context // of Redefine; else nil
 	progress Progress
 	done     chan error // has room for one; nil if there is no request
+	// claimed is closed when the Redefine comes for which the generation is prepared. It is nil except for Prepare.
+	claimed <-chan struct{}
 
 	allowMissing bool // see AllowMissing
 	beside       bool // the live generation is followed meanwhile
@@ -52,7 +54,8 @@ func (v switchRequest) doing() string {
 	return "building a generation"
 }
 
-// make builds or opens the requested generation and lets it catch up. Readers do not see it.
+// make builds or opens the requested generation, and keeps it up to date until its switch is open. Readers do not see it.
+// Every generation is made here: the first one, and those of Rebuild, Redefine, Prepare and Rollback.
 func (v switchRequest) make(ctx context.Context, gs *generationSet) (*updater, error) {
 	if err := gs.fence(ctx); err != nil { // open leaves out a view that another deployment has
 		return nil, err
@@ -69,19 +72,31 @@ func (v switchRequest) make(ctx context.Context, gs *generationSet) (*updater, e
 	if err != nil {
 		return nil, err
 	}
-	if err = gs.checkComplete(ctx, u, v); err == nil && v.beside && !v.back {
-		if err = u.embedBeforePromotion(ctx); err == nil && u.vectors != nil {
+	if err := v.finish(ctx, gs, u); err != nil {
+		v.giveUp(ctx, gs, u)
+		return nil, err
+	}
+	return u, nil
+}
+
+// finish takes the steps between the last document of a generation and its promotion.
+func (v switchRequest) finish(ctx context.Context, gs *generationSet, u *updater) (err error) {
+	open, _, _ := v.isOpen(gs, u.def)
+	if open { // otherwise rows may still be corrected
+		err = gs.checkComplete(ctx, u, v)
+	}
+	if err == nil && v.beside && !v.back {
+		if err = u.embedBeforePromotion(ctx); err == nil && open && u.vectors != nil {
 			err = gs.checkComplete(ctx, u, v) // more documents may have been parked
 		}
 	}
 	if err == nil {
 		err = gs.prepare(ctx, u)
 	}
-	if err != nil {
-		v.giveUp(ctx, gs, u)
-		return nil, err
+	if stillOpen, _, _ := v.isOpen(gs, u.def); err == nil && (!open || !stillOpen) {
+		err = v.awaitSwitch(ctx, gs, u)
 	}
-	return u, nil
+	return err
 }
 
 // definition returns the definition of the new generation.
