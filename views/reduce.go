@@ -1,0 +1,62 @@
+package views
+
+import (
+	"slices"
+	"strings"
+)
+
+// Reduced returns the view with only the top-level fields of some paths, and those that they are computed from. It has
+// the same documents and no sink. So a change of the view that does not change the result cannot change these values.
+// It returns v itself if no field can be left out.
+func (v *View) Reduced(paths []string) *View {
+	def := v.def.reduced(paths)
+	if len(def.fields) == len(v.def.fields) && len(def.union) == 0 {
+		return v
+	}
+	list, err := Compile([]*Definition{def}, v.Schemas()) // these have the names of the definition
+	if err != nil {
+		return v
+	}
+	return list[0]
+}
+
+func (d *Definition) reduced(paths []string) *Definition {
+	next := &Definition{
+		Name: d.Name, File: d.File, Line: d.Line, node: d.node, from: d.from, where: d.where, sqlValues: d.sqlValues, edition: d.edition,
+		group: d.group, schemas: d.schemas, expanded: d.expanded,
+	}
+	for _, b := range d.union {
+		next.union = append(next.union, branchDef{b.name, b.def.reduced(paths)})
+	}
+	needed := map[string]bool{}
+	need := func(path string) {
+		name, _, _ := cutPath(path)
+		needed[name] = true
+	}
+	for _, path := range paths {
+		need(path)
+	}
+	for count := -1; count < len(next.fields); {
+		count = len(next.fields)
+		uses := docUse.FindAllStringSubmatch(exprSource(d.where)+" "+inputsOf(next.fields, need), -1)
+		next.fields = slices.DeleteFunc(slices.Clone(d.fields), func(f *fieldDef) bool {
+			return !needed[f.name.text] && !slices.ContainsFunc(uses, func(use []string) bool { return use[1] == "" || use[1] == f.name.text })
+		})
+	}
+	return next
+}
+
+// inputsOf calls need with each path that some fields name, and returns the text of their expressions.
+func inputsOf(fields []*fieldDef, need func(path string)) string {
+	var expressions []string
+	for _, f := range fields {
+		need(f.of.text)
+		if expressions = append(expressions, exprSource(f.expr)); f.merge != nil {
+			need(f.merge.of.text)
+		}
+		if f.join != nil {
+			expressions = append(expressions, exprSource(f.join.when))
+		}
+	}
+	return strings.Join(expressions, " ")
+}
