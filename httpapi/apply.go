@@ -95,6 +95,7 @@ type deploymentOutput struct {
 
 type applyInput struct {
 	DryRun   bool `query:"dry_run" doc:"Only return the plan, and change nothing."`
+	Prepare  bool `query:"prepare" doc:"Only build what a later apply needs, and change nothing for readers."`
 	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
 
 	DeleteBacklog string `query:"delete_backlog" maxLength:"4096" doc:"Delete the messages and positions of these relays and queues, which the configuration must not have: queue.work,relay.hook."`
@@ -139,7 +140,10 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 	if s.changes == nil {
 		return nil, problem(codeNotConfigured, "this server does not support changes of its configuration")
 	}
-	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing, DeleteBacklogs: in.DeleteBacklog}, in.DryRun)
+	if in.Prepare && (in.KeepData || in.AllowMissing || in.DeleteBacklog != "") {
+		return nil, problem(codeInvalidRequest, "prepare removes and promotes nothing; give keep_data, allow_missing and delete_backlog to the apply that follows it")
+	}
+	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing, DeleteBacklogs: in.DeleteBacklog, Prepare: in.Prepare}, in.DryRun)
 	var refused *RefusedError
 	switch {
 	case errors.Is(err, errNoBacklog):

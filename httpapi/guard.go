@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
 	"log/slog"
 	"net"
@@ -69,13 +70,16 @@ func (g *gate) guard(next http.Handler) http.Handler {
 // identify puts the principal into the context. It refuses a request without one, unless that is public.
 func (g *gate) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch p, err := g.cfg.authenticate(r.Context(), credentialOf(r)); {
+		admitted := admission{credentialOf(r), g.cfg.accessChanged()}
+		switch p, err := g.cfg.authenticate(r.Context(), admitted.credential); {
 		case err == nil:
 			trustConnection(r.Context())
+			ctx := access.NewContext(r.Context(), p)
 			if p.Restricted() {
 				w.Header().Add("Vary", "Authorization")
+				ctx = context.WithValue(ctx, admissionKey{}, admitted)
 			}
-			identified := r.WithContext(access.NewContext(r.Context(), p))
+			identified := r.WithContext(ctx)
 			defer func() { r.Pattern = identified.Pattern }() // for count
 			next.ServeHTTP(w, identified)
 		case isPublic(r):

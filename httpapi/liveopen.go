@@ -19,6 +19,15 @@ import (
 // authorize checks the credential against the present keys and rules, and returns the caller's reader of the view. It
 // records when they must be checked again. Its error is a Problem.
 func (st *liveStream) authorize(ctx context.Context) (*access.Principal, *viewReader, error) {
+	for began := time.Now(); ; {
+		p, reader, err := st.authorizeOnce(ctx)
+		if p == nil || !p.Restricted() || !st.routes.views.mustRepeat(ctx, st.accessChanged, err, began, "") {
+			return p, reader, err
+		}
+	}
+}
+
+func (st *liveStream) authorizeOnce(ctx context.Context) (*access.Principal, *viewReader, error) {
 	s := st.routes
 	st.accessChanged, st.viewsChanged = s.cfg.accessChanged(), s.views.changed.Next() // first, so that no change is missed
 	p, err := s.cfg.authenticate(ctx, st.request.credential)

@@ -123,6 +123,8 @@ type Parts struct {
 	Claims viewclaims.Finder
 	// WithheldClaims returns Status.WithheldClaims. It may be nil.
 	WithheldClaims func() []string
+	// Preparation returns Status.Preparation. It may be nil.
+	Preparation func() *Preparation
 }
 
 // Server is the API.
@@ -135,8 +137,10 @@ type Server struct {
 	letters  *deadletter.Store
 	load     func() LoadStatus
 	warnings func() []string
-	withheld func() []string // see Parts.WithheldClaims
-	outages  Outages
+
+	preparation func() *Preparation
+	withheld    func() []string // see Parts.WithheldClaims
+	outages     Outages
 
 	recoveries func() []Recovery
 
@@ -217,7 +221,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if parts.Source != nil {
 		s.views.sourceLag = s.SourceLag
 	}
-	s.withheld = parts.WithheldClaims
+	s.withheld, s.preparation = parts.WithheldClaims, parts.Preparation
 	if parts.Claims != nil {
 		s.views.claims, s.views.wait = viewclaims.New(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
 	}

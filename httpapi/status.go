@@ -55,6 +55,8 @@ type Status struct {
 	Warnings []string `json:"warnings,omitempty" doc:"Outboxes that differ from their tables, and new tables and views that wait for a migration, each with its fix."`
 	// WithheldClaims is usually absent.
 	WithheldClaims []string `json:"withheld_claims,omitempty" doc:"Why callers with claims from a view get 503 until a person acts, each with its fix."`
+	// Preparation is usually absent.
+	Preparation *Preparation `json:"preparation,omitempty" doc:"What apply with prepare has begun, and the next apply completes."`
 	// Cluster is absent without a cluster.
 	Cluster *ClusterStatus `json:"cluster,omitempty" doc:"The nodes of the cluster and their duties."`
 }
@@ -215,6 +217,9 @@ func (s *Server) Status() Status {
 	}
 	if s.withheld != nil {
 		status.WithheldClaims = s.withheld()
+	}
+	if s.preparation != nil {
+		status.Preparation = s.preparation()
 	}
 	if s.warnings != nil {
 		status.Warnings = s.warnings()

@@ -10,6 +10,10 @@ import (
 
 // listViews lists the views that the caller may read, inspect or operate.
 func (s *Server) listViews(ctx context.Context, _ *struct{}) (*viewsOutput, error) {
+	return asOneVersion(ctx, s.views, "", s.visibleViews)
+}
+
+func (s *Server) visibleViews(ctx context.Context) (*viewsOutput, error) {
 	p, err := s.views.caller(ctx)
 	if err != nil {
 		return nil, err

@@ -25,9 +25,19 @@ const regrantsMax = 8
 // meanwhile, if the view was replaced while a token was confirmed, and for View.Patient.
 func readViewAfter[T any](ctx context.Context, views *servedViews, name string, f Freshness, least event.Offset, read func(*viewReader) (*T, error)) (*T, error) {
 	began := time.Now()
-	if err := views.awaitClaims(ctx, access.FromContext(ctx), f, least); err != nil {
-		return nil, err
-	}
+	return asOneVersion(ctx, views, f.Wait, func(ctx context.Context) (*T, error) {
+		if err := views.awaitClaims(ctx, access.FromContext(ctx), f, least); err != nil {
+			return nil, err
+		}
+		if err := views.awaitView(ctx, name, f); err != nil {
+			return nil, err
+		}
+		return readWithPresentGrant(ctx, views, name, began, read)
+	})
+}
+
+// readWithPresentGrant is the part of readViewAfter that follows the waits for claims and view.
+func readWithPresentGrant[T any](ctx context.Context, views *servedViews, name string, began time.Time, read func(*viewReader) (*T, error)) (*T, error) {
 	var failed time.Time // when read has first returned a problem that may pass
 	for regrants := 0; regrants <= regrantsMax; {
 		r, err := views.open(ctx, name)

@@ -21,8 +21,20 @@ const (
 	Change  Action = "change"  // an object continues with other settings
 )
 
+// Stage is one of the two steps of a prepared deployment.
+type Stage string
+
+// The stages.
+const (
+	StagePrepare Stage = "prepare" // tables are captured and views are built
+	StageSwitch  Stage = "switch"  // views, access and objects change together
+)
+
 // Plan is what has to be done. Each list is in the order in which it is carried out.
 type Plan struct {
+	// Stage is "" unless the plan belongs to a deployment in two steps.
+	Stage Stage `json:"stage,omitempty" enum:"prepare,switch" doc:"prepare: nothing changes for readers. switch: everything changes when the prepared views are up to date."`
+
 	Tables  []TableChange `json:"tables"`
 	Indexes []IndexChange `json:"indexes"`
 	Views   []ViewChange  `json:"views"`
@@ -87,6 +99,8 @@ type ViewChange struct {
 	Rows int64 `json:"rows"`
 	// Changes are the differences of the definitions.
 	Changes []Edit `json:"changes,omitempty"`
+	// Prepared is set if nothing is left to build.
+	Prepared bool `json:"prepared,omitempty" doc:"An apply with prepare has built the new definition."`
 }
 
 // SinkChange is what is done to a view in one sink.
@@ -114,6 +128,8 @@ type Options struct {
 	// DeleteBacklogs names removed objects whose data is deleted, separated by commas: "queue.work,relay.hook". All other
 	// relays and queues keep theirs.
 	DeleteBacklogs string
+	// Prepare only builds what a later apply needs.
+	Prepare bool
 }
 
 // Empty reports whether there is nothing to do. What waits for a restart or a migration is not counted.

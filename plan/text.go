@@ -15,6 +15,8 @@ func (p *Plan) Text() string {
 	var b strings.Builder
 	switch {
 	case !p.Empty() || len(p.Waiting) > 0:
+	case p.Stage == StagePrepare:
+		b.WriteString("Nothing to prepare: the files have no new table, column or definition.\n")
 	case len(p.Restart) > 0 || len(p.Warnings) > 0:
 		b.WriteString("Tables, views, consumers and processes are as configured.\n")
 	default:
@@ -162,14 +164,16 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 			continue
 		}
 		what := reason
-		switch action {
-		case Add:
+		switch {
+		case c.Prepared && action != Remove:
+			what += ": prepared"
+		case action == Add:
 			what += ": built from " + about(c.Rows, "row", "rows")
-		case Rebuild:
+		case action == Rebuild:
 			if reason != reasonRespelled && reason != reasonReindexed {
 				what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
 			}
-		case Remove:
+		default:
 			what += ": no longer served"
 			if len(deleted) > 0 {
 				what += "; deleted: " + strings.Join(deleted, "; ")

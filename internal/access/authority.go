@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -18,7 +19,9 @@ type Changing interface {
 // Authority authenticates keys by their hashes, and passes other credentials to a verifier of JWTs. Its content is
 // replaced in one step. It implements Changing.
 type Authority struct {
-	now atomic.Pointer[credentials]
+	now      atomic.Pointer[credentials]
+	together sync.RWMutex // held for writing during Together
+	switches atomic.Int32 // that have begun and not ended
 }
 
 // credentials is the content of an Authority. It is immutable.
@@ -66,7 +69,33 @@ func (a *Authority) Notify() {
 }
 
 // Changed implements Changing.
-func (a *Authority) Changed() <-chan struct{} { return a.now.Load().replaced }
+func (a *Authority) Changed() <-chan struct{} {
+	a.together.RLock()
+	defer a.together.RUnlock()
+	return a.now.Load().replaced
+}
+
+// Together makes one change of several, such as those of keys and of rules. A request that has seen only some of them
+// finds the channel of Changed closed. change must not block.
+func (a *Authority) Together(change func()) {
+	a.together.Lock()
+	defer a.together.Unlock()
+	a.Notify()
+	change()
+}
+
+// BeginSwitch marks the time in which views are promoted one after another. end closes the channel of Changed.
+func (a *Authority) BeginSwitch() (end func()) {
+	a.switches.Add(1)
+	return func() {
+		a.Notify() // for the requests that have failed, and no longer find the switch
+		a.switches.Add(-1)
+		a.Notify() // for those that wait
+	}
+}
+
+// IsSwitching reports whether a switch has begun and not ended.
+func (a *Authority) IsSwitching() bool { return a.switches.Load() > 0 }
 
 // Authenticate implements Authenticator. The time of the lookup depends only on the credential's hash, which reveals
 // nothing of a key.

@@ -69,6 +69,9 @@ func (d *Document) hasSameOrigin() bool {
 
 // load composes the document, unless another caller has.
 func (d *Document) load(ctx context.Context) error {
+	if d.tracker.source.Stored != nil {
+		return d.loadStored(ctx)
+	}
 	if d.loads.running {
 		return errors.New("one of its tables is being loaded")
 	}
@@ -104,6 +107,21 @@ func (d *Document) load(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrDocument, err)
 	}
 	d.content.CompareAndSwap(nil, &content{bytes.Clone(docs[0].Body)}) // the copy frees the composer's buffer
+	return nil
+}
+
+// loadStored is load with Source.Stored.
+func (d *Document) loadStored(ctx context.Context) error {
+	if d.content.Load() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
+	defer cancel()
+	body, err := d.tracker.source.Stored(ctx, d.id)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrDocument, err)
+	}
+	d.content.CompareAndSwap(nil, &content{body})
 	return nil
 }
 

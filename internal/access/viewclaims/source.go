@@ -1,6 +1,7 @@
 package viewclaims
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,11 +12,13 @@ import (
 
 // Source is a view from which claims can be composed now.
 type Source struct {
-	View      *views.View       // the definition of the live generation
+	View      *views.View       // the definition of the live generation; it may lack the fields that are no claims
 	Declared  *views.Definition // the definition in the view's file, for which the rules were written
 	Withheld  []string          // the tenants that are paused or gone, in order
 	Projector string            // the projector whose tokens the leader confirms
 	Version   string            // VersionOf the leader's View; "" on the leader
+	// Stored reads a document from the sink. It is set while the view is paused, and its last documents give the claims.
+	Stored func(ctx context.Context, id string) ([]byte, error)
 }
 
 // Finder returns the Source of a view, or why the view gives no claims now. It must not block.
@@ -25,7 +28,7 @@ type Finder func(view string) (Source, error)
 var ErrPending = errors.New("its state is not known yet")
 
 func (s Source) equal(other Source) bool {
-	return s.View == other.View && s.Declared == other.Declared && slices.Equal(s.Withheld, other.Withheld)
+	return s.View == other.View && s.Declared == other.Declared && slices.Equal(s.Withheld, other.Withheld) && (s.Stored == nil) == (other.Stored == nil)
 }
 
 // CheckField returns why a field cannot be a claim, for the callers of at least one tenant.
