@@ -25,6 +25,7 @@ import (
 type applyCmd struct {
 	configFlag
 	DryRun        bool          `help:"Only print what would be done."`
+	Prepare       bool          `help:"Only build what the next apply needs, and change nothing for readers. Run it before the migrations."`
 	KeepData      bool          `help:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
 	DeleteBacklog []string      `placeholder:"NAME" help:"Delete the undelivered messages and the position of a removed relay or queue, such as queue.work."`
 	AllowMissing  bool          `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
@@ -45,11 +46,17 @@ type applyAnswer struct {
 	Replaces time.Time      `json:"replaces,omitzero"`
 }
 
+// afterPreparation is the last sentence of apply --prepare.
+const afterPreparation = "Run the migrations, and then: lanternist apply --wait"
+
 // stateReplaced is the state of an apply that a later one has ended. The API shows only the later one.
 const stateReplaced = "replaced"
 
 // Run makes the running daemon apply the changes of its configuration.
 func (c *applyCmd) Run(a *app) error {
+	if c.Prepare && (c.KeepData || c.AllowMissing || len(c.DeleteBacklog) > 0) {
+		return badInput(errors.New("--prepare removes and promotes nothing; give --keep-data, --allow-missing and --delete-backlog to the apply that follows it"))
+	}
 	cfg, client, err := c.connect()
 	if err != nil {
 		return err
@@ -92,10 +99,13 @@ func (c *applyCmd) Run(a *app) error {
 // given file has.
 func (c *applyCmd) start(a *app, cfg *config.Config, client *remote.Client) (applyAnswer, error) {
 	// The plan is needed even if the paths are equal, because the daemon may run on another machine.
-	if c.DryRun || len(cfg.Events.Consumers) > 0 || len(cfg.Events.Processes) > 0 {
+	if c.DryRun || c.Prepare || len(cfg.Events.Consumers) > 0 || len(cfg.Events.Processes) > 0 {
 		planned, err := c.post(a, client, cfg.Cluster != nil, true)
 		if err != nil {
 			return planned, err
+		}
+		if c.Prepare && planned.Plan.Stage != plan.StagePrepare { // it would apply the files
+			return planned, errors.New("nothing was changed: the daemon has an older version, without --prepare; upgrade it first")
 		}
 		if lost := engine.StillConfigured(cfg, planned.Plan); len(lost) > 0 {
 			return planned, badInput(fmt.Errorf("nothing was changed: the daemon applies its own file, %s, which would remove %s; "+
@@ -113,6 +123,9 @@ func (c *applyCmd) post(a *app, client *remote.Client, clustered, dryRun bool) (
 	query := url.Values{}
 	if dryRun {
 		query.Set("dry_run", "true")
+	}
+	if c.Prepare {
+		query.Set("prepare", "true")
 	}
 	if c.KeepData {
 		query.Set("keep_data", "true")
@@ -174,7 +187,7 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 			return answer, fmt.Errorf("%w; the daemon goes on: lanternist status", context.Cause(ctx))
 		case <-time.After(pollEvery):
 		}
-		next, err := pollApply(ctx, client, func(reason string) {
+		next, err := pollApply(ctx, client, answer.Plan.Stage, func(reason string) {
 			bar.Finish()
 			fmt.Fprintln(a.stderr, "waiting:", reason)
 		})
@@ -230,9 +243,15 @@ func (c *applyCmd) printResult(a *app, cfg *config.Config, answer applyAnswer) e
 		return fmt.Errorf("%s; see: lanternist status", answer.Error)
 	case answer.Error != "" && len(refusals) > 0:
 		return notPromoted(refusals, answer.Error)
+	case answer.Error != "" && c.Prepare:
+		return fmt.Errorf("not all was prepared: %s\nNothing has changed for readers; correct it, and run lanternist apply --prepare again", answer.Error)
 	case answer.Error != "":
 		return fmt.Errorf("not all was carried out: %s\n%s", answer.Error, whatIsLeft(answer.Steps))
 	case c.JSON || c.DryRun:
+	case c.Prepare && c.Wait:
+		fmt.Fprintf(a.stdout, "\nPrepared, in %s. %s\n", output.Duration(answer.Finished.Sub(answer.Started)), afterPreparation)
+	case c.Prepare:
+		fmt.Fprintln(a.stdout, "\nThe daemon prepares it. "+afterPreparation)
 	case c.Wait:
 		for _, s := range answer.Steps {
 			if s.Error != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/plan"
 )
 
 const (
@@ -22,11 +23,14 @@ const (
 
 // pollApply returns the progress of the latest apply. It waits while the daemon opens its stores again, or the cluster
 // has no leader, and calls waiting with each new reason.
-func pollApply(ctx context.Context, client *remote.Client, waiting func(reason string)) (answer applyAnswer, err error) {
+func pollApply(ctx context.Context, client *remote.Client, stage plan.Stage, waiting func(reason string)) (answer applyAnswer, err error) {
 	limited, cancel := context.WithTimeout(ctx, applyPatience)
 	defer cancel()
-	const silent, again = "the daemon does not answer; it may be opening its stores again", "to wait for the rest, run: lanternist apply --wait"
-	reason := ""
+	const silent = "the daemon does not answer; it may be opening its stores again"
+	reason, again := "", "to wait for the rest, run: lanternist apply --wait"
+	if stage == plan.StagePrepare {
+		again += " --prepare"
+	}
 	for {
 		err = ifSlow(func() error { return client.Get(limited, "/v1/apply", nil, &answer) }, func() {
 			if reason == "" {
@@ -42,6 +46,8 @@ func pollApply(ctx context.Context, client *remote.Client, waiting func(reason s
 			return answer, fmt.Errorf("%w; the daemon goes on: lanternist status", context.Cause(ctx))
 		case limited.Err() != nil:
 			return answer, fmt.Errorf("the change was accepted, but there is no progress after %v: %s; %s", applyPatience, reason, again)
+		case refused != nil && refused.Status == http.StatusNotFound && stage == plan.StageSwitch:
+			return answer, errors.New("the daemon has opened its stores again or another node leads, perhaps before the switch; run lanternist apply --wait again")
 		case refused != nil && refused.Status == http.StatusNotFound:
 			return answer, errors.New("the change was accepted, and the daemon continues it, but it has opened its stores again or " +
 				"another node leads; " + again)

@@ -90,6 +90,21 @@ func checkClaims(s *httpapi.Status) error {
 	return errors.Join(errs...)
 }
 
+// printPreparation prints the state of each prepared view. p may be nil.
+func printPreparation(w io.Writer, p *httpapi.Preparation) {
+	if p == nil {
+		return
+	}
+	fmt.Fprintf(w, "prepare  since %s; after the migrations, run: lanternist apply --wait\n", p.Since.Local().Format(time.DateTime))
+	for _, v := range p.Views {
+		line := v.View + ": " + v.State
+		if v.Why != "" {
+			line += ": " + strings.ReplaceAll(v.Why, "\n", "; ")
+		}
+		fmt.Fprintf(w, "  %s\n", escape.Line(line))
+	}
+}
+
 // printReady prints whether the daemon is ready, or why it is not.
 func printReady(w io.Writer, s *httpapi.Status) {
 	state := "ready"
@@ -136,6 +151,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	for _, why := range s.WithheldClaims {
 		fmt.Fprintf(a.stdout, "CLAIMS   %s\n", escape.Line(why))
 	}
+	printPreparation(a.stdout, s.Preparation)
 	for _, w := range s.Warnings {
 		fmt.Fprintf(a.stdout, "WARNING  %s\n", escape.Line(w))
 	}

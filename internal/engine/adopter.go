@@ -30,12 +30,14 @@ func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string
 			renamed, _ := former.Current(t.kept, all)
 			t.kept = follow.Union(t.kept, renamed)
 		}
-		next.tables.names, next.tables.current = follow.Union(follow.Union(next.tables.names, names), next.tables.kept), names
 		next.tables.awaited = follow.Unmatched(names, all)
+		prepared, _ := former.Current(next.tables.prepared, all)
+		names = follow.Union(names, prepared)
+		next.tables.names, next.tables.current = follow.Union(follow.Union(next.tables.names, names), next.tables.kept), names
 	})
-	needed := slices.DeleteFunc(slices.Clone(now.tables.configured), func(name string) bool { return strings.Contains(name, "*") })
-	for _, v := range now.filter(func(v deployedView) bool { return v.ahead != nil }) {
-		needed = append(needed, v.ahead.File.Uses()...)
+	needed := slices.DeleteFunc(slices.Concat(now.tables.configured, now.tables.prepared), func(name string) bool { return strings.Contains(name, "*") })
+	for _, file := range now.comingFiles() {
+		needed = append(needed, file.Uses()...)
 	}
 	return former.Wanted(names, needed, all), follow.Union(names, now.tables.kept)
 }

@@ -1,17 +1,17 @@
 package engine
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/follow"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
@@ -91,46 +91,49 @@ func (w waitingFiles) withoutSettings(cfg *config.Config) *config.Config {
 	return &rest
 }
 
-// chooseStandIns sets the definitions that end users read until the migrations of a target are built. It returns why
-// they would be refused for as long as a file waits.
-func (t *target) chooseStandIns(now *state, access *callers.Control) (problems []string) {
-	var served []*views.Definition
-	for _, def := range t.defs {
-		for _, p := range now.view(def.Name).projectors {
-			earlier := p.view().Declared()
-			continues := access.StandsIn(earlier) && now.view(def.Name).awaited == def.Source()
-			if earlier.Source() != def.Source() && (t.waiting[def.Name] != nil || continues || hasLastRows(p, now)) {
-				served = append(served, earlier)
-			}
-		}
-	}
-	var conflicts map[string][]string
-	t.standIns, conflicts = access.Grants().StandIns(t.sinks.Access, t.defs, served)
-	for _, view := range slices.Sorted(maps.Keys(t.waiting)) {
-		problems = append(problems, conflicts[view]...)
-	}
-	return problems
-}
-
-// restoreStandIns is chooseStandIns for the start of a single daemon. A cluster stores them with its target.
-func (d *Deployment) restoreStandIns(ctx context.Context, defs []*views.Definition) error {
-	var served []*views.Definition
-	for _, v := range d.state.get().filter(deployedView.standsIn) {
-		served = append(served, v.wanted.Declared())
-	}
-	if len(served) == 0 || d.options.leader != nil || !healing.Of(d.cfg).AwaitsMigrations {
+// addPartners makes the files wait that fit, and whose group waits. It returns the views that are served in their place.
+func (c *compiler) addPartners(t *target) (served []*views.View) {
+	now, members := c.state.get(), t.group.names()
+	if !slices.ContainsFunc(members, func(view string) bool { return t.waiting[view] != nil }) {
 		return nil
 	}
-	grants, err := callers.ReadGrants(ctx, d.Control)
+	for _, def := range t.waiting.fitting(t.defs) {
+		if v := now.view(def.Name).wanted; slices.Contains(members, def.Name) && v != nil && !t.group.holds(v) && c.checkStandIn(v, def) == nil {
+			t.waiting[def.Name], served = follow.Together(def, members), append(served, v)
+		}
+	}
+	return served
+}
+
+// checkExclusions returns an error for each view that is served while its file waits, and that reads a column which the
+// target excludes.
+func (t *target) checkExclusions(inForce *config.Config, served []*views.View) error {
+	var errs []error
+	for _, entry := range t.sinks.Source.ExcludeColumns {
+		if v := readerOf(entry, served); v != nil && !slices.Contains(inForce.Source.ExcludeColumns, entry) {
+			errs = append(errs, fmt.Errorf("source.exclude_columns has %s, which view %s reads while its file waits for a migration; "+
+				"run `lanternist apply --prepare` before the migration, and `lanternist apply` after it", entry, v.Name()))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// readerOf returns one of some views that reads the column of an entry of source.exclude_columns, or nil.
+func readerOf(entry string, list []*views.View) (reader *views.View) {
+	name, err := columnname.Parse(entry)
 	if err != nil {
-		return err
+		return nil // package config reports it
 	}
-	standIns, conflicts := grants.StandIns(d.cfg.Access, defs, served)
-	for _, why := range slices.Concat(slices.Collect(maps.Values(conflicts))...) {
-		d.log.Warn("end users may get 503 until the migration", "why", why)
+	for _, v := range list {
+		v.EachColumn(func(_ string, table *row.Schema, c *row.Column) {
+			alias := v.Aliases()[table.QualifiedName()]
+			schema, present, _ := strings.Cut(alias.Last, ".")
+			if (name.MatchesTable(table.Namespace, table.Name) || name.MatchesTable(schema, present)) && (c.Name == name.Column || alias.Columns[c.Name].Last == name.Column) {
+				reader = v
+			}
+		})
 	}
-	d.options.access.SetRules(defs, standIns)
-	return nil
+	return reader
 }
 
 // standsIn reports whether an earlier definition is served while the view's file waits.
@@ -175,33 +178,42 @@ func releaseKept(r *reconciler, now *state) []schedule.Step {
 	}}}
 }
 
-// compileAhead makes the files that were ahead of their migrations the wanted views as soon as they can be compiled.
-// Without views.auto_rebuild, that needs an apply.
-func compileAhead(r *reconciler, now *state) (due []schedule.Step) {
-	for _, v := range now.filter(func(v deployedView) bool { return v.isUntried(r.cfg, now.tables) }) {
-		ahead := v.ahead
-		due = append(due, schedule.Step{Name: "compile file of " + v.name, Locks: []string{lockViews}, Run: func(context.Context) error {
-			defer r.pauses.update()
-			list, err := r.compiler.compileViews(withPrecedents(now, r.stores.Registry, ahead.File), now.tables.of(now.tables.names))
-			err = cmp.Or(err, checkEmbeddings(cmp.Or(now.config, r.cfg), r.stores.Registry, list))
-			r.state.update(func(next *state) {
-				next.changeView(v.name, func(v *deployedView) {
-					switch {
-					case v.ahead != ahead: // an apply has replaced it
-					case err != nil:
-						v.ahead = &follow.Ahead{File: ahead.File, Problem: follow.Reason(err, now.tables.configured), Tried: now.tables.version()}
-						r.log.Warn("file of view waits until it fits the tables", "view", v.name, "error", v.ahead.Problem)
-					default:
-						v.want(list[0])
-						v.rejected, v.awaited = shared.Rejected{}, ahead.File.Source()
-						v.ahead, v.unfit, v.sinks, v.switching = nil, list[0].Unfit(), r.stores.Sinks.Names().Of(list[0]), new(now.tables)
-					}
-				})
-			})
-			return nil
-		}})
+// compileAhead makes the files that were ahead of their migrations the wanted views as soon as they can be compiled, those
+// of a group together. Without views.auto_rebuild, that needs an apply.
+func compileAhead(r *reconciler, now *state) []schedule.Step {
+	if !slices.ContainsFunc(now.views, func(v deployedView) bool { return v.isUntried(r.cfg, now.tables) }) {
+		return nil
 	}
-	return due
+	return []schedule.Step{{Name: "compile waiting files", Locks: []string{lockViews}, Run: func(context.Context) error {
+		defer r.pauses.update()
+		now := r.state.get()
+		fit, still := map[string]*views.View{}, waitingFiles{}
+		for name, ahead := range now.waiting() {
+			var err error
+			if fit[name], err = r.compileFile(now, ahead.File); err != nil {
+				still[name] = &follow.Ahead{File: ahead.File, Problem: follow.Reason(err, now.tables.configured)}
+				r.log.Warn("file of view waits until it fits the tables", "view", name, "error", still[name].Problem)
+			}
+		}
+		groupWaits := slices.ContainsFunc(now.group.names(), func(name string) bool { return still[name] != nil })
+		r.state.update(func(next *state) {
+			for name, view := range fit {
+				next.changeView(name, func(v *deployedView) {
+					if view != nil && groupWaits && now.group.holds(view) {
+						still[name] = follow.Together(v.ahead.File, now.group.names())
+					}
+					if still[name] != nil {
+						v.ahead, still[name].Tried = still[name], now.tables.version()
+						return
+					}
+					v.want(view)
+					v.rejected, v.awaited = shared.Rejected{}, view.Source()
+					v.ahead, v.unfit, v.sinks, v.switching = nil, view.Unfit(), r.stores.Sinks.Names().Of(view), new(now.tables)
+				})
+			}
+		})
+		return nil
+	}}}
 }
 
 // isUntried reports whether compileAhead is due for the view.
@@ -224,6 +236,18 @@ func (t *target) describeWaiting(now *state, ps *pauser) (list []plan.Awaited) {
 		list = append(list, plan.Awaited{Name: name, Summary: summary, Problems: strings.Split(ps.shorten(t.waiting[name].Problem), "\n")})
 	}
 	return list
+}
+
+// accessWarnings returns a warning for each waiting file that changes what a rule or a claim reads.
+func (t *target) accessWarnings(now *state) (warnings []string) {
+	for _, name := range slices.Sorted(maps.Keys(t.waiting)) {
+		if v := now.view(name).wanted; v != nil {
+			if text := callers.WaitWarning(t.sinks.Access, callers.Change{File: t.waiting[name].File, Served: v.Declared()}); text != "" {
+				warnings = append(warnings, text)
+			}
+		}
+	}
+	return warnings
 }
 
 // waitWarnings returns what waits for a migration, and has no projector that could show it.

@@ -57,7 +57,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 			return append(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses)...)
 		},
 	}
-	parts.Claims, parts.WithheldClaims = n.state.claimsSource, n.withheldClaims
+	parts.Claims, parts.WithheldClaims, parts.Preparation = n.state.claimsSource, n.withheldClaims, n.reconciler.describePreparation
 	confirmer := newConfirmer(n)
 	parts.Confirmer, parts.RunConfirmer = confirmer, confirmer.Run
 	if l := n.options.leader; l != nil {

@@ -25,12 +25,31 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	defer r.columns.endApply()
 	defer r.state.update(func(next *state) {
 		next.applying = false
+		next.endComing(t)
 		for _, v := range next.views {
 			next.changeView(v.name, func(v *deployedView) { v.allowMissing = false })
 		}
 	})
 	defer progress.update()
 
+	if err := r.openTarget(ctx, t, progress); err != nil {
+		return err
+	}
+	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "set target", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
+		return r.setTarget(ctx, t, o)
+	}}})
+	if err != nil {
+		return err
+	}
+	progress.begun = true
+	if err := r.awaitTarget(ctx, progress); err != nil {
+		return err
+	}
+	return r.finishApply(ctx, progress)
+}
+
+// openTarget opens the sinks of a target, and captures its tables.
+func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyProgress) error {
 	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
 	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "capture tables", Locks: []string{lockTables}, Run: func(ctx context.Context) error {
 		if err := r.runners.recordRules(ctx, false); err != nil {
@@ -43,19 +62,15 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	}}})
 	if err != nil {
 		progress.set(kindTable, plan.Add, httpapi.StepFailed, err.Error())
-		return err
 	}
-	err = progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "set target", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
-		return r.setTarget(ctx, t, o)
-	}}})
-	if err != nil {
-		return err
+	return err
+}
+
+// endComing records that a target is set, or never will be. It may only be called within stateStore.update.
+func (s *state) endComing(t *target) {
+	if s.coming == t {
+		s.coming = nil
 	}
-	progress.begun = true
-	if err := r.awaitTarget(ctx, progress); err != nil {
-		return err
-	}
-	return r.finishApply(ctx, progress)
 }
 
 // setTarget adds and changes the wanted folds. Then it compiles the views of a configuration with the present tables, and
@@ -92,6 +107,9 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 		next.tables.names, next.tables.configured, next.keepData = follow.Union(t.names, t.awaited), t.sinks.Source.Tables, o.KeepData
 		next.tables.current, next.tables.awaited = nil, t.awaited
 		next.tables.applies++
+		next.setPreparation(nil, nil)
+		next.group = t.group
+		next.endComing(t)
 		next.setUnfit(fresh)
 		for name, file := range t.waiting {
 			next.changeView(name, func(v *deployedView) {

@@ -69,7 +69,7 @@ func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatu
 	// The plan does not have what an earlier apply has begun, and what a projector has failed to build by itself.
 	for _, p := range a.earlier {
 		listed := slices.ContainsFunc(a.list, func(s httpapi.Step) bool { return s.Kind == kindProjector && s.Subject == p.Name() })
-		if !listed && (p.filling() || failedOwnBuild(p) != nil) {
+		if !listed && a.plan.Stage != plan.StagePrepare && (p.filling() || failedOwnBuild(p) != nil) {
 			add(plan.Rebuild, kindProjector, p.Name())
 		}
 	}
@@ -107,13 +107,14 @@ func (a *applyProgress) update() {
 	now, failures := a.state.get(), a.steps.Failures()
 	for i := range a.list {
 		switch s := &a.list[i]; {
-		case s.Kind == kindObject:
+		case s.Kind == kindObject && (a.begun || a.plan.Stage == ""):
 			setStep(s, true, now.object(s.Subject).isSettled(), failures[objectStepName(s.Subject)])
-		case !a.begun:
+		case !a.begun && (a.plan.Stage == "" || s.State == httpapi.StepFailed):
 		case s.Kind == kindTable && s.Action == plan.Add:
 			a.updateTable(s, a.plan.Tables[i].OID)
 		case s.Kind == kindColumn:
 			setStep(s, true, !a.lacksColumn(s.Subject), nil)
+		case !a.begun: // see showPrepared
 		case s.Kind == kindIndex:
 			done := !slices.ContainsFunc(now.views, func(v deployedView) bool { return v.wanted != nil && !v.indexed })
 			setStep(s, true, done, failures[stepIndexes])
@@ -185,6 +186,26 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 	}
 }
 
+// showPrepared sets the parts of a prepared view's projectors.
+func (a *applyProgress) showPrepared(status httpapi.PreparedView, failure error, builders []*runner) {
+	for _, p := range builders {
+		for i := range a.list {
+			if s := &a.list[i]; s.Kind == kindProjector && s.Subject == p.Name() {
+				setStep(s, true, status.State == preparedDone && a.plan.Stage == plan.StagePrepare, failure)
+				if build := p.Status().Build; build != nil && status.State == preparedBuilding {
+					s.Done, s.Total, s.Retrying = build.Done, build.Total, status.Why
+				}
+			}
+		}
+	}
+}
+
+// isLoading reports whether a table or a column of the plan is not loaded yet.
+func (a *applyProgress) isLoading() bool {
+	return slices.ContainsFunc(a.plan.Tables, func(t plan.TableChange) bool { return t.Action == plan.Add && !a.stores.Mirror.Loaded(t.OID) }) ||
+		slices.ContainsFunc(a.plan.Columns, func(c plan.ObjectChange) bool { return a.lacksColumn(c.Name) }) || a.isReloading()
+}
+
 // addLetters adds the dead letters of the projectors that were built to their parts.
 func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 	for i := range a.list {
@@ -201,20 +222,20 @@ func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 // filling reports whether a new table or fold is being loaded, or a new projector has no documents yet. The error names the new
 // projectors that have stopped without documents.
 func (a *applyProgress) filling() (bool, error) {
-	for _, t := range a.plan.Tables {
-		if t.Action == plan.Add && !a.stores.Mirror.Loaded(t.OID) {
-			return true, nil
-		}
-	}
-	if slices.ContainsFunc(a.plan.Columns, func(c plan.ObjectChange) bool { return a.lacksColumn(c.Name) }) {
-		return true, nil
-	}
-	if a.isReloading() || slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
+	if a.isLoading() || slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
 		return true, nil
 	}
 	var errs []error
 	failures := a.steps.Failures()
-	for _, p := range a.state.get().projectors() {
+	now := a.state.get()
+	groupWaits, refusal := now.groupObstacle()
+	errs = append(errs, refusal)
+	for _, p := range now.projectors() {
+		if _, inGroup := now.group[p.view().Name()]; inGroup && groupWaits {
+			continue
+		} else if inGroup || a.steps.IsRunning(buildName(p.Name())) {
+			return true, nil
+		}
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }
 		state := p.ownStatus().State
 		if isHeld(p.duty) && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {

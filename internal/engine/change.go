@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -46,8 +47,11 @@ type target struct {
 	awaited  []string // entries of source.tables that wait for a migration
 	waiting  waitingFiles
 	standIns callers.StandIns
+	group    group
 
-	warnings []string // about keys, rules and sensitive columns
+	embedders     []string // whose settings change
+	warnings      []string // about keys, rules and sensitive columns
+	claimWarnings []string // about the 503s of a change that is not prepared
 }
 
 // existing removes the tables that the source did not have when the target was read. The state may still have one that
@@ -93,7 +97,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if n.options.carriedApply() != nil {
 		return nil, errors.New("the daemon is changing its excluded columns; try again")
 	}
-	t, err := n.readTarget(ctx)
+	t, err := n.readTarget(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +105,27 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if err != nil {
 		return nil, err
 	}
+	if n.options.leader != nil {
+		file = t.files.File
+	}
+	a := &begunApply{target: t, options: o, file: file}
+	if o.Prepare {
+		a.plan = n.planPreparation(t)
+	} else if a.plan, err = n.planApply(t, o); err != nil {
+		return nil, err
+	}
+	change := n.changeOf(a)
+	change.Begin = func(ctx context.Context) error {
+		defer n.reconciler.steps.Wake()
+		n.reconciler.accessMu.Lock()
+		defer n.reconciler.accessMu.Unlock()
+		return n.accept(ctx, a)
+	}
+	return change, nil
+}
+
+// planApply returns the plan for a target. Its error is a RefusedError.
+func (n *Daemon) planApply(t *target, o plan.Options) (*plan.Plan, error) {
 	deployed := n.Deployed()
 	for _, kept := range deployed.Projectors {
 		if t.waiting[kept.View] != nil && n.state.get().projector(kept.Name) != nil {
@@ -109,34 +134,60 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}
 	p := plan.New(deployed, t.wanted, o)
 	p.Files, p.Waiting = t.hash, t.describeWaiting(n.state.get(), n.reconciler.pauses)
-	if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
+	if n.switchesLater(t, p) {
+		p.Stage, t.claimWarnings = plan.StageSwitch, nil
+		n.markPrepared(p, t)
+	} else if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
 	p.Restart = slices.DeleteFunc(append(p.Restart, t.restart...), func(s plan.SettingChange) bool { return slices.Contains(t.renewed, s.Name) })
 	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
-	p.Warnings = append(p.Warnings, undoneRollbacks(n.state.get(), t)...)
-	p.Warnings = append(p.Warnings, t.warnings...)
+	p.Warnings = slices.Concat(p.Warnings, undoneRollbacks(n.state.get(), t), t.warnings, t.claimWarnings, t.accessWarnings(n.state.get()))
+	if n.state.get().preparation != nil && len(p.Views)+len(p.Waiting) == 0 && slices.ContainsFunc(n.state.get().views, func(v deployedView) bool { return v.prepared != nil }) {
+		p.Warnings = append(p.Warnings, "this cancels the preparation, because the files do not have its views")
+	}
 	if n.options.access.Authority() != nil && t.sinks.Access == nil {
 		p.Warnings = append(p.Warnings, callers.RemovalWarning(t.sinks))
 	}
 	for _, object := range t.objects {
 		p.Warnings = append(p.Warnings, object.wanted.Warnings...)
 	}
-	leader := n.options.leader
-	if leader != nil {
-		file, p.Warnings = t.files.File, append(p.Warnings, leader.Placer.DescribeMoves(t.files.Target.Placement)...)
+	if leader := n.options.leader; leader != nil {
+		p.Warnings = append(p.Warnings, leader.Placer.DescribeMoves(t.files.Target.Placement)...)
 	}
-	a := &begunApply{t, p, o, file}
-	change := n.changeOf(a)
-	change.Begin = func(ctx context.Context) error {
-		defer n.reconciler.steps.Wake()
-		err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, p) })
-		if err == nil && !capture.SameExclusions(n.cfg, t.sinks) {
-			n.options.carried.Store(a)
+	return p, nil
+}
+
+// accept is httpapi.Change.Begin. The caller holds accessMu.
+func (n *Daemon) accept(ctx context.Context, a *begunApply) (err error) {
+	if a.plan.Stage != "" {
+		a.request = context.WithoutCancel(ctx)
+		err = n.beginPreparation(ctx, a)
+	} else if err = n.beginApply(ctx, a); err == nil && !capture.SameExclusions(n.cfg, a.target.sinks) {
+		n.options.carried.Store(a)
+	}
+	if err == nil {
+		n.latest = a
+	}
+	return err
+}
+
+// beginApply ends the preparation, and calls begin with the columns and the group of the target. The caller holds
+// accessMu.
+func (n *Daemon) beginApply(ctx context.Context, a *begunApply) error {
+	t := a.target
+	if n.state.get().preparation != nil {
+		if err := shared.DeletePreparation(ctx, n.stores.Control); err != nil {
+			return err
 		}
-		return err
 	}
-	return change, nil
+	t.setStandIns(n.state.get(), n.options.access, t.compiled) // a group may have switched since the plan
+	n.state.update(func(next *state) { next.coming, next.group = t, next.group.with(t.group) })
+	err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, a.plan) })
+	if err != nil {
+		n.state.update(func(next *state) { next.endComing(t) })
+	}
+	return err
 }
 
 // begin puts keys, issuers and rules in force, and sets the target of objects. A single daemon changes access first,
@@ -145,8 +196,7 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	leader := n.options.leader
 	if leader == nil {
 		n.options.access.SetOrigins(t.sinks.HTTP.CORS)
-		n.options.access.SetRules(t.defs, t.standIns)
-		if err := n.options.access.SetCallers(t.sinks.Access); err != nil {
+		if err := n.options.access.Set(t.sinks.Access, t.defs, t.standIns); err != nil {
 			return err
 		}
 		n.logAccess(p)
@@ -181,7 +231,7 @@ func (n *Daemon) logAccess(p *plan.Plan) {
 
 // target reads the configuration again and returns all of its problems. Settings that cannot change keep the values of
 // the start. away is set instead if the source does not answer.
-func (n *Daemon) target(ctx context.Context) (t *target, problems []string, away error) {
+func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problems []string, away error) {
 	add := func(err error) {
 		for _, one := range kind.Flatten(err) {
 			problems = append(problems, one.Error())
@@ -218,14 +268,29 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string, away
 	parsed := err == nil
 	add(err)
 	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
-	some, err := n.readTables(ctx, t)
+	for _, change := range embedderChanges(now.config, adopted) {
+		t.embedders = append(t.embedders, strings.TrimPrefix(change.Name, embedderPrefix))
+	}
+	if files != nil {
+		t.hash = files.Hash
+	} else if t.hash, err = shared.FilesHash(cfg); parsed && len(problems) == 0 {
+		add(err)
+	}
+	var some []string
+	if !o.Prepare {
+		some, err = n.readTables(ctx, t)
+	} else if len(problems) == 0 {
+		some, err = n.narrowToPreparation(ctx, t, cfg)
+	} else {
+		return nil, problems, nil
+	}
 	if away = capture.Away(err); away != nil {
 		return nil, nil, away
 	}
 	add(err)
 	tables, problems := t.tables, append(problems, some...)
-	if len(tables) == 0 {
-		return nil, problems, nil
+	if len(tables) == 0 || o.Prepare {
+		return t, problems, nil
 	}
 	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
 	sinks.AddSections(&merged, cfg)
@@ -241,7 +306,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string, away
 		add(callers.CheckClaims(cfg, slices.Concat(compiled, served)))
 	}
 	add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
-	problems = slices.Concat(problems, callers.RefusedRules(slices.Concat(compiled, served)), t.chooseStandIns(now, n.options.access))
+	problems = slices.Concat(problems, callers.RefusedRules(slices.Concat(compiled, served)), t.setStandIns(now, n.options.access, compiled))
 	add(n.host.past.CheckNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))
 	if len(problems) > 0 {
@@ -264,17 +329,11 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string, away
 	for _, s := range hidden {
 		t.restart = append(t.restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
-	if files != nil {
-		t.hash = files.Hash
-	} else {
-		t.hash, err = shared.FilesHash(cfg)
-		add(err)
-	}
 	t.wanted, t.objects, t.restart = wanted, objects, append(t.restart, n.host.rules.ChangedFiles(running)...)
 	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
-		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled),
-		n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim))
+		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))
+	t.claimWarnings = n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim)
 	return t, problems, nil
 }
 
@@ -313,7 +372,12 @@ func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Sche
 			n.log.Warn("tables not checked before an apply", "error", err)
 		}
 		t.waiting, served = n.reconciler.compiler.findWaiting(t.sinks, t.defs, tables)
-		compiled, err = compile()
+		if compiled, err = compile(); err == nil {
+			t.setStandIns(n.state.get(), n.options.access, compiled) // for the group; the caller does it again
+			served = append(served, n.reconciler.compiler.addPartners(t)...)
+			compiled = slices.DeleteFunc(compiled, func(v *views.View) bool { return t.waiting[v.Name()] != nil })
+			err = t.checkExclusions(n.cfg, served)
+		}
 	}
 	return compiled, served, err
 }

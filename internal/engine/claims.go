@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,11 +14,13 @@ import (
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/views"
 )
 
 var errNotDeployed = errors.New("it is not deployed")
 
-// declaredClaims returns a finder that adds the definitions of the files to the results of another one.
+// declaredClaims returns a finder that adds the definitions of the files to the results of another one, and leaves out
+// the fields that are no claims.
 func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.Finder {
 	return func(view string) (viewclaims.Source, error) {
 		declared := access.DefinitionOf(view)
@@ -25,10 +28,14 @@ func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.
 			return viewclaims.Source{}, errNotDeployed
 		}
 		source, err := find(view)
-		if source.Declared = declared; err == nil && access.StandsIn(source.View.Declared()) {
+		if err != nil {
+			return source, err
+		}
+		if source.Declared = declared; access.StandsIn(source.View.Declared()) {
 			source.Declared = source.View.Declared()
 		}
-		return source, err
+		source.View = access.OnlyClaims(source.View)
+		return source, nil
 	}
 }
 
@@ -37,13 +44,9 @@ func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.
 func (s *stateStore) claimsSource(view string) (viewclaims.Source, error) {
 	why := errNotDeployed
 	for _, p := range s.get().view(view).projectors {
-		if why = checkBuilt(p); why != nil {
-			continue
+		if why = checkBuilt(p); why == nil {
+			return claimsOf(p, p.Paused())
 		}
-		if err := pausedClaims(p, p.Paused()); err != nil {
-			return viewclaims.Source{}, err
-		}
-		return viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}, nil
 	}
 	return viewclaims.Source{}, why
 }
@@ -79,26 +82,65 @@ func (n *Daemon) withheldClaims() (reasons []string) {
 	return slices.Compact(reasons)
 }
 
-// pausedClaims returns why a projector gives no claims while it is paused for some reasons, or nil.
-func pausedClaims(p *runner, reasons []string) error {
+// claimsOf returns the claims of a projector that is paused for some reasons, or for none.
+func claimsOf(p *runner, reasons []string) (viewclaims.Source, error) {
 	now := p.state.get()
-	if len(reasons) == 0 || hasLastRows(p, now) {
-		return nil
+	source := viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}
+	switch {
+	case len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now):
+	case keepsLastClaims(now, p.access, source.View.Name()) && wasIntactRecently(p):
+		source.Stored = p.readLast
+	default:
+		return viewclaims.Source{}, fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
 	}
-	err := fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
-	if v := now.view(p.view().Name()); p.access != nil && p.access.HasStandIn(v.name) && (v.ahead != nil || v.switching != nil) {
-		return fmt.Errorf("%w: %w", viewclaims.ErrPending, err)
+	return source, nil
+}
+
+// isPausedForOtherFields reports whether a view does not fit its tables, and its claims do.
+func isPausedForOtherFields(p *runner) bool {
+	misfits := func(v *views.View) bool {
+		reasons, _ := p.owner.pauses.conflicts(v)
+		return len(reasons) > 0
 	}
-	return err
+	return p.access != nil && misfits(p.view()) && !misfits(p.access.OnlyClaims(p.view()))
+}
+
+// keepsLastClaims reports whether the last documents of a view give the claims if a migration pauses it, because the
+// files for that migration are known. access may be nil.
+func keepsLastClaims(now *state, access *callers.Control, view string) bool {
+	v := now.view(view)
+	return access != nil && (now.preparation != nil || access.HasStandIn(view) && (v.ahead != nil || v.switching != nil))
+}
+
+// wasIntactRecently reports whether a projector's pause began within access.max_staleness. No removal reaches the claims
+// of a paused view, so they always have a bound.
+func wasIntactRecently(p *runner) bool {
+	intact := p.intact.Load()
+	return intact != nil && p.access != nil && time.Since(*intact) < claimsBound(p)
+}
+
+func claimsBound(p *runner) time.Duration {
+	return cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness)
+}
+
+// readLast is viewclaims.Source.Stored.
+func (p *runner) readLast(ctx context.Context, id string) ([]byte, error) {
+	_, parked, err := p.owner.stores.Letters.Parked(ctx, p.Name(), id)
+	if err != nil {
+		return nil, err
+	}
+	held, err := documentsOf(&p.owner.stores.Sinks, p).Get(ctx, id)
+	if err == nil && (parked || held.Expired || p.Status().LagSeconds > claimsBound(p).Seconds()) {
+		err = errors.New("the view is paused, and its sink lacks a recent version")
+	}
+	return held.Body, err
 }
 
 // hasLastRows reports whether tables of a projector were dropped within access.max_staleness, and the mirror can still
-// compose its documents from their last rows. No removal reaches such claims, so they always have a bound.
+// compose its documents from their last rows.
 func hasLastRows(p *runner, now *state) bool {
-	intact, v := p.intact.Load(), p.view()
-	return intact != nil && p.access != nil && healing.Of(p.owner.cfg).KeepsClaims &&
-		time.Since(*intact) < cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness) &&
-		now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
+	v := p.view()
+	return healing.Of(p.owner.cfg).KeepsClaims && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.

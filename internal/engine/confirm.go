@@ -1,16 +1,19 @@
 package engine
 
 import (
-	"slices"
+	"strings"
 
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/confirm"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 // newConfirmer creates the part that confirms tokens. The API runs it.
 func newConfirmer(n *Daemon) *confirm.Confirmer {
 	return confirm.New(confirm.Config{
-		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
+		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: confirmedState{n.state, n.cfg},
 		AddsTenants: healing.Of(n.cfg).AdoptsTables, Outage: n.capture.Outage, Stream: n.capture, MayGoBack: healing.Of(n.cfg).OutlastsSource,
 	}, n.log)
 }
@@ -35,7 +38,49 @@ func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
 	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) {
 		found.Next = v.wanted
 	}
-	unused := func(oid uint32) bool { return !slices.Contains(v.wanted.Tables(), oid) }
-	found.Leaving = v.isUntried(p.owner.cfg, now.tables) || v.leaves(found.View) && slices.ContainsFunc(found.View.Tables(), unused)
+	found.Leaving = v.isUntried(p.owner.cfg, now.tables) || v.leaves(found.View)
+	if v.ahead != nil && *p.owner.cfg.Views.AutoRebuild {
+		found.Watched, found.Missing = now.tablesOfWaitingFiles()
+	}
 	return found, true
+}
+
+// tablesOfWaitingFiles returns the captured tables that waiting files read, and the names of those that a migration may
+// still create.
+func (s *state) tablesOfWaitingFiles() (captured []uint32, missing []string) {
+	var used []string
+	for _, ahead := range s.waiting() {
+		used = append(used, ahead.File.Uses()...)
+	}
+	matches, err := cdc.Captures(used)
+	if err != nil {
+		return nil, nil // the files do not compile with any tables
+	}
+	for _, t := range s.tables.captured() {
+		if matches(t) {
+			captured = append(captured, t.OID)
+		}
+	}
+	for _, name := range follow.Unmatched(used, s.tables.captured()) {
+		missing = append(missing, name[strings.LastIndexByte(name, '.')+1:])
+	}
+	return captured, missing
+}
+
+// Expectation implements confirm.Deployment.
+func (s confirmedState) Expectation(view string) confirm.Expectation {
+	now := s.get()
+	switch v := now.view(view); {
+	case v.isUntried(s.cfg, now.tables), v.wanted != nil && v.awaited == v.wanted.Source() && v.switching != nil:
+		return confirm.Coming
+	case v.ahead != nil && *s.cfg.Views.AutoRebuild:
+		return confirm.Waits
+	}
+	return confirm.Unknown
+}
+
+// confirmedState is the confirm.Deployment of a daemon.
+type confirmedState struct {
+	*stateStore
+	cfg *config.Config
 }

@@ -38,6 +38,9 @@ type deployedView struct {
 	ahead      *follow.Ahead     // nil unless its file waits for a migration
 	awaited    string            // the text of the last file that has waited, once it fits
 	rejected   shared.Rejected   // the definition of the file, while wanted is an older one
+
+	prepared *preparedView // nil unless a preparation has another definition than wanted
+	standbys []*runner     // build it in the sinks that have no projector; the API does not know them
 }
 
 // want sets the wanted view.
@@ -57,6 +60,11 @@ func (v deployedView) missingSinks() (sinks []string) {
 		}
 	}
 	return sinks
+}
+
+// shownProjectors returns the projectors whose documents readers see until one that is added has its own.
+func (v deployedView) shownProjectors() []*runner {
+	return slices.DeleteFunc(slices.Clone(v.projectors), func(p *runner) bool { return !p.resumed && !p.hasDocuments() })
 }
 
 // needsProjectors reports whether projectors are missing and can be added.

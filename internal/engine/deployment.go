@@ -173,6 +173,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := d.restoreStandIns(ctx, defs); err != nil {
 		return err
 	}
+	if err := d.restorePreparation(ctx); err != nil {
+		return err
+	}
 	now := d.state.get()
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {

@@ -164,6 +164,9 @@ func storedEmbedder(definition string) string {
 	return name
 }
 
+// embedderPrefix begins the names of embedders in a plan.
+const embedderPrefix = "embedder."
+
 // embedderChanges returns the embedders that differ between two configurations.
 func embedderChanges(was, next *config.Config) (changes []plan.ObjectChange) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(was.Embedders)), maps.Keys(next.Embedders))
@@ -171,7 +174,7 @@ func embedderChanges(was, next *config.Config) (changes []plan.ObjectChange) {
 	for _, name := range slices.Compact(names) {
 		before, had := was.Embedders[name]
 		after, has := next.Embedders[name]
-		change := plan.ObjectChange{Name: "embedder." + name}
+		change := plan.ObjectChange{Name: embedderPrefix + name}
 		switch {
 		case !had:
 			change.Action, change.Summary = plan.Add, "can be used by views"

@@ -43,7 +43,7 @@ func (s Snapshot) Views() (list []PlacedView) {
 		names = append(names, left.View)
 	}
 	for _, v := range s.now.views {
-		if v.wanted != nil || len(v.projectors) > 0 {
+		if v.wanted != nil || v.prepared != nil || len(v.projectors)+len(v.standbys) > 0 {
 			names = append(names, v.name)
 		}
 	}
@@ -83,7 +83,10 @@ func (s Snapshot) Claims(view string) (viewclaims.Source, error) {
 	// The state has a new definition of a table a moment before the projector pauses.
 	if p := s.now.projector(source.Projector); p != nil {
 		reasons, _ := s.reconciler.pauses.pauseOf(source.View, s.now)
-		err = pausedClaims(p, reasons)
+		source, err = claimsOf(p, reasons)
+	}
+	if source.Stored != nil { // a follower composes claims from its mirror
+		err = viewclaims.ErrPending
 	}
 	return source, err
 }
@@ -116,7 +119,9 @@ func (p PlacedView) NeedsLeader() bool {
 	changes := func(one *runner) bool {
 		return !v.wants(one) || len(one.Paused()) > 0 || r.joinRepair.due(one) != "" || now.tables.follows && len(one.Stale().Paused) > 0
 	}
-	return v.wanted == nil || !v.indexed || v.recompile || v.unfinished() || v.rejected.Source != "" ||
+	_, inGroup := now.group[v.name]
+	switchesLater := v.prepared != nil || inGroup || now.preparation != nil && r.runners.access.RulesOf(v.name) != nil
+	return v.wanted == nil || switchesLater || !v.indexed || v.recompile || v.unfinished() || v.rejected.Source != "" ||
 		slices.ContainsFunc(v.projectors, changes) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
 		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !r.stores.Mirror.Loaded(s.OID) })

@@ -20,10 +20,14 @@ var rules = []func(*reconciler, *state) []schedule.Step{
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
 	compileAhead,                   // when tables have changed, and a file waits; its earlier definition need not follow then
 	(*reconciler).compileChanged,   // when a table of the view has changed
+	compilePrepared,                // when tables have changed, and a file is prepared
+	keepStandbys,                   // when a prepared view fits the tables, or is no longer prepared
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
 	(*reconciler).addProjectors,    // when the mirror has the view's indexes
 	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view
 	(*reconciler).buildGenerations, // when the mirror has the view's indexes
+	buildPrepared,                  // when a prepared view fits the tables
+	switchGroup,                    // when all views that must switch together are built
 	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
 	(*reconciler).repairJoins,      // when an earlier release may have written the live generation through a stale index
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents

@@ -77,9 +77,15 @@ func (u *columnUse) endApply() {
 	u.coming, u.declared, u.released = nil, "", ""
 }
 
-// comingFiles returns the files that are not compiled yet, and whose columns are stored all the same. A column that a
+// comingFiles returns the files that wait or are prepared, and whose columns are stored all the same. A column that a
 // migration adds for them then needs no load.
-func (s *state) comingFiles() []*views.Definition { return s.waiting().files() }
+func (s *state) comingFiles() []*views.Definition {
+	files := s.waiting().files()
+	for _, v := range s.filter(func(v deployedView) bool { return v.prepared != nil }) {
+		files = append(files, v.prepared.file)
+	}
+	return files
+}
 
 // files returns the definitions in the order of their names.
 func (w waitingFiles) files() (list []*views.Definition) {
@@ -89,10 +95,10 @@ func (w waitingFiles) files() (list []*views.Definition) {
 	return list
 }
 
-// columnUsers returns the wanted and the served views. version changes with them, their generations and tables, and with
+// columnUsers returns the wanted, prepared and served views. version changes with them, their generations and tables, and with
 // comingFiles.
 func (s *state) columnUsers() (list []*views.View, version string) {
-	list, version = s.wantedViews(), s.tables.version()
+	list, version = append(s.wantedViews(), s.preparedViews()...), s.tables.version()
 	for _, p := range s.projectors() {
 		if v := p.view(); !slices.Contains(list, v) {
 			list = append(list, v)

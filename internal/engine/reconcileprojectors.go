@@ -33,7 +33,7 @@ func (r *reconciler) addProjectors(now *state) []schedule.Step {
 
 // runProjectors runs each projector until it is removed. One with a fatal error stops alone and waits for a rebuild.
 func (r *reconciler) runProjectors(now *state) (due []schedule.Step) {
-	for _, p := range now.projectors() {
+	for _, p := range append(now.projectors(), now.standbys()...) {
 		if awaitsReplaced(p) || !isHeld(p.duty) {
 			continue
 		}
@@ -81,7 +81,7 @@ func retireName(projector string) string { return "retire " + projector }
 // retireRemoved deletes what removed projectors have left.
 func (r *reconciler) retireRemoved(now *state) (due []schedule.Step) {
 	for _, p := range now.removed {
-		if slices.Contains(now.view(p.View).sinks, p.Sink) {
+		if _, missing := r.builders(now.view(p.View)); slices.Contains(append(missing, now.view(p.View).sinks...), p.Sink) {
 			continue // it is being added again
 		}
 		if !isHeld(r.runners.dutyOf(p.View)) {

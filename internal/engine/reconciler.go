@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -25,6 +26,9 @@ type reconciler struct {
 	catalog catalog
 	tables  capturedTables // set before reconcile runs
 	host    *host          // of the objects other than views; set before reconcile runs
+
+	// accessMu is held while rules, stand-ins, the group or the preparation are changed.
+	accessMu sync.Mutex
 
 	columns    columnUse
 	joinRepair *joinRepair

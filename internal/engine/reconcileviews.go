@@ -56,6 +56,9 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 			continue // onTables marks the view again
 		}
 		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
+		if err == nil && keepsLastClaims(now, r.runners.access, v.name) {
+			err = r.runners.access.CheckDropped(compiled) // the last documents have the claims
+		}
 		if err != nil {
 			served := v.projectors[0].view()
 			r.state.setChecked(served, now.tables, follow.Refusal(err, r.pauses.shorten))
@@ -157,6 +160,7 @@ func buildName(projector string) string { return "build " + projector }
 func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedule.Step {
 	return schedule.Step{
 		Name: buildName(p.Name()), Locks: []string{generationsLock(p.Name())}, Pause: buildPause, Version: to.Hash() + to.Binding(),
+		Background: r.state.get().group.holds(to), // the others may wait for a migration; see applyProgress.filling
 		Obsolete: func() bool {
 			now := r.state.get().view(v.name)
 			return p.removed.Load() || now.switching != nil && !now.wanted.Same(to)

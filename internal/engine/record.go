@@ -132,7 +132,13 @@ func (r *recorder) recordAndUpdate(ctx context.Context, change func(next *state)
 	defer r.mu.Unlock()
 	next := *r.state.get()
 	change(&next)
-	text, err := json.Marshal(storedRecord{*r.deployed(&next), r.clustered})
+	stored := storedRecord{*r.deployed(&next), r.clustered}
+	for _, p := range next.standbys() {
+		if !p.hasDocuments() {
+			stored.Projectors = append(stored.Projectors, plan.Describe(p.view(), p.sink))
+		}
+	}
+	text, err := json.Marshal(stored)
 	if err == nil && !bytes.Equal(text, r.written) {
 		r.written = nil // a write that fails may have an effect
 		err = r.stores.Control.Put(ctx, keyDeployed, text)

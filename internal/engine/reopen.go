@@ -22,23 +22,33 @@ import (
 // errReopen ends a daemon whose successor is to exclude other columns.
 var errReopen = fmt.Errorf("%w with other excluded columns", capture.ErrResumable)
 
-// begunApply is an apply after Daemon.begin.
+// begunApply is an apply that was accepted.
 type begunApply struct {
 	target  *target
 	plan    *plan.Plan
 	options plan.Options
 	file    string
+	request context.Context // has the values of its request, for an apply that begins later
 }
 
-// changeOf returns the part of an apply that follows Daemon.begin.
+// changeOf returns the part of an apply that follows its acceptance.
 func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
-	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		if !capture.SameExclusions(n.cfg, a.target.sinks) {
+	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) (err error) {
+		progress := newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps)
+		switch {
+		case n.options.carriedApply() == a:
+		case a.plan.Stage == plan.StagePrepare:
+			err = n.prepare(ctx, a, progress)
+		case a.plan.Stage == plan.StageSwitch && a.request != nil:
+			err = n.switchPrepared(ctx, a, progress)
+		default:
+			err = n.reconciler.apply(ctx, a.target, a.options, progress)
+		}
+		if n.options.carriedApply() == a {
 			close(n.reopen) // Prepare allows no second change
 			<-ctx.Done()
 			return nil
 		}
-		err := n.reconciler.apply(ctx, a.target, a.options, newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps))
 		if err != nil && n.life.Err() != nil { // no step has failed: the next daemon continues them
 			<-ctx.Done()
 		}
@@ -54,11 +64,11 @@ func (n *Daemon) reopens() bool {
 
 // readTarget is target for a request. Only problems of the configuration are a RefusedError. A source that is away, or a
 // daemon that stops, causes other errors, which hide such problems.
-func (n *Daemon) readTarget(ctx context.Context) (*target, error) {
+func (n *Daemon) readTarget(ctx context.Context, o plan.Options) (*target, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)() // otherwise the API cuts the request off without an answer
-	t, problems, err := n.target(ctx)
+	t, problems, err := n.target(ctx, o)
 	switch {
 	case n.life.Err() != nil:
 		return nil, errors.New("the daemon is stopping, or is about to open its stores again; try again")
@@ -79,9 +89,14 @@ func (n *Daemon) resumeApply(ctx context.Context) error {
 		return nil
 	}
 	n.options.carried.Store(nil)
-	if l := n.options.leader; l != nil && (len(l.Settings.Target().Differences(a.target.files.Target)) > 0 ||
-		!capture.SameExclusions(n.cfg, a.target.sinks)) {
-		return nil // another leader has applied other files since
+	if l := n.options.leader; l != nil {
+		stored := l.Settings.Target()
+		if p := n.state.get().preparation; p != nil {
+			stored = p.Target
+		}
+		if len(stored.Differences(a.target.files.Target)) > 0 || !capture.SameExclusions(n.cfg, a.target.sinks) {
+			return nil // another leader has applied other files since
+		}
 	}
 	n.resumed.Store(a)
 	return n.api.Apply(ctx, a.options)

@@ -62,6 +62,7 @@ type Daemon struct {
 	life    context.Context          // ends, with the cause, when the daemon begins to stop
 	end     context.CancelCauseFunc
 	resumed atomic.Pointer[begunApply] // what the next Prepare returns; usually nil
+	latest  *begunApply                // that was accepted; guarded by reconciler.accessMu
 }
 
 // newDaemon creates the parts that run, and starts none of them.

@@ -43,6 +43,7 @@ type runner struct {
 	removed   atomic.Bool                // no reader uses it any more, and it is to stop
 	again     atomic.Bool                // an apply asks to repeat a build of the projector's own, which has failed
 	built     atomic.Pointer[buildCount] // of the last step that built a generation; may be nil
+	held      atomic.Pointer[views.View] // that mayPromote has last refused; may be nil
 }
 
 // buildCount is the progress of a build, in documents.

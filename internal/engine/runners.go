@@ -66,13 +66,11 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 		}
 	}()
 	for _, v := range now.filter(deployedView.needsProjectors) {
-		replaced := slices.DeleteFunc(slices.Clone(v.projectors), func(p *runner) bool { return !p.resumed && !p.hasDocuments() })
 		for _, sink := range v.missingSinks() {
-			p, err := rs.makeRunner(rs.definitions.place(v.wanted, sink), running || len(replaced) > 0)
+			p, err := rs.runnerFor(v, sink, running)
 			if err != nil {
 				return nil, err
 			}
-			p.replaces = replaced
 			added = append(added, p)
 			if rs.pauses.update(p); len(p.Paused()) > 0 {
 				continue
@@ -85,7 +83,9 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 	err = rs.recorder.recordAndUpdate(ctx, func(next *state) {
 		for _, p := range added {
 			next.dropRemoved(p.Name()) // it continues with the documents of an earlier view of its name, or retires them
-			next.changeView(p.view().Name(), func(v *deployedView) { v.projectors = append(slices.Clip(v.projectors), p) })
+			next.changeView(p.view().Name(), func(v *deployedView) {
+				v.projectors, v.standbys = append(slices.Clip(v.projectors), p), without(v.standbys, p)
+			})
 		}
 	})
 	if err != nil {
@@ -95,6 +95,21 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 		rs.pauses.update() // a table may have changed meanwhile
 	}
 	return added, nil
+}
+
+// runnerFor returns the standby that has built the wanted view in a sink, or else a new projector.
+func (rs *runners) runnerFor(v deployedView, sink string, running bool) (*runner, error) {
+	for _, p := range v.standbys {
+		if p.sink == sink && p.Configured().View.Same(v.wanted) {
+			return p, nil
+		}
+	}
+	replaced := v.shownProjectors()
+	p, err := rs.makeRunner(rs.definitions.place(v.wanted, sink), running || len(replaced) > 0)
+	if err == nil {
+		p.replaces = replaced
+	}
+	return p, err
 }
 
 // makeRunner returns a projector that does not run yet.
@@ -108,6 +123,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		InPlace: healing.Of(rs.cfg).ContinuesInPlace, Repair: healing.Of(rs.cfg).RepairsSinks,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
 		Lease:        p.duty,
+		Switch:       p.mayPromote,
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },
 		Replaces: func() (list []*projectors.Runner) {

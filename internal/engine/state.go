@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/views"
 )
@@ -20,6 +22,11 @@ type state struct {
 	removed  []plan.Projector
 	keepData bool // the last apply asked to keep the documents of removed projectors
 	applying bool // an apply is running
+
+	// coming is the target of an apply whose rules are in force, until its views are the wanted ones; else nil.
+	coming      *target
+	preparation *shared.Preparation // nil unless `apply --prepare` has begun one
+	group       group
 
 	objects []deployedObject // ordered by name
 	// config has the settings of the start, and the wanted ones of objects. It is nil until the objects are opened.
@@ -54,10 +61,26 @@ func (s *state) wantedViews() (list []*views.View) {
 	return list
 }
 
+// preparedViews returns the prepared definitions that fit their tables.
+func (s *state) preparedViews() (list []*views.View) {
+	for _, v := range s.filter(func(v deployedView) bool { return v.preparedView() != nil }) {
+		list = append(list, v.prepared.view)
+	}
+	return list
+}
+
 // projectors returns the projectors of all views.
 func (s *state) projectors() (list []*runner) {
 	for _, v := range s.views {
 		list = append(list, v.projectors...)
+	}
+	return list
+}
+
+// standbys returns the standbys of all views.
+func (s *state) standbys() (list []*runner) {
+	for _, v := range s.views {
+		list = append(list, v.standbys...)
 	}
 	return list
 }
@@ -72,14 +95,16 @@ func (s *state) projector(name string) *runner {
 	return nil
 }
 
-// keepServed replaces each compiled view by the one that readers see, if both make the same documents. So a column
-// that has only become wider causes no build.
+// keepServed replaces each compiled view by the one that readers see or that is prepared, if both make the same
+// documents. So a column that has only become wider causes no build.
 func (s *state) keepServed(compiled []*views.View) []*views.View {
 	list := slices.Clone(compiled)
 	for i, v := range list {
 		all := s.view(v.Name()).projectors
 		if len(all) > 0 && !slices.ContainsFunc(all, func(p *runner) bool { return !v.Continues(p.view()) || !p.view().Same(all[0].view()) }) {
 			list[i] = all[0].view()
+		} else if prepared := s.view(v.Name()).preparedView(); prepared != nil && v.Continues(prepared) {
+			list[i] = prepared
 		}
 	}
 	return list
@@ -106,10 +131,15 @@ func (s *state) setUnfit(compiled []*views.View) {
 // removeProjector moves a projector from its view to the removed ones.
 func (s *state) removeProjector(p *runner) {
 	s.changeView(p.view().Name(), func(v *deployedView) {
-		v.projectors = slices.DeleteFunc(slices.Clone(v.projectors), func(other *runner) bool { return other == p })
+		v.projectors = without(v.projectors, p)
 	})
 	s.dropRemoved(p.Name())
 	s.removed = append(s.removed, plan.Describe(p.view(), p.sink))
+}
+
+// without returns a copy of a list without a projector.
+func without(list []*runner, p *runner) []*runner {
+	return slices.DeleteFunc(slices.Clone(list), func(other *runner) bool { return other == p })
 }
 
 // dropRemoved forgets a removed projector after it was retired or configured again.
@@ -122,6 +152,13 @@ func (s *state) dropRemoved(name string) {
 type stateStore struct {
 	current atomic.Pointer[state]
 	writing sync.Mutex
+	changed broadcast.Signal
+}
+
+// watch returns the present state, and a channel that is closed when it is replaced.
+func (s *stateStore) watch() (*state, <-chan struct{}) {
+	changed := s.changed.Next()
+	return s.get(), changed
 }
 
 // get returns the present state.
@@ -140,5 +177,6 @@ func (s *stateStore) update(change func(next *state)) *state {
 	next := *s.get()
 	change(&next)
 	s.current.Store(&next)
+	s.changed.Notify()
 	return &next
 }

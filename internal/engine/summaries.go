@@ -39,7 +39,7 @@ func (h *host) sweepSummaries(ctx context.Context) error {
 
 // summaries returns the specs of the views that are wanted, being built or served.
 func (s *state) summaries() (specs []*mirror.SummarySpec) {
-	list := s.wantedViews()
+	list := append(s.wantedViews(), s.preparedViews()...)
 	for _, p := range s.projectors() {
 		list = append(list, p.view(), p.Configured().View)
 	}

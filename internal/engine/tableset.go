@@ -21,9 +21,10 @@ type tableSet struct {
 	// new name here.
 	names      []string
 	configured []string // source.tables
-	current    []string // configured, with the present names of its tables; nil until the source was checked
+	current    []string // configured and prepared, with the present names; nil until the source was checked
 	awaited    []string // those of current that match no table yet
 	kept       []string // those of names that only the earlier definitions of waiting views need
+	prepared   []string // source.tables of a preparation
 	applies    int      // how many targets were set
 	follows    bool     // source.schema_change is follow
 	// uncaptured and refused are the arguments of the last ingest.Adopter.Left.

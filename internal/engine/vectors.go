@@ -81,9 +81,9 @@ func (l localVectors) tidy(ctx context.Context, deployed func(view string) bool)
 // that runs elsewhere, because the view may return.
 func needsVectors(v deployedView, deployed bool, hash string) bool {
 	if len(v.projectors) == 0 {
-		return deployed
+		return deployed || v.prepared != nil
 	}
-	return hasEmbedding(v.wanted, hash) || slices.ContainsFunc(v.projectors, func(p *runner) bool {
+	return hasEmbedding(v.wanted, hash) || hasEmbedding(v.preparedView(), hash) || slices.ContainsFunc(v.projectors, func(p *runner) bool {
 		hashes, known := p.EmbeddingHashes()
 		return !known || !isHeld(p.duty) || slices.Contains(hashes, hash)
 	})
@@ -99,7 +99,7 @@ func (l localVectors) inUse() (list []*views.View) {
 	for _, p := range now.projectors() {
 		list = append(list, p.view(), p.Configured().View)
 	}
-	return append(list, now.wantedViews()...)
+	return slices.Concat(list, now.wantedViews(), now.preparedViews())
 }
 
 // Optional omits the vector store from the report of an erasure if it has no counts and no remaining data.

@@ -46,6 +46,9 @@ func GivesClaims(cfg *config.Config, view string) bool {
 	return len(claimedFields(cfg.Access)[view]) > 0
 }
 
+// UsesClaimViews reports whether a section, which may be nil, has a claims_from.
+func UsesClaimViews(section *config.Access) bool { return len(claimsFrom(section)) > 0 }
+
 // CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks. A field
 // that shows a dropped column is a problem, too.
 func CheckClaims(cfg *config.Config, compiled []*views.View) error {
@@ -83,14 +86,40 @@ func CheckClaims(cfg *config.Config, compiled []*views.View) error {
 	return errors.Join(problems...)
 }
 
+// CheckDropped returns an error if a claim in force would show a dropped column in a view.
+func (a *Control) CheckDropped(v *views.View) error {
+	for _, field := range a.ClaimedFields()[v.Name()] {
+		if column := v.DroppedColumn(field); column != "" {
+			return fmt.Errorf("column %s no longer exists, and the claim %s shows it: apply the files that replace it with `lanternist apply`", column, field)
+		}
+	}
+	return nil
+}
+
 // DefinitionOf returns the definition that a view has in the files in force, or nil.
 func (a *Control) DefinitionOf(view string) *views.Definition { return (*a.definitions.Load())[view] }
 
 // ClaimedFields returns the fields that the keys and issuers in force take as claims, by view.
-func (a *Control) ClaimedFields() map[string][]string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return claimedFields(a.section)
+// It must not be changed.
+func (a *Control) ClaimedFields() map[string][]string { return *a.claimed.Load() }
+
+// reduction is a result of OnlyClaims.
+type reduction struct {
+	claimed  *map[string][]string
+	from, to *views.View
+}
+
+// OnlyClaims returns a view without the fields on which no claim depends. The result stays the same until the view or
+// the claims change.
+func (a *Control) OnlyClaims(v *views.View) *views.View {
+	claimed := a.claimed.Load()
+	known, _ := a.reduced.Load(v.Name())
+	r, ok := known.(*reduction)
+	if !ok || r.claimed != claimed || r.from != v {
+		r = &reduction{claimed, v, v.Reduced((*claimed)[v.Name()])}
+		a.reduced.Store(v.Name(), r)
+	}
+	return r.to
 }
 
 // ClaimViews returns the views that the keys and issuers in force take claims from, in order.
@@ -136,7 +165,7 @@ func (a *Control) ClaimWarnings(cfg *config.Config, defs []*views.Definition, ch
 		}
 		if field := a.changedClaim(def, slices.DeleteFunc(fields[def.Name], isWithheld)); field != "" {
 			warnings = append(warnings, fmt.Sprintf("callers with claims from view %s get 503 until it is built, because its field %s is new or has changed; "+
-				"to avoid that, apply a new field first, and then list it in claims_from", def.Name, field))
+				"to avoid that, run `lanternist apply --prepare --wait` first", def.Name, field))
 		}
 	}
 	return warnings

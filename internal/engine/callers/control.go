@@ -27,7 +27,9 @@ type Control struct {
 	rules       atomic.Pointer[ruleSets]
 	definitions atomic.Pointer[map[string]*views.Definition] // of all views, by name
 	standIns    atomic.Pointer[StandIns]
-	staleness   atomic.Int64 // access.max_staleness
+	claimed     atomic.Pointer[map[string][]string] // the result of ClaimedFields
+	reduced     sync.Map                            // *reduction by the name of its view
+	staleness   atomic.Int64                        // access.max_staleness
 	origins     atomic.Pointer[[]string]
 	tunings     atomic.Pointer[tunings]
 	onFirstRule atomic.Pointer[func(view string)] // nil before the first projectors are created
@@ -69,6 +71,7 @@ func NewControl(cfg *config.Config, log *slog.Logger) (*Control, error) {
 	a := &Control{log: log}
 	a.rules.Store(&ruleSets{})
 	a.standIns.Store(&StandIns{})
+	a.claimed.Store(&map[string][]string{})
 	a.tunings.Store(&tunings{})
 	a.definitions.Store(&map[string]*views.Definition{})
 	a.SetOrigins(cfg.HTTP.CORS)
@@ -108,6 +111,7 @@ func (a *Control) SetCallers(section *config.Access) error {
 	keys, settings, limits := section.Resolve()
 	if len(settings) == 0 {
 		a.section, a.issuers = section, nil
+		a.claimed.Store(new(claimedFields(section)))
 		a.authority.Replace(keys, nil)
 		return nil
 	}
@@ -118,6 +122,7 @@ func (a *Control) SetCallers(section *config.Access) error {
 		return err
 	}
 	a.section, a.issuers = section, issuers
+	a.claimed.Store(new(claimedFields(section)))
 	a.authority.Replace(keys, issuers)
 	return nil
 }
@@ -141,6 +146,32 @@ func (a *Control) SetRules(defs []*views.Definition, standIns StandIns) {
 			(*wake)(view)
 		}
 	}
+}
+
+// Together calls change, and makes its calls of SetRules and SetCallers one change for end users.
+func (a *Control) Together(change func()) {
+	if a.authority == nil {
+		change()
+		return
+	}
+	a.authority.Together(change)
+}
+
+// Set is SetRules and SetCallers together.
+func (a *Control) Set(section *config.Access, defs []*views.Definition, standIns StandIns) (err error) {
+	a.Together(func() {
+		a.SetRules(defs, standIns)
+		err = a.SetCallers(section)
+	})
+	return err
+}
+
+// BeginSwitch makes the reads of end users that fail wait until end is called, and then repeats them.
+func (a *Control) BeginSwitch() (end func()) {
+	if a.authority == nil {
+		return func() {}
+	}
+	return a.authority.BeginSwitch()
 }
 
 // OnFirstRule sets the function with which SetRules wakes the projectors of a view. It replaces an earlier one.

@@ -35,7 +35,7 @@ func exposures(rulesOf func(view string) []views.Rule, changes []plan.ViewChange
 			})
 			if i >= 0 {
 				problems = append(problems, fmt.Sprintf("rule %s of view %s would show the earlier values of %s until the view is rebuilt; "+
-					"apply the changed field first, and the rule when its rebuild has ended", rule.Name, change.View, editedField(change.Changes[i])))
+					"run `lanternist apply --prepare --wait` first", rule.Name, change.View, editedField(change.Changes[i])))
 			}
 		}
 	}

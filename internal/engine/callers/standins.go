@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -30,6 +31,20 @@ func (a *Control) StandsIn(def *views.Definition) bool {
 
 // HasStandIn reports whether a view has a stand-in, which need not be served any more.
 func (a *Control) HasStandIn(view string) bool { return (*a.standIns.Load())[view] != "" }
+
+// Without returns the stand-ins of all other views.
+func (s StandIns) Without(views []string) StandIns {
+	rest := maps.Clone(s)
+	maps.DeleteFunc(rest, func(view, _ string) bool { return slices.Contains(views, view) })
+	return rest
+}
+
+// EndStandIns takes the stand-ins from some views, and keeps the rules.
+func (a *Control) EndStandIns(views []string) {
+	a.Together(func() {
+		a.SetRules(slices.Collect(maps.Values(*a.definitions.Load())), a.standIns.Load().Without(views))
+	})
+}
 
 // Grants has what was in force together. All maps are by view.
 type Grants struct {
@@ -80,7 +95,7 @@ func (g Grants) StandIns(section *config.Access, files, served []*views.Definiti
 		if section == nil || i < 0 || digest == "" || !slices.Contains(g.Definitions[def.Name], digest) {
 			continue
 		}
-		if problems[def.Name] = g.conflicts(claimedFields(section)[def.Name], files, files[i], def); len(problems[def.Name]) == 0 {
+		if problems[def.Name] = g.conflicts(claimedFields(section), files, files[i], def); len(problems[def.Name]) == 0 {
 			found[def.Name] = digest
 		}
 	}
@@ -88,21 +103,25 @@ func (g Grants) StandIns(section *config.Access, files, served []*views.Definiti
 }
 
 // conflicts returns each new use of a field that a file defines differently than the served definition.
-func (g Grants) conflicts(claimed []string, files []*views.Definition, file, served *views.Definition) (problems []string) {
+func (g Grants) conflicts(claimed map[string][]string, files []*views.Definition, file, served *views.Definition) (problems []string) {
 	add := func(user, field string) {
 		problems = append(problems, fmt.Sprintf("%s is new or has changed, and uses the field %s of view %s, which waits for a migration; "+
-			"apply that part after the migration", user, field, file.Name))
+			"run `lanternist apply --prepare` before the migration, and `lanternist apply` after it", user, field, file.Name))
 	}
 	drift := file.Drift(served)
-	for _, rule := range g.newRules(file) {
+	for _, rule := range file.Rules() {
 		for _, condition := range rule.Compared() {
-			if slices.Contains(drift.Compared, condition.Field) {
+			switch {
+			case !slices.Contains(drift.Compared, condition.Field):
+			case g.isNew(file.Name, rule):
 				add("rule "+rule.Name, condition.Field)
+			case g.readsNewClaim(rule, claimed):
+				add("the claims_from of rule "+rule.Name, condition.Field)
 			}
 		}
 	}
 	changed, declared := viewclaims.ChangedFields(file, served), viewclaims.ChangedFields(file, &views.Definition{})
-	for _, field := range claimed {
+	for _, field := range claimed[file.Name] {
 		switch {
 		case !slices.Contains(changed, field):
 		case !slices.Contains(declared, field):
@@ -121,10 +140,9 @@ func (g Grants) conflicts(claimed []string, files []*views.Definition, file, ser
 
 // newUsersOf names the new rules that read a claim.
 func (g Grants) newUsersOf(claim string, files []*views.Definition) (users []string) {
-	reads := regexp.MustCompile(`user(\W|\\[nt])+` + regexp.QuoteMeta(claim) + `\W`)
 	for _, file := range files {
 		for _, rule := range g.newRules(file) {
-			if reads.Match(textOfRule(rule)) {
+			if readsClaim(rule, claim) {
 				users = append(users, fmt.Sprintf("rule %s of view %s", rule.Name, file.Name))
 			}
 		}
@@ -132,8 +150,26 @@ func (g Grants) newUsersOf(claim string, files []*views.Definition) (users []str
 	return users
 }
 
+func readsClaim(rule views.Rule, claim string) bool {
+	return regexp.MustCompile(`user(\W|\\[nt])+` + regexp.QuoteMeta(claim) + `\W`).Match(textOfRule(rule))
+}
+
 func (g Grants) newRules(file *views.Definition) []views.Rule {
-	return slices.DeleteFunc(slices.Clone(file.Rules()), func(r views.Rule) bool { return slices.Contains(g.Rules[file.Name], digestOfRule(r)) })
+	return slices.DeleteFunc(slices.Clone(file.Rules()), func(r views.Rule) bool { return !g.isNew(file.Name, r) })
+}
+
+func (g Grants) isNew(view string, r views.Rule) bool {
+	return !slices.Contains(g.Rules[view], digestOfRule(r))
+}
+
+// readsNewClaim reports whether a rule reads a claim that its view did not give before.
+func (g Grants) readsNewClaim(rule views.Rule, claimed map[string][]string) bool {
+	for view, fields := range claimed {
+		if slices.ContainsFunc(fields, func(field string) bool { return !slices.Contains(g.Claims[view], field) && readsClaim(rule, field) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func textOfRule(r views.Rule) []byte {

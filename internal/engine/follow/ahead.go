@@ -21,6 +21,12 @@ type Ahead struct {
 	Tried   string // identifies the tables with which it last failed in the running daemon
 }
 
+// Together returns the state of a file that fits, and waits for another one among some views.
+func Together(file *views.Definition, group []string) *Ahead {
+	others := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return name == file.Name })
+	return &Ahead{File: file, Problem: "it switches together with " + strings.Join(others, ", ") + ", because rules compare changed claims with changed fields"}
+}
+
 // Warning returns the text for the status of a view that is served.
 func (a *Ahead) Warning() string { return "the view keeps its earlier definition " + a.Until() }
 

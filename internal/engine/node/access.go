@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/views"
 )
 
 // accessLapse is how long a node admits callers without having seen the cluster's state. A key may have been revoked
@@ -75,7 +76,20 @@ func (a *nodeAccess) follow() {
 	a.following.Lock()
 	defer a.following.Unlock()
 	now := a.settings()
-	a.followRules(now.stored.Target)
+	if target := now.stored.Target; target != nil && target != a.target {
+		defs := a.definitionsOf(target)
+		a.Together(func() {
+			a.SetRules(defs, target.StandIns)
+			a.followCallers(now)
+		})
+		a.target = target
+		return
+	}
+	a.followCallers(now)
+}
+
+// followCallers puts the node's keys and issuers in force, or suspends them.
+func (a *nodeAccess) followCallers(now *settingsState) {
 	changed := now.cfg.Access != a.own
 	if changed {
 		a.own, a.digest = now.cfg.Access, shared.AccessDigest(now.cfg.Access)
@@ -96,21 +110,14 @@ func (a *nodeAccess) follow() {
 	}
 }
 
-// followRules puts the rules of a stored target in force. If a file cannot be read, no view has rules.
-func (a *nodeAccess) followRules(target *shared.Target) {
-	if target == nil || target == a.target {
-		return
-	}
+// definitionsOf returns the views of a stored target. If a file cannot be read, it returns none, so no view has rules.
+func (a *nodeAccess) definitionsOf(target *shared.Target) []*views.Definition {
 	defs, err := target.Definitions()
 	if err != nil {
-		defs = nil
 		a.log.Error("rules of the stored views not read; restricted callers see no view on this node", "error", err)
+		return nil
 	}
-	a.target = target
-	a.SetRules(defs, target.StandIns)
-	if a.Authority() != nil {
-		a.Authority().Notify()
-	}
+	return defs
 }
 
 func (a *nodeAccess) reasonToRefuse(now *settingsState) error {

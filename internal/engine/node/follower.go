@@ -133,11 +133,10 @@ func (f *follower) wait(why string) {
 // awaitSettings returns the settings once the node would not load excluded columns.
 func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
 	for {
-		const exclusions = "source.exclude_columns"
-		if now := f.settings.get(); now.stored.Digest == nil || now.opened[exclusions] == now.stored.Digest[exclusions] {
+		if now := f.settings.get(); now.stored.Digest == nil || now.opened[sectionExclusions] == now.stored.Digest[sectionExclusions] {
 			return now, nil
 		}
-		f.wait(exclusions + " differs from the cluster's")
+		f.wait(sectionExclusions + " differs from the cluster's")
 		if delay.For(ctx, watchEvery) != nil {
 			return nil, context.Cause(ctx)
 		}

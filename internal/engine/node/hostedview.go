@@ -176,6 +176,9 @@ func (v *hostedView) pauseIfChanged() {
 // serve runs the projectors under a lease. It returns why they have stopped.
 func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.Lease) (err error) {
 	h := v.host
+	if err := h.settings.refresh(ctx); err != nil { // the leader may have changed the view's rules a moment ago
+		return err
+	}
 	letters, err := h.backend.Control(ctx, lease.Duty)
 	if err != nil {
 		return err

@@ -100,7 +100,11 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	}
 	next.known, next.stored, next.sum = true, stored, stored.Digest.Sum()
 	if next.sum != was.sum || time.Since(was.hashed) > filesEvery {
-		next.readFiles(s.access.Control)
+		if next.readFiles(s.access.Control); next.digest[sectionExclusions] != stored.Digest[sectionExclusions] {
+			if err := next.usePreparedExclusions(ctx, s.store); err != nil {
+				return err
+			}
+		}
 	}
 	if !s.now.CompareAndSwap(was, &next) { // a newer state stays
 		return nil
@@ -122,6 +126,22 @@ func (s *settingsState) readFiles(a *callers.Control) {
 	if s.mismatch() == nil {
 		s.opened = s.digest
 	}
+}
+
+// sectionExclusions is the section of the digest that has the excluded columns.
+const sectionExclusions = "source.exclude_columns"
+
+// usePreparedExclusions takes the excluded columns that `apply --prepare` has stored. No file may have just these.
+func (s *settingsState) usePreparedExclusions(ctx context.Context, store control.Store) error {
+	p, err := shared.ReadPreparation(ctx, store)
+	if err != nil || p == nil || s.adopting() {
+		return err
+	}
+	cfg := *s.cfg
+	if cfg.Source.ExcludeColumns = p.Excluded; s.useIfStored(&cfg) {
+		s.opened = s.digest
+	}
+	return nil
 }
 
 // useIfStored uses a configuration that was just read, and reports true, if it has the stored digest. It first replaces

@@ -1,0 +1,233 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// A deployment in two steps. `apply --prepare` builds the views of its files, and puts nothing in force. The next apply
+// first prepares its own files in the same way, which usually finds all built. Only then does it begin as any apply does.
+
+// narrowToPreparation makes a target, whose views are parsed, that of `apply --prepare`: it keeps the settings in force,
+// except for tables and exclusions. Its files may wait for any migration, because the apply checks them again.
+func (n *Daemon) narrowToPreparation(ctx context.Context, t *target, file *config.Config) (problems []string, err error) {
+	now, next := n.state.get(), *t.sinks
+	next.Source.ExcludeColumns = n.exclusionsBefore(t.sinks)
+	t.sinks, t.config, t.waiting = &next, now.config, waitingFiles{}
+	if problems, err = n.readTables(ctx, t); len(problems) > 0 || err != nil {
+		return problems, err
+	}
+	usable := slices.Concat(t.tables, now.tables.ofFolds())
+	errs := []error{views.CheckNames(t.defs), checkNewTenants(&next, now.tables, t.tables, n.stores.Registry)}
+	if !capture.SameExclusions(n.cfg, &next) {
+		errs = append(errs, n.checkReopen(n.withExclusions(&next), t.tables, usable))
+	}
+	for _, def := range withPrecedents(now, n.stores.Registry, t.defs...) {
+		list, err := CompileViews(&next, []*views.Definition{def}, usable)
+		if t.compiled = append(t.compiled, list...); err != nil && n.awaits(t) {
+			t.waiting[def.Name] = &follow.Ahead{File: def, Problem: follow.Reason(err, next.Source.Tables)}
+		} else {
+			errs = append(errs, err)
+		}
+	}
+	if len(t.waiting) == 0 {
+		errs = append(errs, callers.CheckClaims(file, t.compiled))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	for _, sink := range sinks.Configured(file) {
+		if n.stores.Sinks.Find(sink) == nil {
+			t.warnings = append(t.warnings, "the new sink "+sink+" is opened by the next apply, which then builds its views")
+		}
+	}
+	t.wanted, err = Describe(ctx, &next, t.tables, now.keepServed(t.compiled), t.waiting.files()...)
+	return callers.RefusedRules(t.compiled), err
+}
+
+// withExclusions returns the configuration in force with the excluded columns of another one.
+func (n *Daemon) withExclusions(other *config.Config) *config.Config {
+	cfg := *n.cfg
+	if applied := n.applied.Load(); applied != nil {
+		cfg = *applied.cfg
+	}
+	cfg.Source.ExcludeColumns = other.Source.ExcludeColumns
+	return &cfg
+}
+
+// planPreparation returns the part of the plan for a target that `apply --prepare` carries out.
+func (n *Daemon) planPreparation(t *target) *plan.Plan {
+	whole, now := plan.New(n.Deployed(), t.wanted, plan.Options{}), n.state.get()
+	p := &plan.Plan{
+		Stage: plan.StagePrepare, Exclusions: whole.Exclusions, Columns: whole.Columns, Warnings: t.warnings, Files: t.hash,
+		Tables:  slices.DeleteFunc(whole.Tables, func(c plan.TableChange) bool { return c.Action == plan.Remove }),
+		Indexes: []plan.IndexChange{}, Views: []plan.ViewChange{}, Restart: []plan.SettingChange{},
+	}
+	isPrepared := func(def *views.Definition) bool {
+		v := now.view(def.Name).wanted
+		return v == nil || v.Source() != def.Source()
+	}
+	for _, c := range whole.Views {
+		if v := compiledOf(t.compiled, c.View); v != nil && isPrepared(v.Declared()) {
+			c.Sinks = slices.DeleteFunc(c.Sinks, func(s plan.SinkChange) bool { return s.Action == plan.Remove })
+			p.Views = append(p.Views, c)
+		}
+	}
+	for _, name := range t.awaited {
+		p.Waiting = append(p.Waiting, plan.Awaited{Name: name, Summary: "captured as soon as it exists"})
+	}
+	for _, def := range slices.DeleteFunc(t.waiting.files(), func(def *views.Definition) bool { return !isPrepared(def) }) {
+		problems := strings.Split(n.reconciler.pauses.shorten(t.waiting[def.Name].Problem), "\n")
+		p.Waiting = append(p.Waiting, plan.Awaited{Name: def.Name, Summary: "prepared as soon as its file fits", Problems: problems})
+	}
+	n.markPrepared(p, t)
+	return p
+}
+
+// markPrepared marks the views of a plan that are built.
+func (n *Daemon) markPrepared(p *plan.Plan, t *target) {
+	now := n.state.get()
+	for i, c := range p.Views {
+		if v, file := now.view(c.View), compiledOf(t.compiled, c.View); v.preparedView() != nil && file != nil && file.Continues(v.prepared.view) {
+			status, _ := n.reconciler.statusOfPrepared(now, v, 0, false) // the apply reports a failure
+			p.Views[i].Prepared = status.State == preparedDone
+		}
+	}
+}
+
+// switchesLater reports whether an apply begins only when its views are prepared. It does not if it must first open the
+// stores again, because new tables and views need its excluded columns.
+func (n *Daemon) switchesLater(t *target, p *plan.Plan) bool {
+	inForce := n.cfg.Source.ExcludeColumns
+	return n.state.get().preparation != nil && len(p.Views) > 0 && len(n.exclusionsBefore(t.sinks)) == len(inForce) &&
+		!slices.ContainsFunc(inForce, func(entry string) bool { return !slices.Contains(t.sinks.Source.ExcludeColumns, entry) })
+}
+
+// beginPreparation stores the preparation for the target of an apply. The caller holds accessMu.
+func (n *Daemon) beginPreparation(ctx context.Context, a *begunApply) error {
+	t := a.target
+	if n.state.get().coming != nil && a.plan.Stage == plan.StagePrepare {
+		return errors.New("an apply is beginning; try again")
+	}
+	p, err := n.preparationOf(t)
+	if err == nil {
+		err = p.Write(ctx, n.stores.Control)
+	}
+	if err != nil {
+		return err
+	}
+	if a.plan.Stage == plan.StageSwitch || capture.SameExclusions(n.cfg, t.sinks) {
+		n.state.update(func(next *state) { next.setPreparation(p, t.defs) })
+		n.reconciler.steps.ForgetResults()
+		return nil
+	}
+	// The next daemon reads the preparation, so no new table is captured before its secrets are excluded.
+	cfg := n.withExclusions(t.sinks)
+	if l := n.options.leader; l != nil {
+		if err := l.Settings.Store(ctx, n.stores.Control, cfg, l.Settings.Target()); err != nil {
+			return err
+		}
+	}
+	n.applied.Store(&accepted{cfg, n.state.get().keepData})
+	n.options.carried.Store(a)
+	return nil
+}
+
+// prepare captures the tables of an apply, and waits until the prepared views that fit them are up to date.
+func (n *Daemon) prepare(ctx context.Context, a *begunApply, progress *applyProgress) error {
+	r, readers := n.reconciler, *a.target
+	r.state.update(func(next *state) { next.applying = true })
+	defer r.steps.Wake()
+	defer r.columns.endApply()
+	defer r.state.update(func(next *state) { next.applying = false })
+	defer progress.update()
+	readers.config = r.state.get().config // its consumers are not in force yet
+	if err := errors.Join(beginWithColumns(r, &readers, func() error { return nil }), r.openTarget(ctx, a.target, progress)); err != nil {
+		return err
+	}
+	checking, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	if err := n.capture.Tables.CheckNow(checking); err != nil {
+		return fmt.Errorf("look for migrations: %w", err)
+	}
+	check, _ := n.capture.Tables.LastCheck()
+	for {
+		n.capture.Reader.RequestPosition(check.Flushed)
+		r.steps.Wake()
+		ready, err := n.isPrepared(a, progress, check.Flushed)
+		if progress.update(); ready || err != nil {
+			return err
+		}
+		if err := delay.For(ctx, progress.every/5); err != nil {
+			return err
+		}
+	}
+}
+
+// isPrepared reports whether the documents that end users read after an apply have what was committed before a position.
+func (n *Daemon) isPrepared(a *begunApply, progress *applyProgress, lsn pglogrepl.LSN) (ready bool, err error) {
+	r, now := n.reconciler, n.state.get()
+	ready = a.plan.Stage == plan.StageSwitch || !progress.isLoading()
+	for _, v := range now.views {
+		if v.prepared != nil {
+			status, failure := r.statusOfPrepared(now, v, lsn, a.options.AllowMissing || a.plan.Stage == plan.StagePrepare)
+			builders, _ := r.builders(v)
+			progress.showPrepared(status, failure, builders)
+			ready, err = ready && status.State != preparedBuilding, errors.Join(err, failure)
+		} else if a.plan.Stage == plan.StageSwitch && n.options.access.RulesOf(v.name) != nil {
+			ready = ready && !slices.ContainsFunc(v.projectors, func(p *runner) bool {
+				s := p.Status()
+				return s.State == projectors.StateRunning && (s.LSN < lsn || !isHeld(p.duty))
+			})
+		}
+	}
+	return ready, err
+}
+
+// switchPrepared is the apply that completes a preparation.
+func (n *Daemon) switchPrepared(ctx context.Context, a *begunApply, progress *applyProgress) error {
+	if err := n.prepare(ctx, a, progress); err != nil {
+		return fmt.Errorf("nothing was switched: %w", err)
+	}
+	defer n.options.access.BeginSwitch()()
+	if err := n.beginSwitch(ctx, a); err != nil {
+		return err
+	}
+	err := n.reconciler.apply(ctx, a.target, a.options, progress)
+	n.reconciler.accessMu.Lock()
+	defer n.reconciler.accessMu.Unlock()
+	if n.latest == a && !capture.SameExclusions(n.cfg, a.target.sinks) { // the old views have read these columns until now
+		a.request = nil
+		n.options.carried.Store(a)
+	}
+	return err
+}
+
+// beginSwitch begins an apply, unless a later one was accepted.
+func (n *Daemon) beginSwitch(ctx context.Context, a *begunApply) error {
+	defer n.reconciler.steps.Wake()
+	n.reconciler.accessMu.Lock()
+	if n.latest != a {
+		n.reconciler.accessMu.Unlock()
+		<-ctx.Done() // that one ends this job
+		return context.Cause(ctx)
+	}
+	defer n.reconciler.accessMu.Unlock()
+	return n.beginApply(a.request, a)
+}
