@@ -175,7 +175,12 @@ func TestClaimsFromView(t *testing.T) {
 	in.changeCrews(c)
 	in.edit("access:\n", "access:\n  issuers: {app: {issuer: app, audience: api, secret: \"${APP_SECRET}\", claims: {id: jwt.sub}, claims_from: {view: sailor, claims: [role]}}}\n")
 	in.want(t, 0, "absent: view sailor has no document", "access", "explain", "chore", "--claims", `{"id":"nobody"}`, "--issuer", "app", "--expect", "forbidden")
-	in.choresAfter(hireSailor+"; UPDATE sailors SET parts = 0", c, http.StatusServiceUnavailable, noClaims)
+	in.choresAfter(hireSailor+"; UPDATE sailors SET parts = 0", c, http.StatusOK, `"total":1,`) // the field that fails is no claim
+	in.edit("claims: [role, crews, berths]", "claims: [share, role, crews, berths]")
+	in.want(t, 0, "", "apply")
+	in.awaitViewAnswers(c.key, http.StatusServiceUnavailable, noClaims, chorePaths...)
+	in.edit("claims: [share, ", "claims: [")
+	in.want(t, 0, "", "apply")
 	in.choresAfter("UPDATE sailors SET parts = 1", c, http.StatusOK, `"total":1,`)
 	in.want(t, 0, "of view sailor: [9007199254740993]", "access", "explain", "chore", "--key", "c0", "--id", "1", "--expect", "visible")
 	in.want(t, 0, "add them with --issuer app", "access", "explain", "sailor", "--claims", "{}", "--id", sailorID, "--expect", "forbidden")

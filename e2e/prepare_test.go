@@ -121,7 +121,7 @@ func TestPreparedRelease(t *testing.T) {
 	if log := d.Log(); strings.Contains(log, "generation abandoned") {
 		t.Error("a prepared generation was built twice")
 	}
-	in.want(t, 0, "Nothing to do", "apply")
+	in.want(t, 0, "are as configured", "apply")
 	d.stop()
 }
 
@@ -132,7 +132,7 @@ func TestPreparationEnds(t *testing.T) {
 	c := newSailor()
 	in, d := startCrews(t, c)
 	in.choresAfter(hireSailor+";"+addShips+";"+fillShips, c, http.StatusOK, `"total":1,`)
-	const tables = "SELECT count(*) = %d FROM pg_tables WHERE tablename ~ '(chore|hand)_g[0-9]+$'"
+	const tables = "SELECT count(*) = %d FROM pg_tables WHERE tablename ~ '^_(chore|hand)_[0-9]+$'"
 	prepare := func() {
 		in.putShipsAsCrews()
 		in.put("hand", handView)
@@ -194,7 +194,7 @@ func TestPreparationOutlastsRecovery(t *testing.T) {
 	stop()
 	in.want(t, 0, "+ public.sailors.parts", "apply", "--wait")
 	in.awaitViewAnswers(c.key, http.StatusOK, `"ship":9007199254740992`, chorePaths...)
-	in.want(t, 0, "Nothing to do", "apply")
+	in.want(t, 0, "are as configured", "apply")
 	d.stop()
 	if files := filesWith(t, in.dir, secret); len(files) > 0 {
 		t.Errorf("an excluded value is in %v", files)

@@ -87,6 +87,8 @@ type BuildProgress struct {
 	Total int64 `json:"total"` // about how many there are
 	// HeldBack is the reason why writing is slowed down in favour of live generations, or "".
 	HeldBack string `json:"held_back,omitempty"`
+	// Waiting is set in StepWaiting, except while a table of the generation is loaded or compared.
+	Waiting *Waiting `json:"-"`
 }
 
 // Status returns the runner's state now. It does no I/O.
@@ -95,7 +97,7 @@ func (r *Runner) Status() Status {
 	trusted, served := r.trusted(), r.generations.served.Load()
 	s := Status{
 		Projector: p.cfg.Name, View: r.generations.wanted.Load().View.Name(), Sink: p.cfg.Sink, Generation: int(p.status.live.Load()),
-		Offset: trusted.Position.Offset, LSN: trusted.Position.LSN, Parked: p.letters.Count(p.cfg.Name), Build: p.status.change.progress(),
+		Offset: trusted.Position.Offset, LSN: trusted.Position.LSN, Parked: p.letters.Count(p.cfg.Name), Build: r.generations.buildProgress(),
 		Generations: r.generations.generationStatuses(),
 	}
 	s.Pending, s.Refused = r.generations.pending(), r.generations.refused.Load()

@@ -15,14 +15,13 @@ type Waiting struct {
 	Refusal error         // the MissingError with which its promotion would end now, or nil
 }
 
-// Waiting returns the generation that waits for its switch. It returns nil if there is none, and while one of its tables
-// is loaded or compared.
-func (r *Runner) Waiting() *Waiting {
-	p, w := r.projector, r.generations.waiting.Load()
-	if w == nil || !p.hasRows(w.View) || p.doubted(w.View, p.mirror.Position()) != nil {
-		return nil
+// buildProgress returns Status.Build.
+func (gs *generationSet) buildProgress() *BuildProgress {
+	build, w := gs.status.change.progress(), gs.waiting.Load()
+	if build != nil && w != nil && gs.hasRows(w.View) && gs.doubted(w.View, gs.mirror.Position()) == nil {
+		build.Waiting = w
 	}
-	return w
+	return build
 }
 
 // isOpen reports whether the switch of the requested generation is open. If it is not, one of the channels is closed

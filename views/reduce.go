@@ -6,14 +6,10 @@ import (
 )
 
 // Reduced returns the view with only the top-level fields of some paths, and those that they are computed from. It has
-// the same documents and no sink. So a change of the view that does not change the result cannot change these values.
-// It returns v itself if no field can be left out.
+// documents with the same ids, and no sink. So a migration or an edit that leaves it as it is cannot change these values.
+// It returns v itself if the fields cannot be compiled without the others.
 func (v *View) Reduced(paths []string) *View {
-	def := v.def.reduced(paths)
-	if len(def.fields) == len(v.def.fields) && len(def.union) == 0 {
-		return v
-	}
-	list, err := Compile([]*Definition{def}, v.Schemas()) // these have the names of the definition
+	list, err := Compile([]*Definition{v.def.reduced(paths)}, v.Schemas()) // these have the names of the definition
 	if err != nil {
 		return v
 	}

@@ -25,7 +25,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	defer r.columns.endApply()
 	defer r.state.update(func(next *state) {
 		next.applying = false
-		next.endComing(t)
+		t.endComing(next)
 		for _, v := range next.views {
 			next.changeView(v.name, func(v *deployedView) { v.allowMissing = false })
 		}
@@ -67,7 +67,7 @@ func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyP
 }
 
 // endComing records that a target is set, or never will be. It may only be called within stateStore.update.
-func (s *state) endComing(t *target) {
+func (t *target) endComing(s *state) {
 	if s.coming == t {
 		s.coming = nil
 	}
@@ -107,9 +107,9 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 		next.tables.names, next.tables.configured, next.keepData = follow.Union(t.names, t.awaited), t.sinks.Source.Tables, o.KeepData
 		next.tables.current, next.tables.awaited = nil, t.awaited
 		next.tables.applies++
-		next.setPreparation(nil, nil)
+		setPreparation(next, nil, nil)
 		next.group = t.group
-		next.endComing(t)
+		t.endComing(next)
 		next.setUnfit(fresh)
 		for name, file := range t.waiting {
 			next.changeView(name, func(v *deployedView) {

@@ -228,7 +228,7 @@ func (a *applyProgress) filling() (bool, error) {
 	var errs []error
 	failures := a.steps.Failures()
 	now := a.state.get()
-	groupWaits, refusal := now.groupObstacle()
+	groupWaits, refusal := now.group.obstacle(now)
 	errs = append(errs, refusal)
 	for _, p := range now.projectors() {
 		if _, inGroup := now.group[p.view().Name()]; inGroup && groupWaits {
@@ -237,7 +237,7 @@ func (a *applyProgress) filling() (bool, error) {
 			return true, nil
 		}
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }
-		state := p.ownStatus().State
+		state := ownStatus(p).State
 		if isHeld(p.duty) && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {
 			return true, nil
 		}

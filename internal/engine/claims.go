@@ -89,7 +89,7 @@ func claimsOf(p *runner, reasons []string) (viewclaims.Source, error) {
 	switch {
 	case len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now):
 	case keepsLastClaims(now, p.access, source.View.Name()) && wasIntactRecently(p):
-		source.Stored = p.readLast
+		source.Stored = func(ctx context.Context, id string) ([]byte, error) { return readLast(ctx, p, id) }
 	default:
 		return viewclaims.Source{}, fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
 	}
@@ -124,7 +124,7 @@ func claimsBound(p *runner) time.Duration {
 }
 
 // readLast is viewclaims.Source.Stored.
-func (p *runner) readLast(ctx context.Context, id string) ([]byte, error) {
+func readLast(ctx context.Context, p *runner, id string) ([]byte, error) {
 	_, parked, err := p.owner.stores.Letters.Parked(ctx, p.Name(), id)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/confirm"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/row"
 )
 
 // newConfirmer creates the part that confirms tokens. The API runs it.
@@ -40,28 +41,28 @@ func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
 	}
 	found.Leaving = v.isUntried(p.owner.cfg, now.tables) || v.leaves(found.View)
 	if v.ahead != nil && *p.owner.cfg.Views.AutoRebuild {
-		found.Watched, found.Missing = now.tablesOfWaitingFiles()
+		found.Watched, found.Missing = now.waiting().tablesAmong(now.tables.captured())
 	}
 	return found, true
 }
 
-// tablesOfWaitingFiles returns the captured tables that waiting files read, and the names of those that a migration may
+// tablesAmong returns those of the captured tables that the files read, and the names of those that a migration may
 // still create.
-func (s *state) tablesOfWaitingFiles() (captured []uint32, missing []string) {
+func (w waitingFiles) tablesAmong(tables []*row.Schema) (captured []uint32, missing []string) {
 	var used []string
-	for _, ahead := range s.waiting() {
+	for _, ahead := range w {
 		used = append(used, ahead.File.Uses()...)
 	}
 	matches, err := cdc.Captures(used)
 	if err != nil {
 		return nil, nil // the files do not compile with any tables
 	}
-	for _, t := range s.tables.captured() {
+	for _, t := range tables {
 		if matches(t) {
 			captured = append(captured, t.OID)
 		}
 	}
-	for _, name := range follow.Unmatched(used, s.tables.captured()) {
+	for _, name := range follow.Unmatched(used, tables) {
 		missing = append(missing, name[strings.LastIndexByte(name, '.')+1:])
 	}
 	return captured, missing

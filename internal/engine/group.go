@@ -45,7 +45,7 @@ func (g group) holds(def *views.View) bool {
 }
 
 // mayPromote is projectors.Config.Switch. A standby waits until an apply has adopted it.
-func (p *runner) mayPromote(def *views.View) (open bool, changed <-chan struct{}) {
+func mayPromote(p *runner, def *views.View) (open bool, changed <-chan struct{}) {
 	now, changed := p.state.watch()
 	v := now.view(def.Name())
 	dismissed := p.held.Load() == def && (v.wanted == nil || !v.wanted.Same(def)) // its step is about to be canceled
@@ -57,28 +57,28 @@ func (p *runner) mayPromote(def *views.View) (open bool, changed <-chan struct{}
 	return true, changed
 }
 
-// isGroupBuilt reports whether there is a group, and nothing is left to build for it.
-func (s *state) isGroupBuilt() bool {
-	for name := range s.group {
+// isBuilt reports whether there is a group, and nothing is left to build for it.
+func (g group) isBuilt(s *state) bool {
+	for name := range g {
 		v := s.view(name)
 		isUnbuilt := func(p *runner) bool {
-			w := p.Waiting()
+			w := waitingOf(p)
 			return v.wants(p) && (w == nil || w.Refusal != nil || !w.View.Same(v.wanted)) && (v.needsBuild(p) || p.filling())
 		}
-		if v.wanted == nil || !s.group.holds(v.wanted) || len(v.missingSinks()) > 0 || slices.ContainsFunc(v.projectors, isUnbuilt) {
+		if v.wanted == nil || !g.holds(v.wanted) || len(v.missingSinks()) > 0 || slices.ContainsFunc(v.projectors, isUnbuilt) {
 			return false
 		}
 	}
-	return len(s.group) > 0
+	return len(g) > 0
 }
 
-// groupObstacle reports whether the group waits for a migration or a person, and returns a refused promotion.
-func (s *state) groupObstacle() (found bool, refusal error) {
-	for name := range s.group {
+// obstacle reports whether the group waits for a migration or a person, and returns a refused promotion.
+func (g group) obstacle(s *state) (found bool, refusal error) {
+	for name := range g {
 		v := s.view(name)
 		found = found || v.ahead != nil || v.wanted == nil || v.switching == nil && v.unfinished()
 		for _, p := range v.projectors {
-			if w := p.Waiting(); w != nil && w.Refusal != nil && s.group.holds(w.View) {
+			if w := waitingOf(p); w != nil && w.Refusal != nil && g.holds(w.View) {
 				return true, w.Refusal
 			}
 		}
@@ -88,7 +88,7 @@ func (s *state) groupObstacle() (found bool, refusal error) {
 
 // switchGroup opens the switches of the group. Reads of end users that meet it half switched wait for the step's end.
 func switchGroup(r *reconciler, now *state) []schedule.Step {
-	if !now.isGroupBuilt() {
+	if !now.group.isBuilt(now) {
 		return nil
 	}
 	return []schedule.Step{{Name: "switch group", Run: func(ctx context.Context) error {
@@ -108,7 +108,7 @@ func (r *reconciler) openGroup(ctx context.Context) ([]string, error) {
 	r.accessMu.Lock()
 	defer r.accessMu.Unlock()
 	now := r.state.get()
-	if !now.isGroupBuilt() {
+	if !now.group.isBuilt(now) {
 		return nil, nil
 	}
 	members := now.group.names()

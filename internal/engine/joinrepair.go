@@ -95,7 +95,7 @@ func (j *joinRepair) due(p *runner) string {
 	if record == nil || !j.usesReplacedColumn(p.view()) {
 		return ""
 	}
-	for _, g := range p.ownStatus().Generations {
+	for _, g := range ownStatus(p).Generations {
 		name := fmt.Sprintf("%s/%d", p.Name(), g.Number)
 		if g.Live && g.Created.Before(record.Since) && !slices.Contains(record.Done, name) {
 			return name

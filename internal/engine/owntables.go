@@ -10,10 +10,11 @@ import (
 )
 
 // ownTables implements kind.OwnTables.
-type ownTables struct{ *reconciler }
+type ownTables struct{ reconciler *reconciler }
 
-func (r ownTables) Capture(ctx context.Context, name string) error {
-	return r.change(ctx, func(ctx context.Context) error {
+func (o ownTables) Capture(ctx context.Context, name string) error {
+	r := o.reconciler
+	return o.change(ctx, func(ctx context.Context) error {
 		if _, err := r.tables.Add(ctx, []string{name}); err != nil {
 			return err
 		}
@@ -25,12 +26,13 @@ func (r ownTables) Capture(ctx context.Context, name string) error {
 	})
 }
 
-func (r ownTables) Release(ctx context.Context, name string) error {
+func (o ownTables) Release(ctx context.Context, name string) error {
 	matches, err := cdc.Captures([]string{name})
 	if err != nil {
 		return err
 	}
-	return r.change(ctx, func(ctx context.Context) error {
+	r := o.reconciler
+	return o.change(ctx, func(ctx context.Context) error {
 		err := r.tables.Remove(ctx, []string{name})
 		if _, published := errors.AsType[*cdc.PublicationError](err); err != nil && !published { // DROP TABLE unpublishes it later
 			return err
@@ -46,9 +48,9 @@ func (r ownTables) Release(ctx context.Context, name string) error {
 	})
 }
 
-func (r ownTables) change(ctx context.Context, run func(context.Context) error) error {
+func (o ownTables) change(ctx context.Context, run func(context.Context) error) error {
 	select {
-	case err := <-r.steps.Submit(schedule.Request{Step: schedule.Step{Name: "change own tables", Locks: []string{lockTables}, Run: run}}):
+	case err := <-o.reconciler.steps.Submit(schedule.Request{Step: schedule.Step{Name: "change own tables", Locks: []string{lockTables}, Run: run}}):
 		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)

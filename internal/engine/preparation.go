@@ -14,7 +14,7 @@ import (
 
 // setPreparation replaces the preparation, or ends it if p is nil. defs are its views. It may only be called within
 // stateStore.update.
-func (s *state) setPreparation(p *shared.Preparation, defs []*views.Definition) {
+func setPreparation(s *state, p *shared.Preparation, defs []*views.Definition) {
 	was := *s
 	s.preparation, s.tables.prepared = p, nil
 	for _, v := range s.views {
@@ -55,12 +55,12 @@ func (d *Deployment) restorePreparation(ctx context.Context) error {
 		d.log.Warn("preparation not continued; the next apply builds its views", "error", err)
 		return nil
 	}
-	d.state.update(func(next *state) { next.setPreparation(p, defs) })
+	d.state.update(func(next *state) { setPreparation(next, p, defs) })
 	return nil
 }
 
-// preparationOf returns the preparation for a target.
-func (n *Daemon) preparationOf(t *target) (_ *shared.Preparation, err error) {
+// preparation returns what is stored while the target is prepared.
+func (t *target) preparation(n *Daemon) (_ *shared.Preparation, err error) {
 	now := n.state.get()
 	p := &shared.Preparation{Since: time.Now().UTC(), Excluded: n.exclusionsBefore(t.sinks), Embedders: t.embedders}
 	if now.preparation != nil {

@@ -26,7 +26,7 @@ import (
 
 // narrowToPreparation makes a target, whose views are parsed, that of `apply --prepare`: it keeps the settings in force,
 // except for tables and exclusions. Its files may wait for any migration, because the apply checks them again.
-func (n *Daemon) narrowToPreparation(ctx context.Context, t *target, file *config.Config) (problems []string, err error) {
+func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *config.Config) (problems []string, err error) {
 	now, next := n.state.get(), *t.sinks
 	next.Source.ExcludeColumns = n.exclusionsBefore(t.sinks)
 	t.sinks, t.config, t.waiting = &next, now.config, waitingFiles{}
@@ -96,12 +96,12 @@ func (n *Daemon) planPreparation(t *target) *plan.Plan {
 		problems := strings.Split(n.reconciler.pauses.shorten(t.waiting[def.Name].Problem), "\n")
 		p.Waiting = append(p.Waiting, plan.Awaited{Name: def.Name, Summary: "prepared as soon as its file fits", Problems: problems})
 	}
-	n.markPrepared(p, t)
+	t.markPrepared(n, p)
 	return p
 }
 
 // markPrepared marks the views of a plan that are built.
-func (n *Daemon) markPrepared(p *plan.Plan, t *target) {
+func (t *target) markPrepared(n *Daemon, p *plan.Plan) {
 	now := n.state.get()
 	for i, c := range p.Views {
 		if v, file := now.view(c.View), compiledOf(t.compiled, c.View); v.preparedView() != nil && file != nil && file.Continues(v.prepared.view) {
@@ -120,12 +120,12 @@ func (n *Daemon) switchesLater(t *target, p *plan.Plan) bool {
 }
 
 // beginPreparation stores the preparation for the target of an apply. The caller holds accessMu.
-func (n *Daemon) beginPreparation(ctx context.Context, a *begunApply) error {
+func (a *begunApply) beginPreparation(ctx context.Context, n *Daemon) error {
 	t := a.target
 	if n.state.get().coming != nil && a.plan.Stage == plan.StagePrepare {
 		return errors.New("an apply is beginning; try again")
 	}
-	p, err := n.preparationOf(t)
+	p, err := t.preparation(n)
 	if err == nil {
 		err = p.Write(ctx, n.stores.Control)
 	}
@@ -133,7 +133,7 @@ func (n *Daemon) beginPreparation(ctx context.Context, a *begunApply) error {
 		return err
 	}
 	if a.plan.Stage == plan.StageSwitch || capture.SameExclusions(n.cfg, t.sinks) {
-		n.state.update(func(next *state) { next.setPreparation(p, t.defs) })
+		n.state.update(func(next *state) { setPreparation(next, p, t.defs) })
 		n.reconciler.steps.ForgetResults()
 		return nil
 	}
@@ -150,7 +150,7 @@ func (n *Daemon) beginPreparation(ctx context.Context, a *begunApply) error {
 }
 
 // prepare captures the tables of an apply, and waits until the prepared views that fit them are up to date.
-func (n *Daemon) prepare(ctx context.Context, a *begunApply, progress *applyProgress) error {
+func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProgress) error {
 	r, readers := n.reconciler, *a.target
 	r.state.update(func(next *state) { next.applying = true })
 	defer r.steps.Wake()
@@ -170,7 +170,7 @@ func (n *Daemon) prepare(ctx context.Context, a *begunApply, progress *applyProg
 	for {
 		n.capture.Reader.RequestPosition(check.Flushed)
 		r.steps.Wake()
-		ready, err := n.isPrepared(a, progress, check.Flushed)
+		ready, err := a.isPrepared(n, progress, check.Flushed)
 		if progress.update(); ready || err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (n *Daemon) prepare(ctx context.Context, a *begunApply, progress *applyProg
 }
 
 // isPrepared reports whether the documents that end users read after an apply have what was committed before a position.
-func (n *Daemon) isPrepared(a *begunApply, progress *applyProgress, lsn pglogrepl.LSN) (ready bool, err error) {
+func (a *begunApply) isPrepared(n *Daemon, progress *applyProgress, lsn pglogrepl.LSN) (ready bool, err error) {
 	r, now := n.reconciler, n.state.get()
 	ready = a.plan.Stage == plan.StageSwitch || !progress.isLoading()
 	for _, v := range now.views {
@@ -201,12 +201,12 @@ func (n *Daemon) isPrepared(a *begunApply, progress *applyProgress, lsn pglogrep
 }
 
 // switchPrepared is the apply that completes a preparation.
-func (n *Daemon) switchPrepared(ctx context.Context, a *begunApply, progress *applyProgress) error {
-	if err := n.prepare(ctx, a, progress); err != nil {
+func (a *begunApply) switchPrepared(ctx context.Context, n *Daemon, progress *applyProgress) error {
+	if err := a.prepare(ctx, n, progress); err != nil {
 		return fmt.Errorf("nothing was switched: %w", err)
 	}
 	defer n.options.access.BeginSwitch()()
-	if err := n.beginSwitch(ctx, a); err != nil {
+	if err := a.beginSwitch(ctx, n); err != nil {
 		return err
 	}
 	err := n.reconciler.apply(ctx, a.target, a.options, progress)
@@ -220,7 +220,7 @@ func (n *Daemon) switchPrepared(ctx context.Context, a *begunApply, progress *ap
 }
 
 // beginSwitch begins an apply, unless a later one was accepted.
-func (n *Daemon) beginSwitch(ctx context.Context, a *begunApply) error {
+func (a *begunApply) beginSwitch(ctx context.Context, n *Daemon) error {
 	defer n.reconciler.steps.Wake()
 	n.reconciler.accessMu.Lock()
 	if n.latest != a {
@@ -229,5 +229,5 @@ func (n *Daemon) beginSwitch(ctx context.Context, a *begunApply) error {
 		return context.Cause(ctx)
 	}
 	defer n.reconciler.accessMu.Unlock()
-	return n.beginApply(a.request, a)
+	return a.beginApply(a.request, n)
 }

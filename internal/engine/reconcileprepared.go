@@ -147,7 +147,7 @@ func keepStandbys(r *reconciler, now *state) []schedule.Step {
 	return []schedule.Step{{Name: stepStandbys, Locks: []string{lockProjectors, lockViews}, Run: func(ctx context.Context) error {
 		for _, v := range r.state.get().filter(isDue) {
 			for _, p := range unneeded(v) {
-				r.state.update(func(next *state) { next.removeStandby(p) })
+				r.state.update(func(next *state) { removeStandby(next, p) })
 				p.removed.Store(true)
 				r.stores.Journal.Release(p.Name())
 			}
@@ -186,7 +186,7 @@ func (r *reconciler) addStandbys(ctx context.Context, v deployedView) error {
 }
 
 // removeStandby makes a standby a removed projector, unless it has found the kept documents of an earlier view.
-func (s *state) removeStandby(p *runner) {
+func removeStandby(s *state, p *runner) {
 	s.changeView(p.view().Name(), func(v *deployedView) { v.standbys = without(v.standbys, p) })
 	if !p.hasDocuments() && s.projector(p.Name()) == nil {
 		s.removed = append(slices.Clip(s.removed), plan.Describe(p.view(), p.sink))
@@ -217,7 +217,7 @@ func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.
 	}
 	for _, p := range list {
 		built, err := failures[prepareName(p.Name())], error(nil)
-		switch w := p.Waiting(); {
+		switch w := waitingOf(p); {
 		case w != nil && w.View.Same(v.prepared.view) && w.LSN >= lsn:
 			if !allowMissing {
 				err = w.Refusal

@@ -33,6 +33,7 @@ func (r *reconciler) captureTables(ctx context.Context, t *target) error {
 		return err
 	}
 	r.state.update(func(next *state) { next.tables = next.tables.with(loaded...) })
+	r.pauses.update() // a preparation sets no target, which would do that
 	return r.recorder.record(ctx)
 }
 

@@ -38,9 +38,9 @@ func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
 		switch {
 		case n.options.carriedApply() == a:
 		case a.plan.Stage == plan.StagePrepare:
-			err = n.prepare(ctx, a, progress)
+			err = a.prepare(ctx, n, progress)
 		case a.plan.Stage == plan.StageSwitch && a.request != nil:
-			err = n.switchPrepared(ctx, a, progress)
+			err = a.switchPrepared(ctx, n, progress)
 		default:
 			err = n.reconciler.apply(ctx, a.target, a.options, progress)
 		}

@@ -52,10 +52,10 @@ type buildCount struct{ done, total int64 }
 func (p *runner) view() *views.View { return p.Definition().View }
 
 // hasDocuments reports whether readers can see documents.
-func (p *runner) hasDocuments() bool { return p.ownStatus().Generation != 0 }
+func (p *runner) hasDocuments() bool { return ownStatus(p).Generation != 0 }
 
 // ownStatus is projectors.Runner.Status, or the last one of the node that runs the projector instead of this one.
-func (p *runner) ownStatus() projectors.Status {
+func ownStatus(p *runner) projectors.Status {
 	s := p.Runner.Status()
 	if p.duty == nil || p.opened.Load() {
 		return s
@@ -69,13 +69,21 @@ func (p *runner) ownStatus() projectors.Status {
 	return s
 }
 
+// waitingOf returns the generation of a projector that waits for its switch, or nil.
+func waitingOf(p *runner) *projectors.Waiting {
+	if build := p.Runner.Status().Build; build != nil {
+		return build.Waiting
+	}
+	return nil
+}
+
 // filling reports whether the projector was added and has no documents yet.
 func (p *runner) filling() bool { return p.added && !p.announced.Load() }
 
 // Status is projectors.Runner.Status. It also has the refusal of a projector that is to replace this one, because the
 // API does not list that one before it has documents. It warns if the live generation does not fit the rules.
 func (p *runner) Status() projectors.Status {
-	s := p.ownStatus()
+	s := ownStatus(p)
 	for _, other := range p.state.get().view(s.View).projectors {
 		if s.Refused == nil && other.filling() && slices.Contains(other.replaces, p) {
 			s.Refused = other.Runner.Status().Refused

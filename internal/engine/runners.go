@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
 )
 
 // runners creates the projectors of views, and deletes what removed ones have left.
@@ -123,7 +124,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		InPlace: healing.Of(rs.cfg).ContinuesInPlace, Repair: healing.Of(rs.cfg).RepairsSinks,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
 		Lease:        p.duty,
-		Switch:       p.mayPromote,
+		Switch:       func(v *views.View) (bool, <-chan struct{}) { return mayPromote(p, v) },
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },
 		Replaces: func() (list []*projectors.Runner) {

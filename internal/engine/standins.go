@@ -110,7 +110,7 @@ func (d *Deployment) restoreStandIns(ctx context.Context, defs []*views.Definiti
 		next.group = groupOf(together, defs)
 		for _, r := range all {
 			if r.compiled != nil && next.group.holds(r.compiled) {
-				next.holdBack(r, sinks.Configured(d.cfg).Of(r.served))
+				r.holdBack(next, sinks.Configured(d.cfg).Of(r.served))
 			}
 		}
 		next.keepTables()
@@ -123,7 +123,7 @@ func (d *Deployment) restoreStandIns(ctx context.Context, defs []*views.Definiti
 }
 
 // holdBack makes a file that fits wait for its group. It may only be called within stateStore.update.
-func (s *state) holdBack(r replacement, sinks []string) {
+func (r replacement) holdBack(s *state, sinks []string) {
 	s.changeView(r.file.Name, func(v *deployedView) {
 		v.wanted, v.sinks, v.unfit, v.ahead = r.served, sinks, nil, follow.Together(r.file, s.group.names())
 	})

@@ -31,6 +31,7 @@ func TestStandInGrantsNothingNew(t *testing.T) {
 	}
 	served := parse(before + rule)
 	a.section = claiming("team")
+	a.claimed.Store(new(claimedFields(a.section)))
 	a.SetRules(served, nil)
 	for _, c := range []struct{ file, claim, problem string }{
 		{after + rule, "id", ""},

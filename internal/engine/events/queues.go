@@ -69,7 +69,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
 	settings.Backoff.Min = spec.redelivery.D()
-	reader := c.readerOf(spec)
+	reader := readerOf(c, spec)
 	if reader != nil {
 		settings.Documents, settings.Route = reader.feed(route, sender)
 		cfg.Select = func() func(*event.Event) bool { return settings.Documents.CandidatesWith(consumer.Wants, true) }

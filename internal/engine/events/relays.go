@@ -92,7 +92,7 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
 		Tombstones: spec.To.Tombstones, Recovered: spec.Recovered, KeepsCopy: spec.keepsCopy(sender),
 	}
-	r := &relaying{reader: c.readerOf(spec)}
+	r := &relaying{reader: readerOf(c, spec)}
 	if r.reader != nil {
 		settings.Translator, settings.Route = r.reader.feed(route, sender)
 	}

@@ -54,7 +54,7 @@ type viewReader struct {
 }
 
 // readerOf returns the reader of a consumer's view, or nil if it has none.
-func (c *consumerObjects) readerOf(spec *consumerSpec) *viewReader {
+func readerOf(c *consumerObjects, spec *consumerSpec) *viewReader {
 	if spec.View == "" {
 		return nil
 	}

@@ -3,6 +3,7 @@ package viewgen_test
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -100,8 +101,35 @@ func (f *follower) compare(s *mirror.Snapshot, events []*event.Event, want docum
 			return fmt.Errorf("a document has changed, but no event touches its reads\ndocument %q", id)
 		}
 	}
+	if len(f.results) < len(f.view.Fields()) {
+		if err := f.compareReduced(s, f.view.Fields()[len(f.results)].Name, want); err != nil {
+			return err
+		}
+	}
 	f.results = append(f.results, want)
 	return f.noteReads(s, want)
+}
+
+// compareReduced composes one field without the others, as claims are.
+func (f *follower) compareReduced(s *mirror.Snapshot, field string, want documents) error {
+	reduced := f.view.Reduced([]string{field})
+	if reduced != f.view {
+		f.counts["checked: reduced views"]++
+	}
+	got, err := (&follower{view: reduced, composer: reduced.Composer()}).composeAll(s)
+	if err != nil {
+		return err
+	}
+	only := func(all documents) documents {
+		values := documents{}
+		for id, body := range all {
+			var fields map[string]json.RawMessage
+			err = cmp.Or(err, json.Unmarshal([]byte(body), &fields))
+			values[id] = "=" + string(fields[field])
+		}
+		return values
+	}
+	return cmp.Or(only(got).compare("the field "+field+" of the reduced view", only(want)), err)
 }
 
 // noteReads composes each document by its id, and records its reads, as the history of a document does.

@@ -1,0 +1,76 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/access"
+)
+
+// switching has the API's access to keys, and the context of an end user's request.
+type switching struct {
+	*access.Authority
+	views *servedViews
+	ctx   context.Context
+}
+
+const switchingKey = access.KeyPrefix + "user"
+
+func newSwitching(t *testing.T) *switching {
+	s := &switching{Authority: access.NewAuthority()}
+	s.views = &servedViews{cfg: &Config{Access: s.Authority, MaxWait: time.Hour}}
+	first := s.give("old")
+	s.ctx = context.WithValue(access.NewContext(t.Context(), first), admissionKey{}, admission{switchingKey, s.Changed()})
+	return s
+}
+
+// give makes the key that of a principal with a name.
+func (s *switching) give(name string) *access.Principal {
+	p := &access.Principal{Name: name, Claims: map[string]any{}}
+	s.Replace([]access.Key{{Hashes: []access.Hash{access.HashOf(switchingKey)}, Principal: p}}, nil)
+	return p
+}
+
+func TestReadIsRepeatedWithNewPrincipal(t *testing.T) {
+	s := newSwitching(t)
+	got, err := asOneVersion(s.ctx, s.views, "", func(ctx context.Context) (*string, error) {
+		name := access.FromContext(ctx).Name
+		if name == "old" {
+			s.Together(func() { s.give("new") })
+		}
+		return &name, nil
+	})
+	if err != nil || *got != "new" {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestFailedReadWaitsForSwitch(t *testing.T) {
+	s := newSwitching(t)
+	end, reads := s.BeginSwitch(), 0
+	_, err := asOneVersion(s.ctx, s.views, "30m", func(context.Context) (*string, error) {
+		if reads++; reads > 1 {
+			return new("document"), nil
+		}
+		go end()
+		return nil, claimsUnavailable()
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// A view that is about to appear must not look missing. A missing document need not wait.
+func TestSwitchThatOutlastsTheWait(t *testing.T) {
+	s := newSwitching(t)
+	defer s.BeginSwitch()()
+	for refusal, want := range map[*Problem]int{problem(codeViewNotFound, ""): http.StatusServiceUnavailable, problem(codeNotFound, ""): http.StatusNotFound} {
+		_, err := asOneVersion(s.ctx, s.views, "0s", func(context.Context) (*string, error) { return nil, refusal })
+		if p, ok := errors.AsType[*Problem](err); !ok || p.Status != want {
+			t.Errorf("got %v, want the status %d", err, want)
+		}
+	}
+}

@@ -1,0 +1,270 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/used"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// target is the deployment that a changed configuration describes.
+type target struct {
+	names    []string      // of the captured tables, in the form of cdc.Config.Tables
+	tables   []*row.Schema // that match names; not registered
+	defs     []*views.Definition
+	compiled []*views.View // those of defs that do not wait
+	wanted   *plan.Deployment
+	sinks    *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
+	restart  []plan.SettingChange // changes of files and secrets, which the settings do not show
+	renewed  []string             // settings whose new login needs no restart
+	config   *config.Config       // for state.config
+	objects  []deployedObject
+	files    *shared.NodeFiles // of the node that was asked; nil without a cluster
+	hash     string            // shared.FilesHash; in a cluster, of that node
+
+	awaited  []string // entries of source.tables that wait for a migration
+	waiting  waitingFiles
+	standIns callers.StandIns
+	group    group
+
+	embedders     []string // whose settings change
+	warnings      []string // about keys, rules and sensitive columns
+	claimWarnings []string // about the 503s of a change that is not prepared
+}
+
+// existing removes the tables that the source did not have when the target was read. The state may still have one that
+// was dropped a moment ago.
+func (t *target) existing(tables []*row.Schema) []*row.Schema {
+	found := map[uint32]bool{}
+	for _, s := range t.tables {
+		found[s.OID] = true
+	}
+	return slices.DeleteFunc(tables, func(s *row.Schema) bool { return !found[s.OID] && !folds.Owns(s.OID) })
+}
+
+// target reads the configuration again and returns all of its problems. Settings that cannot change keep the values of
+// the start. away is set instead if the source does not answer.
+func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problems []string, away error) {
+	add := func(err error) {
+		for _, one := range kind.Flatten(err) {
+			problems = append(problems, one.Error())
+		}
+	}
+	cfg, err := config.Reload(n.cfg.File)
+	add(err)
+	if cfg == nil {
+		return nil, problems, nil
+	}
+	if n.options.Derive != nil {
+		n.options.Derive(cfg)
+	}
+	cfg = WithTexts(cfg)
+	now := n.state.get()
+	adopted := adoptSettings(now, cfg)
+	running := n.stores.Sinks.InForce(adopted)
+	merged := *running
+	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
+	merged.HTTP.CORS, merged.Source.ExcludeColumns = cfg.HTTP.CORS, cfg.Source.ExcludeColumns
+	merged.Edition = cfg.Edition // the views of the files may rely on it
+	add(n.options.access.CheckAdded(cfg))
+	var defs []*views.Definition
+	var files *shared.NodeFiles
+	if l := n.options.leader; l == nil {
+		defs, err = ParseViews(&merged)
+	} else if files, err = l.Peers.AskedFiles(ctx, cfg); err != nil {
+		add(err)
+		return nil, problems, nil
+	} else {
+		merged, cfg = *withTarget(&merged, files.Target), withTarget(cfg, files.Target)
+		defs, err = files.Target.Definitions()
+	}
+	parsed := err == nil
+	add(err)
+	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
+	for _, change := range embedderChanges(now.config, adopted) {
+		t.embedders = append(t.embedders, strings.TrimPrefix(change.Name, embedderPrefix))
+	}
+	if files != nil {
+		t.hash = files.Hash
+	} else if t.hash, err = shared.FilesHash(cfg); parsed && len(problems) == 0 {
+		add(err)
+	}
+	var some []string
+	if !o.Prepare {
+		some, err = n.readTables(ctx, t)
+	} else if len(problems) == 0 {
+		some, err = t.narrowToPreparation(ctx, n, cfg)
+	} else {
+		return nil, problems, nil
+	}
+	if away = capture.Away(err); away != nil {
+		return nil, nil, away
+	}
+	add(err)
+	tables, problems := t.tables, append(problems, some...)
+	if len(tables) == 0 || o.Prepare {
+		return t, problems, nil
+	}
+	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
+	sinks.AddSections(&merged, cfg)
+	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now, Views: defs})
+	add(err)
+	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
+	if !capture.SameExclusions(n.cfg, &merged) {
+		add(n.checkReopen(&merged, tables, usable))
+	}
+	compiled, served, err := n.compileFiles(ctx, t, usable)
+	add(err)
+	if parsed && err == nil {
+		add(callers.CheckClaims(cfg, slices.Concat(compiled, served)))
+	}
+	add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
+	problems = slices.Concat(problems, callers.RefusedRules(slices.Concat(compiled, served)), t.setStandIns(now, n.options.access, compiled))
+	add(n.host.past.CheckNames(compiled))
+	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))
+	if len(problems) > 0 {
+		return nil, problems, nil
+	}
+	t.compiled = compiled
+	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled), t.waiting.files()...)
+	if away = capture.Away(err); away != nil {
+		return nil, nil, away
+	}
+	add(err)
+	if wanted != nil {
+		wanted.Respelled = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Respelled(compiled, usable)
+		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), callers.Describe(cfg, defs), callers.DescribeSearches(defs)
+		wanted.Settings, err = kind.Settings(cfg)
+		add(err)
+	}
+	hidden, err := running.HiddenChanges(cfg)
+	add(err)
+	for _, s := range hidden {
+		t.restart = append(t.restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
+	}
+	t.wanted, t.objects, t.restart = wanted, objects, append(t.restart, n.host.rules.ChangedFiles(running)...)
+	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
+	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
+		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))
+	t.claimWarnings = n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim)
+	return t, problems, nil
+}
+
+// awaits is Policy.AwaitsMigrations for an apply. `lanternist dev` shows mistakes at once instead.
+func (n *Daemon) awaits(t *target) bool {
+	return healing.Of(t.sinks).AwaitsMigrations && n.options.slot == nil
+}
+
+// readTables sets the names and the tables of a target, and returns their problems.
+func (n *Daemon) readTables(ctx context.Context, t *target) (problems []string, err error) {
+	var errs [4]error
+	source, follows := capture.SourceConfig(t.sinks), n.state.get().tables.follows
+	if source.Columns, errs[0] = n.source.CheckChange(ctx, t.sinks); capture.Away(errs[0]) != nil {
+		return nil, errs[0]
+	}
+	if follows {
+		source.Tables, _, errs[1] = follow.TablesOf(n.stores.Registry).Read(ctx, source, source.Tables)
+	}
+	if n.awaits(t) && errs[1] == nil {
+		source.Tables, t.awaited, errs[2] = n.source.WithoutAwaited(ctx, source.Tables)
+	}
+	t.names = source.Tables
+	t.tables, problems, errs[3] = capturable(ctx, source)
+	return problems, errors.Join(errs[:]...)
+}
+
+// compileFiles compiles the views of a target, and sets those that wait. served has the views that take their place.
+func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Schema) (compiled, served []*views.View, err error) {
+	compile := func() ([]*views.View, error) {
+		return CompileViews(t.sinks, withPrecedents(n.state.get(), n.stores.Registry, t.waiting.fitting(t.defs)...), tables)
+	}
+	if compiled, err = compile(); err != nil && n.awaits(t) && views.CheckNames(t.defs) == nil {
+		ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+		defer cancel()
+		if err := n.capture.Tables.CheckNow(ctx); err != nil { // it pauses the views of a recent migration
+			n.log.Warn("tables not checked before an apply", "error", err)
+		}
+		t.waiting, served = n.reconciler.compiler.findWaiting(t.sinks, t.defs, tables)
+		if compiled, err = compile(); err == nil {
+			t.setStandIns(n.state.get(), n.options.access, compiled) // for the group; the caller does it again
+			served = append(served, n.reconciler.compiler.addPartners(t)...)
+			compiled = slices.DeleteFunc(compiled, func(v *views.View) bool { return t.waiting[v.Name()] != nil })
+			err = t.checkExclusions(n.cfg, served)
+		}
+	}
+	return compiled, served, err
+}
+
+// capturable checks the tables of a configuration, and whether the daemon may add them to the publication.
+func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, problems []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	report, err := cdc.PreflightTables(ctx, source, source.Tables)
+	if err != nil {
+		return nil, nil, fmt.Errorf("source: %w", err)
+	}
+	for _, p := range report.Problems {
+		if p.Severity == cdc.Warning {
+			continue
+		}
+		text := "source: " + p.What
+		if p.Fix != "" {
+			text += "; fix: " + p.Fix
+		}
+		problems = append(problems, text)
+	}
+	if len(problems) > 0 {
+		return report.Tables, problems, nil
+	}
+	change, err := cdc.PlanPublication(ctx, source, source.Tables, nil)
+	switch {
+	case err != nil:
+		return report.Tables, nil, fmt.Errorf("source: %w", err)
+	case len(change.SQL) > 0 && change.Refused != "":
+		refused := &cdc.PublicationError{Publication: change.Publication, Why: change.Refused, SQL: change.SQL}
+		problems = append(problems, "source: "+refused.Error())
+	}
+	return report.Tables, problems, nil
+}
+
+// Describe returns the deployment that a configuration wants.
+func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, compiled []*views.View, coming ...*views.Definition) (*plan.Deployment, error) {
+	d := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
+	rows, err := cdc.EstimateRows(ctx, capture.SourceConfig(cfg), tables)
+	if err != nil {
+		return nil, err
+	}
+	for i, s := range used.Mark(cfg, tables, compiled, coming...) {
+		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
+		d.Unused = append(d.Unused, used.Unstored(s)...)
+	}
+	for _, v := range compiled {
+		for _, sink := range sinks.Configured(cfg).Of(v) {
+			d.Projectors = append(d.Projectors, plan.Describe(v, sink))
+		}
+	}
+	d.Folds, d.Consumers = events.FoldsOf(compiled), events.WantedConsumers(cfg)
+	if d.Objects, err = describeWanted(cfg); err != nil {
+		return nil, err
+	}
+	d.Settings, err = kind.Settings(cfg)
+	return d, err
+}
