@@ -65,15 +65,15 @@ func (c *compiler) isCompared(path string) bool {
 	return false
 }
 
-// DroppedColumn searches a top-level field for a dropped column, at any depth and in any branch. It returns the
-// column's name as "schema.table.column", or "" if the field shows no dropped column.
-func (v *View) DroppedColumn(name string) string {
+// DroppedColumn searches the field at a path, such as "customer" or "customer.country", for a dropped column, at any
+// depth and in any branch. It returns the column's name as "schema.table.column", or "" if the field shows none.
+func (v *View) DroppedColumn(path string) string {
 	for _, o := range v.objects {
 		for _, f := range o.fields {
-			if o.parent != nil || f.name != name {
-				continue
+			if o.parent != nil {
+				break
 			}
-			if column := o.droppedIn(f); column != "" {
+			if column := o.droppedIn(f, path); column != "" {
 				return column
 			}
 		}
@@ -82,8 +82,11 @@ func (v *View) DroppedColumn(name string) string {
 }
 
 // droppedIn is DroppedColumn for a field of the object. checkDropped refuses such a column in a computed field.
-func (o *object) droppedIn(f *field) (column string) {
-	switch {
+func (o *object) droppedIn(f *field, path string) (column string) {
+	below, isOnPath := strings.CutPrefix(path+".", f.name+".")
+	switch below = strings.TrimSuffix(below, "."); {
+	case !isOnPath:
+		return ""
 	case f.kind == columnField:
 		return o.droppedAt(f.slot)
 	case f.kind != joinField || f.join.hidden:
@@ -92,7 +95,7 @@ func (o *object) droppedIn(f *field) (column string) {
 		return f.join.target.droppedAt(f.join.value)
 	}
 	for _, child := range f.join.target.fields {
-		column = cmp.Or(column, f.join.target.droppedIn(child))
+		column = cmp.Or(column, f.join.target.droppedIn(child, cmp.Or(below, child.name)))
 	}
 	return column
 }

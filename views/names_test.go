@@ -151,6 +151,20 @@ func TestDroppedColumn(t *testing.T) {
 	}
 }
 
+func TestDroppedColumnAtAPath(t *testing.T) {
+	const text = "from: o\nfields: {a: , j: {one: o, on: {id: n}, fields: {n: , a: , c: {column: b}}}}"
+	m := newMigrations(t)
+	m.set(1, "public.o", "id n a b")
+	first := m.must(text, nil)
+	m.set(1, "public.o", "id n - -")
+	v := m.must(text, first)
+	for path, want := range map[string]string{"j": "public.o.a", "j.c": "public.o.b", "a.key": "public.o.a", "j.n": "", "j.b": "", "c": "", "": ""} {
+		if got := v.DroppedColumn(path); got != want {
+			t.Errorf("%q: got %q, want %q", path, got, want)
+		}
+	}
+}
+
 func TestRespellsAfterAWiderType(t *testing.T) {
 	m := newMigrations(t)
 	m.set(1, "public.old", "id name$")

@@ -164,7 +164,7 @@ func (v viewVersions) misfit(rules relay.Rules) string {
 			return problems[0]
 		}
 		for _, path := range paths {
-			if column := droppedColumn(c, path, text); column != "" {
+			if column := droppedColumn(c, c.Fields(), path, text); column != "" {
 				return "the field " + path + " shows the dropped column " + column
 			}
 		}
@@ -174,13 +174,16 @@ func (v viewVersions) misfit(rules relay.Rules) string {
 
 var words = regexp.MustCompile(`\w+`)
 
-// droppedColumn returns the dropped column that a path shows, or "". In a joined object, it counts only if a text names it.
-func droppedColumn(v *views.View, path, text string) string {
-	field, _, _ := strings.Cut(path, ".")
-	column := v.DroppedColumn(field)
-	isObject := slices.ContainsFunc(v.Fields(), func(f views.Field) bool { return f.Name == field && len(f.Children) > 0 })
-	if isObject && !slices.Contains(words.FindAllString(text, -1), column[strings.LastIndex(column, ".")+1:]) {
-		return ""
+// droppedColumn returns the dropped column that a path shows among some fields of a view, or "". Of the members of a
+// joined object at the path, only those count that a text names.
+func droppedColumn(v *views.View, fields []views.Field, path, text string) (column string) {
+	for _, f := range fields {
+		isRead := strings.HasPrefix(path+".", f.Path+".") || strings.HasPrefix(f.Path, path+".") && slices.Contains(words.FindAllString(text, -1), f.Name)
+		if isRead && len(f.Children) > 0 {
+			column = cmp.Or(column, droppedColumn(v, f.Children, path, text))
+		} else if isRead {
+			column = cmp.Or(column, v.DroppedColumn(f.Path))
+		}
 	}
 	return column
 }

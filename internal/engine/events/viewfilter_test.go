@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -54,6 +55,52 @@ postgres: {}
 		why := viewVersions{file: defs[0], stored: strings.Replace(file, c.inFile, c.live, 1)}.misfit(c.rules)
 		if why != "" != c.waits || c.live != "" && why == "the fields are not known" {
 			t.Errorf("%+v with %q for %q: %q, want waiting %t", c.rules, c.live, c.inFile, why, c.waits)
+		}
+	}
+}
+
+// tableHistory is a views.History of one table.
+type tableHistory []*row.Schema
+
+func (h tableHistory) Versions(uint32) []*row.Schema     { return h }
+func (h tableHistory) Latest(uint32) (*row.Schema, bool) { return h[len(h)-1], true }
+
+func TestFilterOfADroppedColumn(t *testing.T) {
+	defs, err := views.Parse("v.yaml", []byte(`view: v
+from: people
+fields:
+  boss: {one: people, on: {id: boss_id}, fields: {id: , age: , country: {column: land}}}
+  staff: {many: people, on: {boss_id: id}, fields: {id: , age: , country: {column: land}}}
+postgres: {}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := row.Schema{OID: 1, Namespace: "public", Name: "people", Key: []int{0}}
+	for _, name := range []string{"id", "boss_id", "age", "land"} {
+		before.Width++
+		before.Columns = append(before.Columns, row.Column{Name: name, Number: before.Width, Type: row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}})
+	}
+	after := before
+	after.Columns = before.Columns[:2]
+	compile := func(def *views.Definition, table *row.Schema) *views.View {
+		compiled, err := views.Compile([]*views.Definition{def}, []*row.Schema{table})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return compiled[0]
+	}
+	v := compile(defs[0].After(views.Precedent{Names: compile(defs[0], &before).Names(tableHistory{&before, &after})}), &after)
+	for when, want := range map[string]string{
+		"data.document.boss.country == 1":                "the field boss.country shows the dropped column public.people.land",
+		"data.document.boss.age == 1":                    "the field boss.age shows the dropped column public.people.age",
+		"data.document.staff.exists(s, s.country == 1)":  "the field staff shows the dropped column public.people.land",
+		"data.document.staff.exists(s, s.id == 1)":       "",
+		"data.document.boss.id == 1 && data.id != 'age'": "",
+		"data.document.boss != null":                     "",
+	} {
+		if got := (viewVersions{file: defs[0], hash: v.Hash(), served: v}).misfit(relay.Rules{When: when}); got != want {
+			t.Errorf("%s: got %q, want %q", when, got, want)
 		}
 	}
 }
