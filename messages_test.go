@@ -32,9 +32,44 @@ var messageReaders = map[string]string{
 	"any, for a text that a person searches": `deadletter/filter.go internal/process/inspect/list.go`,
 
 	// Add none to these.
-	"ours, where releases have stored only the text":    `deadletter/strip.go mirror/stale.go`,
-	"ours, where the API promises the first word":       `internal/cli/check/identity.go`,
-	"ours, for the setting that a config.Problem names": `cmd/lanternist/editors.go cmd/lanternist/schemascheck.go config/withoutsecrets.go internal/cli/check/identity.go`,
+	"a stored format, which no error's wording affects":  `mirror/stale.go`,
+	"the stored texts of storedReasons, which are fixed": `deadletter/strip.go`,
+}
+
+// storedReasons has the texts that deadletter/strip.go knows to be free of data, by the file that writes them.
+var storedReasons = map[string][]string{
+	"projectors/worker.go":  {`"compose %s at %s: %w"`},
+	"projectors/vectors.go": {`"the document has no vector: %w"`},
+	"projectors/search/write.go": {
+		`"the document id is empty: Elasticsearch has no such id"`, `"the document id has %d bytes: Elasticsearch takes at most %d"`,
+		`"the document is not on one line"`, `"the document has %d bytes, more than Elasticsearch takes in one request`,
+		`"elasticsearch had no room for the document: %w"`,
+	},
+	"projectors/search/outsize.go":               {`"the document has %d bytes, more than Elasticsearch takes at once`},
+	"projectors/search/bulkreply.go":             {`"elasticsearch refused the document: %w"`},
+	"projectors/search/errors.go":                {`"answered %d: %s: %s"`},
+	"internal/text/embedding/embedder/client.go": {`"embedder %s: %w"`, `"answered %d"`},
+	"internal/engine/follow/views.go":            {`"stored definition"`},
+	"views/errors.go":                            {`"expression failed"`, `"document too large"`},
+	"views/composer.go":                          {`"view %s, document %s: %w"`, `"%w: its rows have more than %d bytes"`},
+	"views/cel_program.go":                       {`"%w: %s: %s: %w"`, `key + " of "`},
+	"views/compile_fields.go":                    {`"field " +`},
+	"views/compile_merge.go":                     {`"merge of " +`},
+}
+
+// TestStoredReasonsAreWritten keeps a rewording from shortening the reasons that dead letters keep after an erasure.
+func TestStoredReasonsAreWritten(t *testing.T) {
+	for file, reasons := range storedReasons {
+		code, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, reason := range reasons {
+			if !strings.Contains(string(code), reason) {
+				t.Errorf("%s no longer writes %s; add the new form to dataFree in deadletter/strip.go, and correct storedReasons", file, reason)
+			}
+		}
+	}
 }
 
 var (

@@ -78,14 +78,14 @@ func (p *parser) validateCluster(all *Config) {
 		p.add(p.line("archive.url"), "archive.url is a folder, which the other nodes of the cluster cannot read; use s3://, gs:// or azblob://")
 	}
 	if !nodePattern.MatchString(c.Node) {
-		p.add(p.line("cluster.node"), "cluster.node is %q: %s", c.Node, nodeForm)
+		p.addAt("cluster.node", "cluster.node is %q: %s", c.Node, nodeForm)
 	}
 	if c.Timeout < clusterTimeoutLeast || c.Timeout > clusterTimeoutMost {
 		p.add(p.line("cluster.timeout"), "cluster.timeout is %v; it must be between 500ms and 5m", c.Timeout)
 	}
 	for _, view := range slices.Sorted(maps.Keys(c.Views)) {
 		if node := c.Views[view]; !nodePattern.MatchString(node) {
-			p.add(p.line("cluster.views."+view), "cluster.views.%s is %q: %s", view, node, nodeForm)
+			p.addAt("cluster.views."+view, "cluster.views.%s is %q: %s", view, node, nodeForm)
 		}
 	}
 	p.validateNodeAddress(all)
@@ -94,17 +94,16 @@ func (p *parser) validateCluster(all *Config) {
 // validateNodeAddress checks that other nodes can use the address. It is stored and shown, so it may have no secret.
 func (p *parser) validateNodeAddress(all *Config) {
 	const example = "http://node-a.internal:8080"
-	line := p.line("cluster.address")
 	u, err := url.Parse(all.Cluster.Address)
 	switch {
 	case all.Cluster.Address == "":
 		p.missing("cluster.address", "the URL at which other nodes reach this one, for example "+example+"; it does not follow from http.listen")
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		p.add(line, "cluster.address must be http:// or https:// and a host, without user or query, for example %s", example)
+		p.addAt("cluster.address", "cluster.address must be http:// or https:// and a host, without user or query, for example %s", example)
 	case net.ParseIP(u.Hostname()).IsUnspecified() || u.Port() == "0":
-		p.add(line, "cluster.address is %q, to which no other node can connect; write this machine's name and port, for example %s", all.Cluster.Address, example)
+		p.addAt("cluster.address", "cluster.address is %q, to which no other node can connect; write this machine's name and port, for example %s", all.Cluster.Address, example)
 	case p.lines["cluster.address"] == 0 && isLoopback(u.Hostname()) && isRemote(all.Journal.URL.Reveal()) && !p.refused["journal.url"]:
-		p.add(p.line("http.listen"), "http.listen is %q, which nodes on other machines cannot reach; listen on another address, such as 0.0.0.0:8080. "+
+		p.addAt("http.listen", "http.listen is %q, which nodes on other machines cannot reach; listen on another address, such as 0.0.0.0:8080. "+
 			"If all nodes run on this machine, set cluster.address: %s", all.HTTP.Listen, all.Cluster.Address)
 	}
 }

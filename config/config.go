@@ -72,8 +72,9 @@ type Config struct {
 	// Texts is set by a running daemon: the files that it has accepted. Load leaves it empty, and no method uses it.
 	Texts configtexts.Set `yaml:"-"`
 
-	lines    map[string]int // of the file: dotted path of a key → its line
-	warnings Problems       // see Overlooked
+	lines    map[string]int     // of the file: dotted path of a key → its line
+	warnings Problems           // see Overlooked
+	settings map[Problem]string // see SettingOf
 
 	redelivery Duration // the edition's default for FirstRedelivery, or 0
 }

@@ -82,7 +82,7 @@ func (p *parser) reportEmptyReference(e emptyReference, effect string) {
 		p.warnings = append(p.warnings, Problem{File: p.file, Line: e.line, Text: text})
 		return
 	}
-	p.add(e.line, "%s", text)
+	p.addFor(e.path, e.line, "%s", text)
 	p.refused[e.path] = true
 }
 

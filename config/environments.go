@@ -93,7 +93,7 @@ func (p *parser) merge(common, own *yaml.Node, path string) {
 		case old.Kind == yaml.MappingNode && value.Kind == yaml.MappingNode:
 			p.merge(old, value, at)
 		case yamlfile.IsNull(value) && !yamlfile.IsNull(old):
-			p.add(key.Line, "%s has no value, but an environment cannot remove a setting; move it from line %d to the environments that need it",
+			p.addFor(at, key.Line, "%s has no value, but an environment cannot remove a setting; move it from line %d to the environments that need it",
 				at, common.Content[i].Line)
 		default:
 			copy(common.Content[i:], pair)
@@ -113,7 +113,7 @@ func expandViews(n *yaml.Node) {
 func (p *parser) checkUnselected(environments []*yaml.Node) {
 	for _, settings := range environments {
 		other := newParser(p.file, func(string) (string, bool) { return "", false })
-		other.needs = needsNothing
+		other.needs, other.settings = needsNothing, p.settings
 		other.decode(settings, &Config{})
 		for _, problem := range other.problems {
 			if !slices.Contains(p.problems, problem) { // an alias repeats the mistakes of its anchor

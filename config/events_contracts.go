@@ -17,6 +17,6 @@ type Contracts struct {
 func (p *parser) validateContracts(c *Contracts) {
 	p.oneOf("events.contracts.compatibility", c.Compatibility, contracts.Modes()...)
 	if c.Strict && c.Dir == "" {
-		p.add(p.line("events.contracts.strict"), "events.contracts.strict: no event type is declared; set events.contracts.dir")
+		p.addAt("events.contracts.strict", "events.contracts.strict: no event type is declared; set events.contracts.dir")
 	}
 }

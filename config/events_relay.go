@@ -159,13 +159,13 @@ func (p *parser) validateRelay(at string, r *Relay) {
 			}
 		}
 	}
-	if line, given := p.lines[at+".timeout"]; given && (r.Timeout <= 0 || r.Timeout > relayTimeoutMax) {
-		p.add(line, "%s.timeout is %s; want more than 0s and at most %s", at, r.Timeout, relayTimeoutMax)
+	if _, given := p.lines[at+".timeout"]; given && (r.Timeout <= 0 || r.Timeout > relayTimeoutMax) {
+		p.addAt(at+".timeout", "%s.timeout is %s; want more than 0s and at most %s", at, r.Timeout, relayTimeoutMax)
 	}
-	if line, given := p.lines[at+".concurrency"]; given && (r.Concurrency < 1 || r.Concurrency > relayConcurrencyMax) {
-		p.add(line, "%s.concurrency is %d; want 1 to %d", at, r.Concurrency, relayConcurrencyMax)
+	if _, given := p.lines[at+".concurrency"]; given && (r.Concurrency < 1 || r.Concurrency > relayConcurrencyMax) {
+		p.addAt(at+".concurrency", "%s.concurrency is %d; want 1 to %d", at, r.Concurrency, relayConcurrencyMax)
 	}
-	if line, given := p.lines[at+".batch"]; given {
+	if line, given := p.lines[at+".batch"]; given && !p.omits(at+".batch") {
 		p.validateBatch(line, at, r)
 	}
 }

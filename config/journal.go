@@ -40,7 +40,7 @@ func (j *Journal) setDefaults() {
 func (p *parser) validateJournal(c *Config) {
 	j := c.Journal
 	if !j.URL.IsZero() && p.lines["journal.dir"] != 0 {
-		p.add(p.line("journal.dir"), "journal.dir and journal.url exclude each other")
+		p.addAt("journal.dir", "journal.dir and journal.url exclude each other")
 	}
 	if p.refused["journal.url"] {
 		return // it is unknown which settings apply
@@ -52,9 +52,9 @@ func (p *parser) validateJournal(c *Config) {
 	if !j.InPostgres() {
 		p.atLeast("journal.replicas", j.Replicas, 1)
 		if url := j.URL.Reveal(); !strings.Contains(url, "://") && strings.Contains(url, "=") {
-			p.add(p.line("journal.url"), "journal.url must be a URL, such as postgres://db.example.com/lanternist; keywords such as host= are not accepted")
+			p.addAt("journal.url", "journal.url must be a URL, such as postgres://db.example.com/lanternist; keywords such as host= are not accepted")
 		} else if j.Schema != "" {
-			p.add(p.line("journal.schema"), "journal.schema applies only to a journal in Postgres; remove it, or set journal.url to postgres://…")
+			p.addAt("journal.schema", "journal.schema applies only to a journal in Postgres; remove it, or set journal.url to postgres://…")
 		}
 		return
 	}
@@ -87,18 +87,18 @@ func (p *parser) validateStreamSize(j Journal) {
 }
 
 func (p *parser) validateJournalSchema(c *Config) {
-	name, line := c.Journal.Schema, p.line("journal.schema")
+	name := c.Journal.Schema
 	includesState := func(table string) bool {
 		schema, _, _ := strings.Cut(table, ".")
 		return tablename.MatchSchema(schema, name)
 	}
 	switch {
 	case len(name) > 63:
-		p.add(line, "journal.schema is %q: a name in Postgres has at most 63 bytes", name)
+		p.addAt("journal.schema", "journal.schema is %q: a name in Postgres has at most 63 bytes", name)
 	case slices.Contains([]string{"public", "information_schema", "lanternist"}, name) || strings.HasPrefix(name, "pg_"):
-		p.add(line, "journal.schema is %q: the journal needs a schema of its own, such as lanternist_state", name)
-	case c.Postgres != nil && c.Postgres.Schema == name:
-		p.add(line, "journal.schema and postgres.schema are both %q: the journal needs a schema of its own, such as lanternist_state", name)
+		p.addAt("journal.schema", "journal.schema is %q: the journal needs a schema of its own, such as lanternist_state", name)
+	case c.Postgres != nil && c.Postgres.Schema == name && !p.omits("postgres.schema"):
+		p.addAt("journal.schema", "journal.schema and postgres.schema are both %q: the journal needs a schema of its own, such as lanternist_state", name)
 	case slices.ContainsFunc(c.Source.Tables, includesState):
 		p.add(p.line("source.tables"), "source.tables includes the schema %s, which holds the journal and cannot be captured; "+
 			"no pattern includes a schema whose name begins with lanternist_", name)

@@ -78,12 +78,12 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	var c *Config
 	root, unselected := p.selectEnvironment(p.document(data))
 	if root != nil {
-		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
+		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines, settings: p.settings}
 		p.decode(root, c)
 		p.applyEdition(root, c)
 		c.SetDefaults()
 		p.reportEmptyReferences(c)
-		p.validateKnown(c)
+		p.validate(c)
 		c.warnings = p.warnings
 	}
 	p.checkUnselected(unselected)
@@ -134,19 +134,37 @@ type parser struct {
 	running  bool            // env is that of a running daemon
 	edition  int             // replaces that of the file, unless it is 0
 	problems Problems
-	warnings Problems // see Config.warnings
+	warnings Problems           // see Config.warnings
+	settings map[Problem]string // see Config.SettingOf
 	empty    []emptyReference
 	needs    needs
 	omitted  []string // settings that were left out because their values are unknown
 }
 
 func newParser(file string, env func(string) (string, bool)) *parser {
-	return &parser{file: file, env: env, lines: map[string]int{}, refused: map[string]bool{}}
+	return &parser{file: file, env: env, lines: map[string]int{}, refused: map[string]bool{}, settings: map[Problem]string{}}
 }
 
 func (p *parser) add(line int, format string, args ...any) {
 	p.problems = append(p.problems, Problem{File: p.file, Line: line, Text: fmt.Sprintf(format, args...)})
 }
+
+// addFor is add for a problem with one setting.
+func (p *parser) addFor(path string, line int, format string, args ...any) {
+	p.add(line, format, args...)
+	p.settings[p.problems[len(p.problems)-1]] = path
+}
+
+// addAt is addFor at the setting's line. It adds nothing if the setting's value is unknown.
+func (p *parser) addAt(path, format string, args ...any) {
+	if !p.omits(path) {
+		p.addFor(path, p.line(path), format, args...)
+	}
+}
+
+// SettingOf returns the dotted path of the setting that a problem of this configuration's Load is about. It is known
+// for unreadable or missing values, and for the settings that name views, contracts and stores. Otherwise it may be "".
+func (c *Config) SettingOf(p Problem) string { return c.settings[p] }
 
 // yaml turns the decoder's error into problems with their lines.
 func (p *parser) yaml(err error) {
@@ -175,6 +193,10 @@ func (p *parser) walk(n *yaml.Node, t reflect.Type, path string) {
 	switch n.Kind {
 	case yaml.ScalarNode:
 		p.resolve(n, t, path)
+		if t == reflect.TypeFor[Views]() && n.ShortTag() != "!!null" { // an error of Decode would have no setting
+			p.addFor(path, n.Line, "views must be %s", viewsForms)
+			*n = nullNode(n.Line)
+		}
 	case yaml.SequenceNode:
 		for i, item := range n.Content {
 			elem := t
@@ -197,7 +219,7 @@ func (p *parser) mapping(n *yaml.Node, t reflect.Type, path string) {
 		key, value := n.Content[i], n.Content[i+1]
 		at := strings.TrimPrefix(path+"."+key.Value, ".")
 		if first, twice := p.lines[at]; twice {
-			p.add(key.Line, "%s is set twice, first in line %d", at, first)
+			p.addFor(at, key.Line, "%s is set twice, first in line %d", at, first)
 			n.Content = slices.Delete(n.Content, i, i+2) // Decode would stop here and hide what else is wrong
 			continue
 		}
@@ -208,7 +230,7 @@ func (p *parser) mapping(n *yaml.Node, t reflect.Type, path string) {
 			ft, ok = t.Elem(), true
 		}
 		if !ok {
-			p.add(key.Line, "unknown setting %q%s", at, didYouMean(key.Value, path, fields))
+			p.addFor(at, key.Line, "unknown setting %q%s", at, didYouMean(key.Value, path, fields))
 			continue
 		}
 		p.walk(value, ft, at)
@@ -256,7 +278,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	problems := len(p.problems)
 	parts, literal := p.partsOf(n.Value, n.Line, path)
 	if literal && t == reflect.TypeFor[Secret]() && holdsSecret(n.Value, path) {
-		p.add(n.Line, "%s holds a secret in clear text; put it into the environment and write ${NAME}, or into a file and write ${file:/path}", path)
+		p.addFor(path, n.Line, "%s holds a secret in clear text; put it into the environment and write ${NAME}, or into a file and write ${file:/path}", path)
 	}
 	text, empty := n.Value, len(p.empty)
 	n.Value = p.expand(parts, n.Line, path)
@@ -269,7 +291,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	}
 	if t == reflect.TypeFor[Secret]() && isURL(path) {
 		if err := connurl.Check(n.Value); err != nil {
-			p.add(n.Line, "%s: %v", path, err)
+			p.addFor(path, n.Line, "%s: %v", path, err)
 			n.Value = ""
 		}
 	}
@@ -302,7 +324,7 @@ func (p *parser) retype(n *yaml.Node, t reflect.Type, path, what string) {
 	}
 	n.Tag, n.Style, n.Value = "", 0, strings.TrimSpace(n.Value)
 	if n.Decode(reflect.New(t).Interface()) != nil {
-		p.add(n.Line, "%s: %s must be %s", path, what, want)
+		p.addFor(path, n.Line, "%s: %s must be %s", path, what, want)
 		n.Value = ""
 	}
 }
@@ -435,8 +457,8 @@ func (p *parser) validateHTTP(h *HTTP, hasAccess bool) {
 	if !isLoopback(host) && h.Token.IsZero() && !hasAccess {
 		p.add(p.line("http.listen"), "http.listen: %q is not loopback, so clients must authenticate; set http.token: ${LANTERNIST_TOKEN}", h.Listen)
 	}
-	if (h.TLSCert == "") != (h.TLSKey == "") {
-		p.add(p.line("http.tls_cert"), "http.tls_cert and http.tls_key must be set together")
+	if (h.TLSCert == "") != (h.TLSKey == "") && !p.omits("http.tls_key") {
+		p.addAt("http.tls_cert", "http.tls_cert and http.tls_key must be set together")
 	}
 }
 
@@ -458,18 +480,18 @@ func (p *parser) missing(path, what string) {
 	if p.refused[path] {
 		return
 	}
-	p.add(p.line(path), "%s is missing: %s", path, what)
+	p.addAt(path, "%s is missing: %s", path, what)
 }
 
 func (p *parser) oneOf(path, value string, allowed ...string) {
 	if !slices.Contains(allowed, value) {
-		p.add(p.line(path), "%s is %q; it must be one of %s", path, value, strings.Join(allowed, ", "))
+		p.addAt(path, "%s is %q; it must be one of %s", path, value, strings.Join(allowed, ", "))
 	}
 }
 
 func (p *parser) atLeast(path string, value, least int) {
 	if value < least {
-		p.add(p.line(path), "%s is %d; it must be at least %d", path, value, least)
+		p.addAt(path, "%s is %d; it must be at least %d", path, value, least)
 	}
 }
 

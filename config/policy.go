@@ -75,7 +75,7 @@ func (p *parser) validatePolicy(path string, c Policy, given func(key string) bo
 	if is("on_fatal") {
 		p.oneOf(path+".on_fatal", c.OnFatal, Stop, Retry)
 	}
-	if is("backoff_first", "backoff_max") && c.BackoffFirst > c.BackoffMax {
+	if is("backoff_first", "backoff_max") && c.BackoffFirst > c.BackoffMax && !p.omits(path+".backoff_first") {
 		p.add(max(p.line(path+".backoff_first"), p.line(path+".backoff_max")), "%s.backoff_first is %v, longer than backoff_max, %v", path, c.BackoffFirst, c.BackoffMax)
 	}
 }

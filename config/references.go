@@ -78,11 +78,11 @@ var ownSecret = regexp.MustCompile(`^(http\.token|privacy\.keys\.key|(access\.is
 func (p *parser) partsOf(text string, line int, path string) (parts []valuePart, literal bool) {
 	parts, _, err := splitValue(text, 0)
 	if err != nil {
-		p.add(line, "%s: %v", path, err)
+		p.addFor(path, line, "%s: %v", path, err)
 		return nil, false
 	}
 	if i := slices.IndexFunc(parts, valuePart.hasLiteralDefault); i >= 0 && ownSecret.MatchString(path) {
-		p.add(line, "%s cannot have a default, because everyone who reads this file would know the secret; write %s, "+
+		p.addFor(path, line, "%s cannot have a default, because everyone who reads this file would know the secret; write %s, "+
 			"and move the setting to the environments that need it", path, parts[i].text)
 	}
 	return p.applyDefaults(parts), !slices.ContainsFunc(parts, valuePart.isReference)
@@ -112,18 +112,18 @@ func (p *parser) referenced(part valuePart, line int, path string) string {
 	name := part.name
 	switch value, set := p.env(name); {
 	case name == "":
-		p.add(line, "%s: ${} names no variable; write ${NAME}, or ${file:/path}", path)
+		p.addFor(path, line, "%s: ${} names no variable; write ${NAME}, or ${file:/path}", path)
 	case set || part.hasDefault:
 		return trimLineBreaks(value)
 	case shellForm.MatchString(name):
-		p.add(line, "%s: ${%s…} is neither a variable of the environment nor a supported form; "+
+		p.addFor(path, line, "%s: ${%s…} is neither a variable of the environment nor a supported form; "+
 			"write ${NAME}, which must be set, ${NAME:-default} or ${file:/path}", path, shellForm.FindString(name))
 	case p.mayBeUnknown(path):
 	case p.running:
-		p.add(line, "%s: the environment has no %s; this is the daemon's environment, as of its start: "+
+		p.addFor(path, line, "%s: the environment has no %s; this is the daemon's environment, as of its start: "+
 			"put the value into a file and write ${file:/path}, or restart the daemon with %s set", path, name, name)
 	default:
-		p.add(line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
+		p.addFor(path, line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
 	}
 	return ""
 }
@@ -136,9 +136,9 @@ func (p *parser) fileValue(file string, line int, path string) string {
 		data, err = p.readReferenced(file, line, path)
 	}
 	if name, _, hasDefault := strings.Cut(file, ":-"); err != nil && hasDefault {
-		p.add(line, "%s: a file cannot have a default; write ${file:%s}, or ${NAME:-${file:%s}}", path, name, name)
+		p.addFor(path, line, "%s: a file cannot have a default; write ${file:%s}, or ${NAME:-${file:%s}}", path, name, name)
 	} else if err != nil && !p.mayBeUnknown(path) {
-		p.add(line, "%s: %v", path, err)
+		p.addFor(path, line, "%s: %v", path, err)
 	}
 	if p.refuseByteOrderMark(data, file, line, path) {
 		return ""
@@ -156,7 +156,7 @@ func (p *parser) refuseByteOrderMark(data []byte, file string, line int, path st
 	text := fmt.Sprintf("%s: %s begins with a byte-order mark, which is part of the value; "+
 		"unless that value is in use, save the file as UTF-8 without a mark", path, file)
 	if isURL(path) {
-		p.add(line, "%s", text)
+		p.addFor(path, line, "%s", text)
 		return true
 	}
 	p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: text})

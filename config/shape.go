@@ -33,7 +33,7 @@ func (p *parser) hasShape(n *yaml.Node, t reflect.Type, path string) bool {
 	if n.Kind == want {
 		return true
 	}
-	p.add(n.Line, "%s is %s; want %s%s", path, shapeNames[n.Kind], shapeNames[want], example)
+	p.addFor(path, n.Line, "%s is %s; want %s%s", path, shapeNames[n.Kind], shapeNames[want], example)
 	p.refused[path] = true
 	*n = nullNode(n.Line)
 	return false

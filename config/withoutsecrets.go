@@ -86,16 +86,8 @@ func (p *parser) replaceUnknown(n *yaml.Node, t reflect.Type, path string) {
 	}
 }
 
-// validateKnown is validate without the problems that name a setting which replaceUnknown has left out.
-func (p *parser) validateKnown(c *Config) {
-	earlier := p.problems
-	p.problems = nil
-	p.validate(c)
-	p.problems = append(earlier, slices.DeleteFunc(p.problems, func(problem Problem) bool {
-		words := strings.Fields(strings.ReplaceAll(problem.Text, ",", " "))
-		return slices.ContainsFunc(p.omitted, func(setting string) bool { return slices.Contains(words, setting) })
-	})...)
-}
+// omits reports whether replaceUnknown has left out a setting, or an item of it.
+func (p *parser) omits(setting string) bool { return slices.Contains(p.omitted, setting) }
 
 // omitsBelow reports whether replaceUnknown has left out a setting of a section.
 func (p *parser) omitsBelow(section string) bool {

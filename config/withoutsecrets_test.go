@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -33,14 +35,14 @@ http: {listen: ?, token: ?, tls_cert: absent.pem, tls_key: ?, cors: [?]}
 access:
   keys: {a: {sha256: [?, ?], scopes: [?], expires: ?}, b: {sha256: [?], claims: {tenant: ?}}}
   issuers: {a: {issuer: ?, audience: ?}, b: {issuer: ?, require: ?, secret: ?}, c: {issuer: c, audience: c, jwks: ?, claims: {id: ?}}}
-projectors: {overrides: {a.search: {max_attempts: ?}}}
+projectors: {overrides: {a.search: {max_attempts: ?}, b.search: {backoff_first: ?, backoff_max: 1ms}}}
 deadletters: {alert: {url: ?, secret: ?}}
 privacy: {keys: {key: ?}}
 events:
   store: {url: ?}
   processes: [p.yaml]
   audit: {index: ?}
-  consumers: {a: {to: ?}, b: {to: {kafka: ?, timeout: ?}}, c: {to: {webhook: ?, secret: ?}}, d: {queue: {lease: ?}}}
+  consumers: {a: {to: ?}, b: {to: {kafka: ?, timeout: ?, batch: ?, concurrency: ?}}, c: {to: {webhook: ?, secret: ?}}, d: {queue: {lease: ?}}}
 processes: {services: {s: {url: ?, headers: {Authorization: ?}}}}
 telemetry: {traces: {service: shop}}
 log: {level: ?}
@@ -75,6 +77,32 @@ func TestLoadWithoutSecretsReportsMistakes(t *testing.T) {
 	} {
 		if _, err := loadWithoutSecrets(t, text, "${LANTERNIST_TEST_UNSET}"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestSettingOf(t *testing.T) {
+	for text, want := range map[string]string{
+		"log: {}":                                            "views",
+		"views: a.yaml\nevents: {consumers: {}}":             "views",
+		"views: [[a]]":                                       "views[0]",
+		"source: {slot: '${UNSET}', create: true}":           "source.slot",
+		"mirror: {dir: a, dir: b}":                           "mirror.dir",
+		"journal: {schema: a}":                               "journal.schema",
+		"journal: {url: 'postgres://h', schema: public}":     "journal.schema",
+		"journal: {url: 'postgres://h?sslmode=${UNSET:-}'}":  "journal.url",
+		"events: {contracts: {dri: a}}":                      "events.contracts.dri",
+		"events: {contracts: {strict: true}}":                "events.contracts.strict",
+		"events: {contracts: {compatibility: a}}":            "events.contracts.compatibility",
+		"environments: {a: {}, b: {events: {processes: p}}}": "events.processes",
+	} {
+		c, err := Parse("l.yaml", []byte(text), func(name string) (string, bool) {
+			return map[string]string{environmentVariable: "a"}[name], name == environmentVariable
+		})
+		problems, _ := errors.AsType[Problems](err)
+		problems = slices.DeleteFunc(problems, func(p Problem) bool { return c.SettingOf(p) != want })
+		if len(problems) != 1 {
+			t.Errorf("%s: %d problems with %s, want 1 of:\n%v", text, len(problems), want, err)
 		}
 	}
 }

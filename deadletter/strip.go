@@ -9,7 +9,8 @@ import (
 
 // dataFree matches the beginning of a reason that has nothing of a document's values: statements of Lanternist and
 // Elasticsearch about fields, types and sizes. Sinks repeat values in many forms, quoted or not, and a handler may say
-// anything, so nothing else is kept.
+// anything, so nothing else is kept. Letters store only the text, so add forms, but change none. A reason in an unknown
+// form is cut; TestStoredReasonsAreWritten notices when one is reworded.
 var dataFree = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`at [0-9./A-F]+: `, // after the id of the document
 	`expression failed: `,

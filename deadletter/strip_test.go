@@ -35,6 +35,27 @@ func TestStrip(t *testing.T) {
 	}
 }
 
+// TestReleasedReasonsAreKept has reasons as release 0.5.0 has stored them.
+func TestReleasedReasonsAreKept(t *testing.T) {
+	for _, reason := range []string{
+		"compose 7 at 0/1A: view t, document 7: expression failed: t.yml:3: where: ",
+		"compose 7 at 0/1A: view t, document 7: expression failed: t.yml:3: where of items: ",
+		"compose 7 at 0/1A: view t, document 7: expression failed: t.yml:3: merge of items.tags: ",
+		"the document has no vector: embedder e: answered 400",
+		"elasticsearch had no room for the document: answered 429: circuit_breaking_exception: ",
+		"the document has 9 bytes, more than Elasticsearch takes at once",
+		"the document has 9 bytes, more than Elasticsearch takes in one request",
+		"the document id has 600 bytes: Elasticsearch takes at most 512",
+		"the document id is empty: Elasticsearch has no such id",
+		"the document is not on one line",
+	} {
+		l := Letter{View: "t", DocumentID: "7", Reason: reason + "Ann"}
+		if got := l.withoutData(); got != reason+"…" {
+			t.Errorf("%s\nleaves %s", l.Reason, got)
+		}
+	}
+}
+
 // TestReasonWithoutData: nothing of a value stays, whether it is quoted or not. The reasons are
 // those of Elasticsearch 8.19.
 func TestReasonWithoutData(t *testing.T) {

@@ -111,7 +111,7 @@ func (c gapCluster) awaitOutage(reason, next string) {
 	devstack.Eventually(c.t, reachWithin, func() error {
 		var s httpapi.Status
 		err := c.get("/v1/status", &s)
-		if o := s.Source.Outage; o == nil || !slices.Contains(o.Reasons, reason) || !strings.Contains(o.Next, next) {
+		if o := s.Source.Outage; o == nil || !slices.Contains(o.Reasons, reason) || !strings.Contains(o.Next, next) || o.Heals != strings.HasPrefix(o.Next, "nothing") {
 			return errors.Join(err, fmt.Errorf("the outage is %+v", o))
 		}
 		return nil

@@ -22,6 +22,7 @@ type Outage struct {
 	Reasons []string  `json:"reasons" doc:"Codes, such as slot-missing or source-unavailable."`
 	What    []string  `json:"what" doc:"The same as sentences."`
 	Next    string    `json:"next" doc:"What ends it. It begins with the word nothing if the daemon needs no person."`
+	Heals   bool      `json:"heals,omitempty" doc:"True if the daemon needs no person to end it."`
 	System  string    `json:"system,omitempty" doc:"The identifier of the system to which source.url has last led."`
 }
 

@@ -250,16 +250,22 @@ func (f *Facts) source() Findings {
 // DropCopiedState is the advice for a state in Postgres that may have been copied with the source.
 const DropCopiedState = "if a dump has brought journal.schema into a staging database, drop that schema there, and run: lanternist remove --copies"
 
-func (f *Facts) otherSource(code Code, was string) Finding {
-	now, copied := f.Source, ""
+// OtherSourceAdvice returns Finding.Next for a source that is another system or database. replace is the command that
+// accepts this source, with its effect.
+func (f *Facts) OtherSourceAdvice(replace string) string {
+	copied := ""
 	if f.Journal.WithControl && !f.Journal.Shared {
 		copied = " (" + DropCopiedState + ")"
 	}
+	return "set source.url to the former source; for a staging copy, start with an empty state, and its own slot and sinks" + copied +
+		"; or, if this source is to replace the other: " + replace
+}
+
+func (f *Facts) otherSource(code Code, was string) Finding {
 	return Finding{Code: code, Gap: true, Anew: true,
 		What: fmt.Sprintf("the source is system %s, database %s (OID %d), but journal and mirror belong to %s: it was replaced, or restored from a dump",
-			now.SystemID, now.Database, now.DatabaseOID, was),
-		Next: "set source.url to the former source; for a staging copy, start with an empty state, and its own slot and sinks" + copied +
-			"; or, if this source is to replace the other: " + AcceptCommand + "   (begins a new journal and loads all tables)"}
+			f.Source.SystemID, f.Source.Database, f.Source.DatabaseOID, was),
+		Next: f.OtherSourceAdvice(AcceptCommand + "   (begins a new journal and loads all tables)")}
 }
 
 // history compares system, database and timeline.

@@ -14,7 +14,7 @@ func (s *stage) hasFailed() bool {
 // stopFollowing stages that the table is not followed any more.
 func (s *stage) stopFollowing(why error) {
 	state := s.edit()
-	state.Complete, state.Failure = false, why.Error()
+	state.Complete, state.Failure = false, storedFailure(why)
 	if state.Key == nil {
 		state.Key = []string{} // so that Tables names it
 	}

@@ -15,9 +15,29 @@ import (
 // errStaleKey means that a row has replaced a stale one, and its event cannot name that.
 var errStaleKey = errors.New("a row has taken the key of one that was removed without an event")
 
+// These marks in a table's stored failure mean that rows have changed without events. They are a stored format: never
+// change them, even if the errors are reworded.
+const (
+	storedUnknownValue = "unchanged value is not in the mirror"
+	storedStaleKey     = "a row has taken the key of one that was removed without an event"
+)
+
+// storedFailure returns the text of an error, with the mark of its kind.
+func storedFailure(why error) string {
+	text := why.Error()
+	switch {
+	case MissedChanges(text): // it has a mark already
+	case errors.Is(why, ErrUnknownValue):
+		return storedUnknownValue + ": " + text
+	case errors.Is(why, errStaleKey):
+		return storedStaleKey + ": " + text
+	}
+	return text
+}
+
 // MissedChanges reports whether a reason that Forsaken returns shows that rows have changed without events.
 func MissedChanges(why string) bool {
-	return strings.Contains(why, ErrUnknownValue.Error()) || strings.Contains(why, errStaleKey.Error())
+	return strings.Contains(why, storedUnknownValue) || strings.Contains(why, storedStaleKey)
 }
 
 // setBefore makes a stored row the Before of an event.

@@ -15,8 +15,8 @@ type editorsCmd struct {
 	configFlag
 }
 
-// filesProblem matches a problem with the settings that name the files of views and processes.
-var filesProblem = regexp.MustCompile(`^(views|events\.processes)\b`)
+// filesSetting matches the settings of views and processes, but no unknown key among them.
+var filesSetting = regexp.MustCompile(`^(views(\.(files|auto_rebuild|editable))?|events\.processes)($|\[)`)
 
 // Run writes the JSON Schemas, and names them in the project's files. Of the configuration, only the names of these
 // files must be valid.
@@ -26,7 +26,7 @@ func (c *editorsCmd) Run(a *app) error {
 		return badInput(err)
 	}
 	problems, _ := errors.AsType[config.Problems](err)
-	if problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return !filesProblem.MatchString(p.Text) }); len(problems) > 0 {
+	if problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return !filesSetting.MatchString(cfg.SettingOf(p)) }); len(problems) > 0 {
 		return badInput(problems)
 	}
 	viewFiles, viewsErr := cfg.ViewFiles()

@@ -107,7 +107,7 @@ func (c *schemasCheckCmd) contracts() (contracts.Config, error) {
 	if cfg != nil && errors.As(err, &problems) {
 		err = nil
 		for _, p := range problems {
-			if strings.Contains(p.Text, "events.contracts") {
+			if strings.HasPrefix(cfg.SettingOf(p), "events.contracts") {
 				err = errors.Join(err, p)
 			}
 		}

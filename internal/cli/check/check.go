@@ -36,7 +36,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		some, notes, source.report = checkSource(ctx, cfg, daemon, events.UsedTables(cfg, defs))
 		report, catalog = source.report, source.report.Tables
 		problems, notes = slices.Concat(problems, some, checkStandbys(ctx, cfg)), append(notes, gapNotes(cfg)...)
-		if namesDeployment(err) {
+		if namesDeployment(cfg, err) {
 			problems = checkIdentity(ctx, cfg, problems)
 			if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
 				problems = append(problems, checkStartOver(ctx, cfg)...)

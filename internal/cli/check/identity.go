@@ -47,14 +47,14 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 	return problems
 }
 
-// deploymentSetting matches a problem with a setting that names the slot, the publication or a store.
-var deploymentSetting = regexp.MustCompile(`^(source\.(slot|publication)|(journal|mirror|control)\.(dir|url|schema))\b`)
+// deploymentSetting matches a setting that names the slot, the publication or a store.
+var deploymentSetting = regexp.MustCompile(`^(source\.(slot|publication)|journal\.(dir|url|schema)|(mirror|control)\.dir)$`)
 
 // namesDeployment reports whether these settings were read, given the error of config.Load. Otherwise their defaults
 // would look like a lost slot or store.
-func namesDeployment(loading error) bool {
+func namesDeployment(cfg *config.Config, loading error) bool {
 	problems, _ := errors.AsType[config.Problems](loading)
-	return !slices.ContainsFunc(problems, func(p config.Problem) bool { return deploymentSetting.MatchString(p.Text) })
+	return !slices.ContainsFunc(problems, func(p config.Problem) bool { return deploymentSetting.MatchString(cfg.SettingOf(p)) })
 }
 
 // withFindings adds problems of the identity. It removes those of the source that have the same cause, because their
@@ -71,6 +71,7 @@ func withFindings(problems []kind.Problem, findings ...kind.Problem) []kind.Prob
 }
 
 // outageProblems returns why a running daemon does not read the source. An outage that needs no person is a warning.
+// Daemons up to 0.5.0 do not report that, so all their outages are errors.
 func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
 	var status httpapi.Status
 	client, err := remote.NewClient(cfg)
@@ -83,7 +84,7 @@ func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Pr
 	}
 	for i, code := range outage.Reasons[:min(len(outage.Reasons), len(outage.What))] {
 		problems = append(problems, kind.Problem{
-			Where: "identity", What: code + ": " + outage.What[i], Fix: outage.Next, Warning: strings.HasPrefix(outage.Next, "nothing"), Code: code,
+			Where: "identity", What: code + ": " + outage.What[i], Fix: outage.Next, Warning: outage.Heals, Code: code,
 		})
 	}
 	return problems

@@ -33,7 +33,16 @@ var ErrResumable = errors.New("the daemon opens its stores again")
 // outageEvery is how often the source is examined during an outage.
 const outageEvery = time.Second
 
-const nextRetry = "nothing: the daemon keeps trying; if this lasts, run: lanternist check"
+// remedy is what ends an outage. The zero value means that nothing is left to wait for.
+type remedy struct {
+	text  string
+	heals bool // the daemon needs no person
+}
+
+// selfHealing returns a remedy that needs no person. The API promises its first word.
+func selfHealing(text string) remedy { return remedy{text: "nothing: " + text, heals: true} }
+
+var nextRetry = selfHealing("the daemon keeps trying; if this lasts, run: lanternist check")
 
 // unusableError has problems of the source that do not end by themselves.
 type unusableError struct{ error }
@@ -55,8 +64,8 @@ func (w *outageWatch) Outage() *httpapi.Outage {
 }
 
 // setOutage publishes why the source is not read. Either findings or failure may be nil. It logs only what is new.
-func (s *Source) setOutage(findings identity.Findings, failure error, next string) {
-	now := &httpapi.Outage{Since: time.Now().UTC(), Next: next}
+func (s *Source) setOutage(findings identity.Findings, failure error, next remedy) {
+	now := &httpapi.Outage{Since: time.Now().UTC(), Next: next.text, Heals: next.heals}
 	if now.Reasons, now.What = describeFindings(findings); failure != nil {
 		now.Reasons, now.What = append(now.Reasons, "source-unavailable"), append(now.What, strings.Join(strings.Fields(failure.Error()), " "))
 	}
@@ -67,8 +76,8 @@ func (s *Source) setOutage(findings identity.Findings, failure error, next strin
 	if was != nil {
 		now.Since = was.Since
 	}
-	if s.outage.Store(now); was == nil || was.Next != next || !slices.Equal(was.Reasons, now.Reasons) {
-		s.log.Warn("source not read; documents are served as they are", "reasons", now.Reasons, "what", now.What, "next", next)
+	if s.outage.Store(now); was == nil || was.Next != now.Next || !slices.Equal(was.Reasons, now.Reasons) {
+		s.log.Warn("source not read; documents are served as they are", "reasons", now.Reasons, "what", now.What, "next", now.Next)
 	}
 }
 
@@ -95,10 +104,10 @@ func (w *outageWatch) awaitSource(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 		case errors.As(err, new(unusableError)):
-			w.source.setOutage(findings, err, "correct these problems; the daemon then continues")
+			w.source.setOutage(findings, err, remedy{text: "correct these problems; the daemon then continues"})
 		case err != nil:
 			w.source.setOutage(findings, err, nextRetry)
-		case next != "":
+		case next != (remedy{}):
 			w.source.setOutage(findings, nil, next)
 		default:
 			return ErrResumable
@@ -110,33 +119,33 @@ func (w *outageWatch) awaitSource(ctx context.Context) error {
 }
 
 // tryToResume accepts a gap if it may, and creates the slot of an accepted one. That can take long, so it is not left
-// to the next start. next is what must happen first, or "" if that start is due.
-func (w *outageWatch) tryToResume(ctx context.Context) (_ identity.Findings, next string, err error) {
+// to the next start. next is what must happen first, or zero if that start is due.
+func (w *outageWatch) tryToResume(ctx context.Context) (_ identity.Findings, next remedy, err error) {
 	s := w.source
 	w.accepting.Lock()
 	e, err := w.examineOutage(ctx)
 	if err == nil && e.pending == nil && e.findings.Stops() {
-		if next, err = w.mayRecover(ctx, e); err == nil && next == "" {
+		if next, err = w.mayRecover(ctx, e); err == nil && next == (remedy{}) {
 			err = w.accept(ctx, &e)
 		}
 	}
 	w.accepting.Unlock()
-	if err != nil || next != "" || e.pending == nil || e.pending.isReady(e.facts) {
+	if err != nil || next != (remedy{}) || e.pending == nil || e.pending.isReady(e.facts) {
 		return e.findings, next, err
 	}
 	if err := s.stillLeads(ctx); err != nil {
-		return e.findings, "", err
+		return e.findings, remedy{}, err
 	}
 	if err := (catalogCheck{s}).recordLosses(ctx, e.losses); err != nil { // the old slot is part of their evidence
-		return e.findings, "", err
+		return e.findings, remedy{}, err
 	}
 	ctx = cdc.WithWaitReport(ctx, func(reason string) {
 		if reason != "" {
-			s.setOutage(e.findings, errors.New(reason), "nothing: a new slot is being created")
+			s.setOutage(e.findings, errors.New(reason), selfHealing("a new slot is being created"))
 		}
 	})
 	_, err = s.renewSlot(ctx, e.config, e.facts, e.pending)
-	return e.findings, "", err
+	return e.findings, remedy{}, err
 }
 
 // examination is the state of the source during an outage.

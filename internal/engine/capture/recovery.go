@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -56,8 +55,7 @@ func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 		case f.Anew && slices.Contains(ofLostChanges, f.Code):
 			f.Anew, f.Next = false, continues
 		case slices.Contains(ofOtherSources, f.Code):
-			otherwise, _, _ := strings.Cut(f.Next, identity.AcceptCommand)
-			f.Anew, f.Next = false, otherwise+continues
+			f.Anew, f.Next = false, facts.OtherSourceAdvice(continues)
 		}
 	}
 	return findings
@@ -86,19 +84,19 @@ func (r recoveries) recent(timeline int32, now time.Time) recoveries {
 	return recoveries{Format: jsonrecord.First, Timeline: timeline, Times: times}
 }
 
-// obstacle returns what must happen before the next recovery, or "".
-func (r recoveries) obstacle(now time.Time) string {
+// obstacle returns what must happen before the next recovery, or the zero remedy.
+func (r recoveries) obstacle(now time.Time) remedy {
 	n := len(r.Times)
 	if n >= maxRecoveries {
-		return fmt.Sprintf("find out why the slot was lost %d times in a day, and then run: %s", n+1, identity.AcceptCommand)
+		return remedy{text: fmt.Sprintf("find out why the slot was lost %d times in a day, and then run: %s", n+1, identity.AcceptCommand)}
 	}
 	if n == 0 {
-		return ""
+		return remedy{}
 	}
 	if due := r.Times[n-1].Add(recoveryPause << (n - 1)); now.Before(due) {
-		return "nothing: the daemon creates a new slot at " + due.UTC().Format(time.RFC3339)
+		return selfHealing("the daemon creates a new slot at " + due.UTC().Format(time.RFC3339))
 	}
-	return ""
+	return remedy{}
 }
 
 func (w *outageWatch) readRecoveries(ctx context.Context, facts *identity.Facts) (r recoveries, err error) {
@@ -115,18 +113,18 @@ func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) 
 	return jsonrecord.Write(ctx, w.source.stores.Control, keyRecoveries, r)
 }
 
-// mayRecover returns "" if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
-func (w *outageWatch) mayRecover(ctx context.Context, e examination) (next string, err error) {
+// mayRecover returns the zero remedy if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
+func (w *outageWatch) mayRecover(ctx context.Context, e examination) (remedy, error) {
 	for _, f := range e.findings {
 		if !f.Heals && (!healing.Of(w.source.cfg).AcceptsGaps || !onlyLostChanges(identity.Findings{f})) {
-			return f.Next, nil
+			return remedy{text: f.Next}, nil
 		}
 	}
 	if e.facts.Record.Slot.Name != e.facts.Slot {
-		return fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand), nil
+		return remedy{text: fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand)}, nil
 	}
 	if next, err := (addressBook{w.source}).suspectCopy(ctx, e.facts); err != nil || next != "" {
-		return next, err
+		return remedy{text: next}, err
 	}
 	r, err := w.readRecoveries(ctx, e.facts)
 	return r.obstacle(time.Now()), err

@@ -33,8 +33,9 @@ func TestLimitOfRecoveries(t *testing.T) {
 		for _, seconds := range c.ago {
 			r.Times = append(r.Times, now.Add(-seconds*time.Second))
 		}
-		if got := r.recent(c.timeline, now).obstacle(now); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		got := r.recent(c.timeline, now).obstacle(now)
+		if !strings.Contains(got.text, c.want) || (got == remedy{}) != (c.want == "") || got.heals != strings.HasSuffix(name, "too early") {
+			t.Errorf("%s: got %+v, want %q", name, got, c.want)
 		}
 	}
 }
