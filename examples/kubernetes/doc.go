@@ -5,6 +5,9 @@
 // after a minute or two, and an earlier apply would succeed without a change. The Job is a new pod with the new files,
 // and `apply --await-files` waits until the daemon has the same. This needs no shell and no access to the API server.
 //
+// The Job of `apply --prepare` needs the new files in the daemon, too, so it is also a post-upgrade hook. A pre-upgrade
+// hook could update the ConfigMap only by making it a hook, which Helm neither rolls back nor uninstalls.
+//
 // No test runs a pod. The tests run processes with the files, arguments and environment of the rendered pods.
 // `make release-test` also installs the packed chart on a real API server.
 package kubernetes

@@ -1,12 +1,14 @@
 package kubernetes
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -120,6 +122,31 @@ func (c *chart) template(flags ...string) string {
 func (c *chart) render(flags ...string) map[string]resource {
 	c.t.Helper()
 	all := map[string]resource{}
+	for _, r := range c.resources(flags...) {
+		all[r.Kind] = r
+	}
+	return all
+}
+
+// hooks returns the hooks of an event, in the order in which Helm runs them.
+func (c *chart) hooks(event string, flags ...string) []resource {
+	c.t.Helper()
+	hooks := slices.DeleteFunc(c.resources(flags...), func(r resource) bool {
+		return !slices.Contains(strings.Split(r.Metadata.Annotations["helm.sh/hook"], ","), event)
+	})
+	weight := func(r resource) int {
+		n, err := strconv.Atoi(cmp.Or(r.Metadata.Annotations["helm.sh/hook-weight"], "0"))
+		must(c.t, err)
+		return n
+	}
+	slices.SortFunc(hooks, func(a, b resource) int {
+		return cmp.Or(weight(a)-weight(b), cmp.Compare(a.Metadata.Name, b.Metadata.Name))
+	})
+	return hooks
+}
+
+func (c *chart) resources(flags ...string) (all []resource) {
+	c.t.Helper()
 	for decoder := yaml.NewDecoder(strings.NewReader(c.template(flags...))); ; {
 		var r resource
 		err := decoder.Decode(&r)
@@ -127,16 +154,19 @@ func (c *chart) render(flags ...string) map[string]resource {
 			return all
 		}
 		must(c.t, err)
-		all[r.Kind] = r
+		all = append(all, r)
 	}
 }
 
 // resource has the fields of all kinds that the tests read.
 type resource struct {
 	Kind     string
-	Metadata struct{ Name string }
-	Data     map[string]string
-	Spec     struct {
+	Metadata struct {
+		Name        string
+		Annotations map[string]string
+	}
+	Data map[string]string
+	Spec struct {
 		Replicas int
 		Template struct {
 			Metadata struct{ Annotations map[string]string }

@@ -31,7 +31,7 @@ func TestSchemas(t *testing.T) {
 	testplan.Subject(t, "commands")
 	python := devstack.Virtualenv(t, "kubernetes-validate", validatorPackages...)
 	chart := newChart(t, allValues...)
-	manifest := chart.template()
+	manifest := chart.template("--set=apply.prepare=true")
 	edited := func(old, replacement string) string { return strings.Replace(manifest, old, replacement, 1) }
 	for _, c := range []struct{ name, text, refusal string }{
 		{"manifest", manifest, ""},

@@ -29,6 +29,9 @@ apply:
   enabled: true
   awaitFiles: 3m   # how long Kubernetes may take to update the files in the pods
   wait: true       # the Job ends when all views are built
+  # Adds a Job that runs `lanternist apply --prepare --wait` after an upgrade, also without `enabled`. Its hook has the
+  # weight -10, and that of the apply 0. Give your migrations a weight between them.
+  prepare: false
 
 # The arguments of a command that needs stopped daemons, such as [source, accept-gap].
 # While this is set, no daemon runs, and each upgrade runs the command on the first volume.
