@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -162,7 +163,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printArchive(a.stdout, s.Journal.Archive)
 	fmt.Fprintf(a.stdout, "mirror   %s, up to %s\n", s.Mirror.Offset, s.Mirror.LSN)
 	printSinks(a.stdout, s.Sinks)
-	printJobs(a.stdout, s.Jobs)
+	printJobs(a.stdout, withoutWaitingBuilds(s))
 	fmt.Fprintln(a.stdout)
 	if err := printCluster(a.stdout, s.Cluster); err != nil {
 		return err
@@ -192,12 +193,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 		for _, warning := range p.Warnings {
 			notes += fmt.Sprintf("\n%s: warning: %s\n", p.Projector, warning)
 		}
-		if b := p.Build; b != nil {
-			notes += fmt.Sprintf("\n%s: %s, %s, %s of %s\n", p.Projector, b.Kind, b.Step, output.Thousands(b.Done), output.Thousands(b.Total))
-			if b.HeldBack != "" {
-				notes += escape.Sprintf("  held back: %s\n", b.HeldBack)
-			}
-		}
+		notes += buildText(p.Projector, p.Build)
 		if p.Error != "" {
 			notes += escape.Sprintf("\n%s: %s\n", p.Projector, p.Error)
 		}
@@ -225,6 +221,21 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	return err
 }
 
+// buildText returns the note about a projector's build. b may be nil.
+func buildText(projector string, b *projectors.BuildProgress) string {
+	switch {
+	case b == nil:
+		return ""
+	case b.Step == projectors.StepWaiting:
+		return fmt.Sprintf("\n%s: the next generation is built, and follows changes until its switch\n", projector)
+	}
+	text := fmt.Sprintf("\n%s: %s, %s, %s of %s\n", projector, b.Kind, b.Step, output.Thousands(b.Done), output.Thousands(b.Total))
+	if b.HeldBack != "" {
+		text += escape.Sprintf("  held back: %s\n", b.HeldBack)
+	}
+	return text
+}
+
 // printSlot prints how much log the source keeps for the slot and which process holds the slot, unless all is normal.
 func printSlot(w io.Writer, s *httpapi.SlotStatus) {
 	if s != nil {
@@ -239,6 +250,17 @@ func printSlot(w io.Writer, s *httpapi.SlotStatus) {
 	if s.Holder != nil {
 		fmt.Fprintf(w, "         held by %s\n", escape.Line(s.Holder.Text))
 	}
+}
+
+// withoutWaitingBuilds returns the jobs, except for builds that are complete and wait for their switch.
+func withoutWaitingBuilds(s *httpapi.Status) []httpapi.Job {
+	jobs := slices.Clone(s.Jobs)
+	for _, p := range s.Projectors {
+		if p.Build != nil && p.Build.Step == projectors.StepWaiting {
+			jobs = slices.DeleteFunc(jobs, func(j httpapi.Job) bool { return j.Kind == "build" && j.Subject == p.Projector })
+		}
+	}
+	return jobs
 }
 
 // printJobs prints the progress of running jobs.

@@ -24,6 +24,7 @@ groups:
           description: |
             Run `lanternist status`. It shows the state of each projector, with the error and the fix.
             - paused: a table has changed. Undo the change, or correct the view and run `lanternist apply`.
+              If the status has a line `prepare`, a deployment is unfinished. Complete its migrations, and run `lanternist apply --wait`.
             - stopped or pending: run the command that the status shows.
             - retrying: bring the sink back.
             - waiting or building: the first load is running. Silence this alert until it ends.

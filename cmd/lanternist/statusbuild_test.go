@@ -1,0 +1,23 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+func TestStatusShowsNoProgressOfAWaitingBuild(t *testing.T) {
+	for step, runs := range map[projectors.Step]bool{projectors.StepFilling: true, projectors.StepWaiting: false} {
+		s := httpapi.Status{Jobs: []httpapi.Job{{Kind: "build", Subject: "orders.postgres", State: httpapi.JobRunning}}}
+		s.Projectors = append(s.Projectors, httpapi.ProjectorStatus{Status: projectors.Status{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}}})
+		var out strings.Builder
+		if err := (&statusCmd{}).print(&app{stdout: &out}, &s); err != nil {
+			t.Fatal(err)
+		}
+		if text := out.String(); strings.Contains(text, "running  build") != runs || strings.Contains(text, "until its switch") == runs {
+			t.Errorf("%s:\n%s", step, text)
+		}
+	}
+}
