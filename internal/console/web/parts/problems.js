@@ -56,8 +56,15 @@ export function problemsOf(status, { data, error }) {
   return [...(status ? statusProblems(status) : []), ...processProblems(data), ...unread];
 }
 
+/** @returns {Problem} the problem of a view whose preparation has failed */
+function preparationProblem({ view, why }) {
+  const hint = "Nothing has changed for readers. Correct the rows, or correct the file and prepare again.";
+  return { tone: "warn", what: `${view} cannot be prepared`, why, hint, at: ["views", view] };
+}
+
 /** @returns {Generator<Problem>} causes before their consequences */
-function* statusProblems({ source, disks, load, sinks, projectors, journal, jobs, recoveries, dead_letters: letters }) {
+function* statusProblems(status) {
+  const { source, disks, load, sinks, projectors, journal, jobs, recoveries, dead_letters: letters } = status;
   const check = cli("check");
   const { outage } = source;
   if (outage)
@@ -75,7 +82,10 @@ function* statusProblems({ source, disks, load, sinks, projectors, journal, jobs
   for (const { sink, circuit } of down) {
     yield { what: `Sink ${sink} takes no writes`, since: circuit.since, why: circuit.error, command: check };
   }
-  for (const p of projectors) {
+  const unprepared = status.preparation?.views.filter((v) => v.state === "failed") ?? [];
+  yield* unprepared.map(preparationProblem);
+  for (let p of projectors) {
+    if (unprepared.some(({ view }) => view === p.view)) p = { ...p, refused: undefined }; // it is the same failure
     const waits = p.state === "retrying" && down.some(({ sink }) => sink === p.sink);
     yield* projectorProblems(p).map((problem, i) => ({ ...problem, at: placeOf(p), secondary: waits && i === 0 }));
   }

@@ -182,18 +182,25 @@ async function write(view, yaml, effects, replace) {
   }
 }
 
-/** Other files may have changes that nobody has applied yet, such as the removal of a queue. */
+/** Other files may have changes that nobody has applied yet, such as the removal of a queue or a preparation. */
 async function acceptsOtherChanges(view) {
   const { plan } = await request("POST", "/v1/apply?dry_run=true");
+  const { preparation } = await request("GET", "/v1/status");
   const others = [
     ...(plan.views ?? [])
       .filter((change) => change.view !== view)
-      .map((change) => `${change.action} view ${change.view}`),
+      .map((change) => `${change.action} view ${change.view}${change.prepared ? " (prepared)" : ""}`),
     ...(plan.tables ?? []).map((change) => `${change.action} table ${change.name}`),
     ...(plan.objects ?? []).map((change) => `${change.name} (${change.summary})`),
     ...(plan.exclusions ?? []).map((change) => `${change.name} (${change.summary})`),
     ...[...(plan.access ?? []), ...(plan.searches ?? [])].map((change) => `${change.action} ${change.name}`),
   ];
-  const effect = `The configuration has further changes: ${others.join(", ")}.`;
-  return !others.length || confirm({ title: "Apply other changes too?", effect, verb: "Apply all", danger: true });
+  const ends = plan.stage === "switch" ? "switches readers to" : "ends";
+  const effect = [
+    preparation && `This ${ends} the prepared deployment, even if its migrations have not run.`,
+    others.length && `The configuration has further changes: ${others.join(", ")}.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+  return !effect || confirm({ title: "Apply other changes too?", effect, verb: "Apply all", danger: true });
 }

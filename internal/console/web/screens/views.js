@@ -6,8 +6,9 @@ import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Badge, Card, Choices, Empty, Facts, Failure, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
+import { Preparation } from "../parts/preparation.js";
 import { Problems, problemsAt } from "../parts/problems.js";
-import { Jobs, lag, State } from "../parts/progress.js";
+import { awaitsSwitch, Jobs, jobsOf, lag, State } from "../parts/progress.js";
 
 const compared = (s) =>
   `${s.sink}: ${number(s.compared)} compared, ${number(s.different)} different, ${number(s.missing)} missing, ${number(s.extra)} extra.`;
@@ -46,6 +47,12 @@ const generationColumns = [
   { title: "Use", cell: (g) => (g.live ? html`<${Badge} tone="good">live<//>` : (g.refusal ?? "for a rollback")) },
 ];
 
+function generationsOf(projector) {
+  const all = projector.generations ?? [];
+  const next = awaitsSwitch(projector) && Math.max(...all.map((g) => g.number));
+  return all.map((g) => (g.number === next ? { ...g, refusal: "waits for its switch" } : g));
+}
+
 async function operate({ verb, route, words, effect, outcome }, view) {
   if (!(await confirm({ title: `${verb} ${view}?`, effect, verb, command: cli(...words, view) }))) return;
   return outcome(await runJob("POST", path`/v1/views/${view}/${route}`));
@@ -59,6 +66,7 @@ export function Views({ views, args: [name = views[0]?.name], status, problems }
       <${Choices} label="Views" names=${views.map((v) => v.name)} current=${name} href=${(n) => link(["views", n])}
         problems=${(n) => problemsAt(problems, "views", n)} />
       <${Problems} of=${problemsAt(problems, "views", name)} />
+      <${Preparation} of=${name && status?.preparation} view=${name} />
       ${view ? html`<${View} view=${view} status=${status} />` : html`<${Empty}>There is no view ${name}.<//>`}
     <//>`;
 }
@@ -89,7 +97,7 @@ function View({ view, view: { name }, status = noStatus }) {
   return html`
     <${Failure} error=${listed.error} />
     <${Outcome} of=${action} />
-    <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
+    <${Jobs} jobs=${jobsOf(status).filter((job) => job.subject.split(".")[0] === name)} />
     <div class="columns two">
       <div class="stack">
         <${Card} title="Documents" aside=${reads && view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
@@ -102,7 +110,7 @@ function View({ view, view: { name }, status = noStatus }) {
         ${projectors.map(
           (p) => html`
           <${Card} title=${p.projector} aside=${state(p)}>
-            <${Table} columns=${generationColumns} rows=${p.generations ?? []} empty="No generation is known." />
+            <${Table} columns=${generationColumns} rows=${generationsOf(p)} empty="No generation is known." />
           <//>`,
         )}
         ${!view.as_of && html`<div class="row">${permitted.map(button)}</div>`}
