@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/meter"
 	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 // Kinds of work that the server observes, but does not start.
@@ -92,7 +93,7 @@ func (w *watch) look(s *Server) {
 	}
 	for _, p := range s.views.projectors() {
 		status := p.Status()
-		if b := status.Build; b != nil && !s.jobs.changing(status.View) {
+		if b := status.Build; b != nil && b.Step != projectors.StepWaiting && !s.jobs.changing(status.View) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
 		}
 	}

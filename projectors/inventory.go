@@ -143,7 +143,9 @@ func (s *inventory) list() []heldGeneration {
 // refusal returns, as an errBuild, why readers cannot be sent back to a generation, as far as that is known without
 // I/O.
 func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
-	switch {
+	switch w := gs.waiting.Load(); {
+	case w != nil && w.number == info.Number:
+		return errBuild{"waits for its switch"}
 	case !cp.Served:
 		return errBuild{"was never live, or could not be looked at"}
 	case cp.Stale != nil:

@@ -50,8 +50,18 @@ func (r *Runner) ForgetRefusal() {
 // reasonMax is how many bytes of a letter's reason a MissingError has.
 const reasonMax = 1000
 
-// checkComplete returns a MissingError if readers would lose documents by the promotion of a generation.
+// checkComplete is findMissing for a promotion that is due. It logs the refusal, and shows it in Status.
 func (gs *generationSet) checkComplete(ctx context.Context, u *updater, request switchRequest) error {
+	err := gs.findMissing(ctx, u, request)
+	if refusal, ok := errors.AsType[*MissingError](err); ok {
+		gs.refused.Store(refusal)
+		gs.log.Error("generation not promoted", "generation", u.info.Number, "missing", refusal.Missing, "document", refusal.Document, "reason", refusal.Reason)
+	}
+	return err
+}
+
+// findMissing returns a MissingError if readers would lose documents by the promotion of a generation.
+func (gs *generationSet) findMissing(ctx context.Context, u *updater, request switchRequest) error {
 	if u.letters.empty() || request.allowMissing || gs.cfg.AllowMissing != nil && gs.cfg.AllowMissing() {
 		return nil
 	}
@@ -76,8 +86,6 @@ func (gs *generationSet) checkComplete(ctx context.Context, u *updater, request 
 		Projector: gs.cfg.Name, Generation: u.info.Number, Missing: c.missing, Document: c.first.DocumentID, Reason: reason,
 		Hint: "correct the view, the rows or the sink and try again, or continue without these documents: " + gs.allowingCommand(request),
 	}
-	gs.refused.Store(refusal)
-	gs.log.Error("generation not promoted", "generation", u.info.Number, "missing", c.missing, "document", refusal.Document, "reason", reason)
 	return Fatalf(refusal.Hint, "%w", refusal)
 }
 

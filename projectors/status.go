@@ -105,6 +105,9 @@ func (r *Runner) Status() Status {
 	if s.Vectors != nil && s.Vectors.Error != "" {
 		s.Warnings = append(slices.Clip(s.Warnings), "vectors wait: "+s.Vectors.Error)
 	}
+	if w := r.generations.waiting.Load(); w != nil && w.Refusal != nil {
+		s.Warnings = append(slices.Clip(s.Warnings), "the next generation cannot switch until its rows are corrected: "+w.Refusal.Error())
+	}
 	p.lag(&s)
 	p.counters.fill(&s)
 	state, err := p.status.get()

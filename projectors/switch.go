@@ -13,6 +13,8 @@ type Waiting struct {
 	View    *views.View
 	LSN     pglogrepl.LSN // it has everything that was committed before
 	Refusal error         // the MissingError with which its promotion would end now, or nil
+
+	number int
 }
 
 // buildProgress returns Status.Build.
@@ -62,12 +64,11 @@ func (v switchRequest) awaitSwitch(ctx context.Context, gs *generationSet, u *up
 			return err
 		}
 		if now := gs.letters.Count(u.letters.name); now != letters { // a later backfill may correct the rows
-			gs.refused.Store(nil)
-			if letters, refusal = now, gs.checkComplete(at, u, v); refusal != nil && !isRefusal(refusal) {
+			if letters, refusal = now, gs.findMissing(at, u, v); refusal != nil && !isRefusal(refusal) {
 				return refusal
 			}
 		}
-		if gs.waiting.Swap(&Waiting{u.def.View, u.mark.LSN, refusal}) == nil && gs.cfg.Changed != nil {
+		if gs.waiting.Swap(&Waiting{u.def.View, u.mark.LSN, refusal, u.info.Number}) == nil && gs.cfg.Changed != nil {
 			gs.cfg.Changed()
 		}
 		select {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -163,7 +162,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printArchive(a.stdout, s.Journal.Archive)
 	fmt.Fprintf(a.stdout, "mirror   %s, up to %s\n", s.Mirror.Offset, s.Mirror.LSN)
 	printSinks(a.stdout, s.Sinks)
-	printJobs(a.stdout, withoutWaitingBuilds(s))
+	printJobs(a.stdout, s.Jobs)
 	fmt.Fprintln(a.stdout)
 	if err := printCluster(a.stdout, s.Cluster); err != nil {
 		return err
@@ -250,17 +249,6 @@ func printSlot(w io.Writer, s *httpapi.SlotStatus) {
 	if s.Holder != nil {
 		fmt.Fprintf(w, "         held by %s\n", escape.Line(s.Holder.Text))
 	}
-}
-
-// withoutWaitingBuilds returns the jobs, except for builds that are complete and wait for their switch.
-func withoutWaitingBuilds(s *httpapi.Status) []httpapi.Job {
-	jobs := slices.Clone(s.Jobs)
-	for _, p := range s.Projectors {
-		if p.Build != nil && p.Build.Step == projectors.StepWaiting {
-			jobs = slices.DeleteFunc(jobs, func(j httpapi.Job) bool { return j.Kind == "build" && j.Subject == p.Projector })
-		}
-	}
-	return jobs
 }
 
 // printJobs prints the progress of running jobs.

@@ -10,13 +10,13 @@ import (
 
 func TestStatusShowsNoProgressOfAWaitingBuild(t *testing.T) {
 	for step, runs := range map[projectors.Step]bool{projectors.StepFilling: true, projectors.StepWaiting: false} {
-		s := httpapi.Status{Jobs: []httpapi.Job{{Kind: "build", Subject: "orders.postgres", State: httpapi.JobRunning}}}
+		var s httpapi.Status
 		s.Projectors = append(s.Projectors, httpapi.ProjectorStatus{Status: projectors.Status{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}}})
 		var out strings.Builder
 		if err := (&statusCmd{}).print(&app{stdout: &out}, &s); err != nil {
 			t.Fatal(err)
 		}
-		if text := out.String(); strings.Contains(text, "running  build") != runs || strings.Contains(text, "until its switch") == runs {
+		if text := out.String(); strings.Contains(text, "0 of 0") != runs || strings.Contains(text, "until its switch") == runs {
 			t.Errorf("%s:\n%s", step, text)
 		}
 	}

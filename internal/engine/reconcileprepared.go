@@ -234,7 +234,7 @@ func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.
 		failure = errors.Join(failure, err)
 	}
 	if failure != nil {
-		status.State, status.Why = preparedFailed, failure.Error()
+		status.State, status.Why = preparedFailed, r.pauses.shorten(failure.Error())
 	}
 	return status, failure
 }

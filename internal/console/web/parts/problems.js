@@ -84,8 +84,7 @@ function* statusProblems(status) {
   }
   const unprepared = status.preparation?.views.filter((v) => v.state === "failed") ?? [];
   yield* unprepared.map(preparationProblem);
-  for (let p of projectors) {
-    if (unprepared.some(({ view }) => view === p.view)) p = { ...p, refused: undefined }; // it is the same failure
+  for (const p of projectors) {
     const waits = p.state === "retrying" && down.some(({ sink }) => sink === p.sink);
     yield* projectorProblems(p).map((problem, i) => ({ ...problem, at: placeOf(p), secondary: waits && i === 0 }));
   }

@@ -29,15 +29,6 @@ export function Parked({ of: { parked, projector } }) {
   return parked ? html`<a href=${link(["letters"], { projector })}>${number(parked)}</a>` : "0";
 }
 
-/** Reports whether a projector's next generation is built, and waits for its switch. */
-export const awaitsSwitch = (projector) => projector.build?.step === "waiting for its switch";
-
-/** Returns the jobs of a status, without the builds that are complete and wait for their switch. */
-export function jobsOf({ jobs, projectors }) {
-  const built = projectors.filter(awaitsSwitch).map((p) => p.projector);
-  return jobs.filter((job) => job.kind !== "build" || !built.includes(job.subject));
-}
-
 /** Shows the jobs that run. The daemon reports them, so they survive a reload of the page. */
 export function Jobs({ jobs }) {
   const running = jobs.filter((job) => job.state === "running");

@@ -7,7 +7,7 @@ import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
 import { Nodes } from "../parts/nodes.js";
 import { Preparation } from "../parts/preparation.js";
 import { placeOf, Problems, problemsAt } from "../parts/problems.js";
-import { isLate, Jobs, jobsOf, lag, Parked, State, worstFirst } from "../parts/progress.js";
+import { isLate, Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
 import { Recoveries } from "../parts/recoveries.js";
 
 const columns = [
@@ -45,7 +45,7 @@ export function Pipeline({ status, rates, problems: all }) {
         <${Chart} title="Documents per second" rates=${rates} member="documents" format=${number} least=${10} />
         <${Chart} title="Lag of the slowest view" rates=${rates} member="lag_seconds" format=${duration} least=${0.1} />
       </div>
-      <${Jobs} jobs=${jobsOf(status)} />
+      <${Jobs} jobs=${status.jobs} />
       <${Card} title="Projectors" aside="counted since ${clock(status.started)}">
         <${Table} columns=${columns} rows=${worstFirst(status.projectors)} keyOf=${(p) => p.projector} empty="No view is deployed." />
       <//>

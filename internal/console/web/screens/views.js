@@ -8,7 +8,7 @@ import { confirm } from "../parts/confirm.js";
 import { Badge, Card, Choices, Empty, Facts, Failure, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
 import { Preparation } from "../parts/preparation.js";
 import { Problems, problemsAt } from "../parts/problems.js";
-import { awaitsSwitch, Jobs, jobsOf, lag, State } from "../parts/progress.js";
+import { Jobs, lag, State } from "../parts/progress.js";
 
 const compared = (s) =>
   `${s.sink}: ${number(s.compared)} compared, ${number(s.different)} different, ${number(s.missing)} missing, ${number(s.extra)} extra.`;
@@ -46,12 +46,6 @@ const generationColumns = [
   { title: "Definition", cell: (g) => (g.current ? "current" : "other") },
   { title: "Use", cell: (g) => (g.live ? html`<${Badge} tone="good">live<//>` : (g.refusal ?? "for a rollback")) },
 ];
-
-function generationsOf(projector) {
-  const all = projector.generations ?? [];
-  const next = awaitsSwitch(projector) && Math.max(...all.map((g) => g.number));
-  return all.map((g) => (g.number === next ? { ...g, refusal: "waits for its switch" } : g));
-}
 
 async function operate({ verb, route, words, effect, outcome }, view) {
   if (!(await confirm({ title: `${verb} ${view}?`, effect, verb, command: cli(...words, view) }))) return;
@@ -97,7 +91,7 @@ function View({ view, view: { name }, status = noStatus }) {
   return html`
     <${Failure} error=${listed.error} />
     <${Outcome} of=${action} />
-    <${Jobs} jobs=${jobsOf(status).filter((job) => job.subject.split(".")[0] === name)} />
+    <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
     <div class="columns two">
       <div class="stack">
         <${Card} title="Documents" aside=${reads && view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
@@ -110,7 +104,7 @@ function View({ view, view: { name }, status = noStatus }) {
         ${projectors.map(
           (p) => html`
           <${Card} title=${p.projector} aside=${state(p)}>
-            <${Table} columns=${generationColumns} rows=${generationsOf(p)} empty="No generation is known." />
+            <${Table} columns=${generationColumns} rows=${p.generations ?? []} empty="No generation is known." />
           <//>`,
         )}
         ${!view.as_of && html`<div class="row">${permitted.map(button)}</div>`}
