@@ -46,10 +46,12 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 			errs = append(errs, err)
 		}
 	}
-	if len(t.waiting) == 0 {
-		errs = append(errs, callers.CheckClaims(file, t.compiled))
-	}
 	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	// The apply would refuse these mistakes only after the migrations.
+	err = errors.Join(callers.CheckClaims(file, t.compiled, t.waiting.files()...), CheckOverrides(t.waiting.withoutSettings(file), t.compiled))
+	if err != nil {
 		return nil, err
 	}
 	for _, sink := range sinks.Configured(file) {

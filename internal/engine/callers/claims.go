@@ -50,8 +50,8 @@ func GivesClaims(cfg *config.Config, view string) bool {
 func UsesClaimViews(section *config.Access) bool { return len(claimsFrom(section)) > 0 }
 
 // CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks. A field
-// that shows a dropped column is a problem, too.
-func CheckClaims(cfg *config.Config, compiled []*views.View) error {
+// that shows a dropped column is a problem, too. The views of waiting files are not checked.
+func CheckClaims(cfg *config.Config, compiled []*views.View, waiting ...*views.Definition) error {
 	byName := map[string]*views.View{}
 	for _, v := range compiled {
 		byName[v.Name()] = v
@@ -66,6 +66,9 @@ func CheckClaims(cfg *config.Config, compiled []*views.View) error {
 	all := claimsFrom(cfg.Access)
 	for _, at := range slices.Sorted(maps.Keys(all)) {
 		from := all[at]
+		if slices.ContainsFunc(waiting, func(def *views.Definition) bool { return def.Name == from.View }) {
+			continue
+		}
 		v, exists := byName[from.View]
 		if !exists && from.View != "" { // package config reports an empty name
 			add(at+".view", "no file declares a view", from.View, slices.Sorted(maps.Keys(byName)), "add the view, or remove claims_from")
