@@ -124,6 +124,12 @@ func (o *rollout) count(what string) {
 	o.counts[what]++
 }
 
+func (o *rollout) counted(what string) int {
+	o.counting.Lock()
+	defer o.counting.Unlock()
+	return o.counts[what]
+}
+
 // step logs and counts a step. It ends the test if a reader has failed.
 func (o *rollout) step(kind, detail string) {
 	o.t.Helper()

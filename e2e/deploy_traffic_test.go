@@ -131,7 +131,7 @@ func (o *rollout) judgeAnswer(b buyer, path string, a answer, allowed allowance)
 func (o *rollout) pull(ctx context.Context, q *lanternist.Queue) {
 	messages, err := q.Pull(ctx, lanternist.PullOptions{Limit: 1000, Wait: time.Second})
 	for _, m := range messages {
-		o.receive("queue", o.worker, m.Event.Data)
+		o.receive("queue", o.worker, m.Event)
 	}
 	if len(messages) > 0 {
 		err = q.Ack(ctx, messages...)
@@ -146,17 +146,41 @@ func (o *rollout) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if body, err := io.ReadAll(r.Body); err != nil { // the daemon was killed
 		w.WriteHeader(http.StatusServiceUnavailable)
 	} else {
-		o.receive("webhook", o.hook, body)
+		o.receive("webhook", o.hook, lanternist.Event{Type: r.Header.Get("Ce-Type"), Offset: r.Header.Get("Ce-Offset"), Data: body})
 	}
 }
 
-func (o *rollout) receive(consumer string, to *documentCopy, data []byte) {
-	var d orderDocument
-	if err := errors.Join(json.Unmarshal(data, &d), o.model.judgeEvent(d)); err != nil {
-		o.t.Errorf("%s the %s gets %s: %v", stamp(), consumer, data, err)
+// receive judges an event, and applies it to a copy. Only a failover, which may take the journal's end, explains a gap.
+func (o *rollout) receive(consumer string, to *documentCopy, e lanternist.Event) {
+	var err error
+	if e.Type == "gap" && o.counted(stepFailover) > 0 {
+		o.count("gaps")
+		err = removeOrdersBefore(to, e.Offset)
+	} else {
+		var d orderDocument
+		if err = json.Unmarshal(e.Data, &d); err == nil {
+			err = o.model.judgeEvent(d)
+		}
+		o.count(countedEvents)
+		to.apply(e.Data)
 	}
-	to.apply(data)
-	o.count(countedEvents)
+	if err != nil {
+		o.t.Errorf("%s the %s gets %s %s: %v", stamp(), consumer, e.Type, e.Data, err)
+	}
+}
+
+// removeOrdersBefore does what a receiver must do at a gap. The daemon then sends all documents again.
+func removeOrdersBefore(c *documentCopy, offset string) error {
+	version, err := strconv.ParseUint(offset, 10, 64)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for order := range allOrders {
+		if id := strconv.Itoa(order); c.versions[id] < version {
+			c.versions[id] = version
+			delete(c.documents, id)
+		}
+	}
+	return err
 }
 
 // listAfter returns a list that reflects a position. It must be one that the model allows.
