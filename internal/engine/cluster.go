@@ -66,7 +66,7 @@ type Peers interface {
 	SpreadOrigins(context.Context, *plan.Plan)
 }
 
-// Placer decides on which node each view runs. Its methods do no I/O.
+// Placer decides on which node each view runs. Its methods do no I/O, and only AwaitRollbacks blocks.
 type Placer interface {
 	// Attach is called once, before all other methods.
 	Attach(*LeaderViews)
@@ -76,6 +76,8 @@ type Placer interface {
 	Due(Snapshot) []schedule.Step
 	// Moving reports whether a view is on its way to a node that is ready.
 	Moving() bool
+	// AwaitRollbacks blocks until the views that other nodes have rolled back run on this node, which sees that only then.
+	AwaitRollbacks(context.Context)
 	// DescribeMoves returns a line for each view that a placement moves.
 	DescribeMoves(placement map[string]string) []string
 	// OtherVersion returns a running node that has another version than this one.

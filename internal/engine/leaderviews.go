@@ -135,6 +135,11 @@ func (p PlacedView) IsSteady() bool {
 	})
 }
 
+// IsOpening reports whether a projector has not found its live generation yet.
+func (p PlacedView) IsOpening() bool {
+	return slices.ContainsFunc(p.deployed.projectors, func(r *runner) bool { return ownStatus(r).State == projectors.StateStarting })
+}
+
 // Locks returns the locks that keep other steps from changing the view's generations.
 func (p PlacedView) Locks() (locks []string) {
 	for _, r := range p.Projectors {

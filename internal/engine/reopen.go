@@ -68,6 +68,9 @@ func (n *Daemon) readTarget(ctx context.Context, o plan.Options) (*target, error
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)() // otherwise the API cuts the request off without an answer
+	if leader := n.options.leader; leader != nil {
+		leader.Placer.AwaitRollbacks(ctx) // the apply must undo them
+	}
 	t, problems, err := n.target(ctx, o)
 	switch {
 	case n.life.Err() != nil:

@@ -69,4 +69,5 @@ type viewReport struct {
 	Prepared bool                `json:"prepared"`           // the follower can run it at once
 	Refusal  string              `json:"refusal,omitempty"`  // why the follower cannot run it
 	Statuses []projectors.Status `json:"statuses,omitempty"` // of its projectors, if they run
+	Returns  bool                `json:"returns,omitempty"`  // it has another definition, and so returns to the leader soon
 }

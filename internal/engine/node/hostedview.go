@@ -39,7 +39,13 @@ func (v *hostedView) report() viewReport {
 	for _, p := range v.projectors {
 		r.Statuses = append(r.Statuses, p.Report())
 	}
+	r.Returns = slices.ContainsFunc(v.projectors, v.differs)
 	return r
+}
+
+// differs reports whether the live generation of a projector has another definition, and no build is replacing it.
+func (v *hostedView) differs(p engine.HostedProjector) bool {
+	return p.Status().Build == nil && (p.Outdated() || p.Definition().View.Hash() != v.Hash)
 }
 
 // run prepares the view, and runs it whenever the leader passes its duty to this node, until ctx ends.
@@ -229,7 +235,6 @@ func (v *hostedView) watch(ctx context.Context, list []engine.HostedProjector, l
 		if a, _, _ := v.host.assignment(v.viewVersion); !a.Run {
 			return errors.New("the leader has asked for it")
 		}
-		different := false
 		for _, p := range list {
 			s := p.Status()
 			if s.State == projectors.StateStopped && s.Error != "" {
@@ -238,9 +243,8 @@ func (v *hostedView) watch(ctx context.Context, list []engine.HostedProjector, l
 			if len(s.Paused) > 0 {
 				return errTableChanged
 			}
-			different = different || s.Build == nil && (p.Outdated() || p.Definition().View.Hash() != v.Hash)
 		}
-		if !different {
+		if !slices.ContainsFunc(list, v.differs) {
 			same = time.Now()
 		} else if time.Since(same) > differentLimit {
 			return errors.New("the live generation has another definition")

@@ -34,6 +34,7 @@ type link struct {
 	ready    time.Time // when the node was last seen ready, or first seen
 	complete time.Time // when the node last reached every service that the leader reaches, or was first seen
 	report   hostReport
+	asked    time.Time // the start of the request that report answers
 }
 
 // works reports whether the follower has not been silent for a timeout.
@@ -141,7 +142,7 @@ func (s *links) store(node string, began time.Time, report hostReport, err error
 	defer s.mu.Unlock()
 	p, l := s.placer, s.all[node]
 	if err == nil {
-		l.failing, l.report = time.Time{}, report
+		l.failing, l.report, l.asked = time.Time{}, report, began
 	} else if l.failing.IsZero() {
 		l.failing = began
 	}

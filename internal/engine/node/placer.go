@@ -165,6 +165,32 @@ func (p *placer) Moving() bool {
 	})
 }
 
+// AwaitRollbacks implements engine.Placer. It gives up on a node or a sink that does not answer, which must not prevent an
+// apply.
+func (p *placer) AwaitRollbacks(ctx context.Context) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, 2*differentLimit+p.timeout)
+	defer cancel()
+	mayHideOne := func(v engine.PlacedView) bool {
+		if to := p.placement()[v.Name]; to == "" || to == p.name || v.Wanted == nil {
+			return false
+		}
+		if p.duties.of(v.Name).Held() {
+			return v.IsOpening()
+		}
+		holder, held := p.member.Roster().Holder(cluster.ViewDuty(v.Name))
+		if !held {
+			return true
+		}
+		link := p.links.of(holder)
+		report, _ := link.view(v)
+		return link.asked.Before(began) || len(report.Statuses) == 0 || report.Returns
+	}
+	for ctx.Err() == nil && slices.ContainsFunc(p.views.Snapshot().Views(), mayHideOne) {
+		_ = delay.For(ctx, instructEvery/10) // the loop ends with ctx
+	}
+}
+
 func (p *placer) lastMove(view string) move {
 	p.mu.Lock()
 	defer p.mu.Unlock()
