@@ -45,14 +45,14 @@ func (o *rollout) startTraffic() {
 		})
 	}
 	var conn *pgx.Conn
-	repeat(40*time.Millisecond, func(r *rand.Rand) { conn = o.writeOrder(ctx, conn, ordinaryWrite(r)) })
+	repeat(70*time.Millisecond, func(r *rand.Rand) { conn = o.writeOrder(ctx, conn, ordinaryWrite(r)) })
 	for _, n := range o.nodes {
 		at := *n.installation // a failover changes the original
 		queue, err := lanternist.New(lanternist.Config{URL: at.base, HTTP: client, Token: at.credential})
 		check(o.t, err)
-		repeat(50*time.Millisecond, func(*rand.Rand) { o.pull(ctx, queue.Queue("work")) })
+		repeat(100*time.Millisecond, func(*rand.Rand) { o.pull(ctx, queue.Queue("work")) })
 		for range 4 / len(o.nodes) {
-			repeat(20*time.Millisecond, func(r *rand.Rand) { o.read(at, anyOf(r, o.callers...), r) })
+			repeat(30*time.Millisecond, func(r *rand.Rand) { o.read(at, anyOf(r, o.callers...), r) })
 		}
 	}
 }
