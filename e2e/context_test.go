@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/decider"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/migrations"
 )
 
 // contextSaga takes a lock, makes each kind of step, and is undone by a timer.
@@ -206,4 +207,30 @@ func TestProcessCopiesNoPersonalMetadata(t *testing.T) {
 		"metadata": {"email": "a@example.com", "traceparent": "` + contextTrace + `"}}]')`)
 	s.returns(d, contextTrace, "SELECT metadata ->> 'traceparent' FROM lanternist.events WHERE type = 'released'")
 	s.returns(d, "user-1", "SELECT stream FROM lanternist.events e WHERE e::text LIKE '%a@example.com%'")
+}
+
+func TestContextIsOmittedWithoutItsRight(t *testing.T) {
+	testplan.Subject(t, "processes")
+	t.Parallel()
+	s := installContext(t, "", "")
+	role := s.slot + "_app"
+	s.Exec(fmt.Sprintf(`CREATE ROLE %[1]s; %[2]s GRANT USAGE ON SCHEMA shop TO %[1]s; GRANT ALL ON ALL TABLES IN SCHEMA shop TO %[1]s;
+		GRANT ALL ON ALL SEQUENCES IN SCHEMA shop TO %[1]s; GRANT EXECUTE ON FUNCTION pg_control_system TO %[1]s;
+		REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(boolean, text, text) FROM PUBLIC`, role, migrations.Grants(role)))
+	t.Cleanup(func() { s.database.Exec("DROP OWNED BY "+role, "DROP ROLE "+role) })
+	s.replace(`store: {url: "${DATABASE_URL}`, `store: {url: "${DATABASE_URL}&role=`+role)
+	s.want(t, 0, "lose their context", "check")
+	d := s.start()
+	d.ready()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.base+"/v1/streams/orders",
+		strings.NewReader(`{"events": [{"type": "begun", "correlation_id": "c", "data": {"order_id": 1}}]}`))
+	check(t, err)
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Traceparent", contextTrace)
+	response, err := client.Do(request)
+	check(t, err)
+	if response.Body.Close(); response.StatusCode >= http.StatusMultipleChoices {
+		t.Fatalf("the append gets %s", response.Status)
+	}
+	s.returns(d, "true", "SELECT (count(*) > 0)::text FROM lanternist.events WHERE type = 'requested'")
 }

@@ -5,14 +5,17 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/sqlrights"
 )
 
 type contextKey struct{}
 
-const contextQuery = "SELECT lanternist.context($1::text::jsonb)"
+// contextQuery omits the context if the role lacks the right for it, which appends do not need otherwise.
+const contextQuery = "SELECT lanternist.context($1::text::jsonb) WHERE " + sqlrights.MayEmit
 
 // WithContext returns a copy of ctx with which appends, also those of commands, give their transaction the context c.
 // Events get the ids and the members of metadata that they lack. A repeated append may have another context.
+// A role that may not execute pg_logical_emit_message appends without it.
 func WithContext(ctx context.Context, c event.Context) context.Context {
 	return context.WithValue(ctx, contextKey{}, c)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/sqlrights"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -134,6 +135,15 @@ func CheckStore(ctx context.Context, cfg *config.Config) []kind.Problem {
 		if here, err := databaseOf(ctx, source); err != nil || here != there {
 			return wrong(errors.Join(errOtherDatabase, err), "name the same database, with a role that may append")
 		}
+	}
+	var mayEmit bool
+	if err := pool.QueryRow(ctx, "SELECT "+sqlrights.MayEmit).Scan(&mayEmit); err != nil {
+		return wrong(err, "see that the database runs")
+	} else if !mayEmit {
+		types = append(types, kind.Problem{
+			Where: "event store", What: "appends and SQL steps lose their context, such as a traceparent", Warning: true,
+			Fix: "grant EXECUTE on the functions pg_logical_emit_message to the role of events.store.url",
+		})
 	}
 	if !listsEventStore(cfg) {
 		return []kind.Problem{{Where: "event store", What: "events that are appended are not captured", Fix: "add lanternist.events to source.tables", Warning: true}}

@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/base/sqlrights"
 	"github.com/lanternist/lanternist/internal/process"
 )
 
@@ -29,7 +30,7 @@ const (
 const (
 	stepSettings = `SELECT set_config('lanternist.instance', $1, true), set_config('statement_timeout', $2, true),
 		CASE WHEN $3 THEN set_config('synchronous_commit', 'off', true) END,
-		CASE WHEN $4::text IS NOT NULL THEN lanternist.context($4::text::jsonb) END`
+		CASE WHEN $4::text IS NOT NULL AND ` + sqlrights.MayEmit + ` THEN lanternist.context($4::text::jsonb) END`
 	finishQuery = "SELECT lanternist.finish_step($1, $2, $3, $4, $5, $6)"
 )
 
