@@ -155,3 +155,20 @@ func writeParcels(t *testing.T, database *devstack.Database, random *rand.Rand, 
 	t.Cleanup(func() { stop() })
 	return stop
 }
+
+func TestUnsettledDocumentFailsOnlyInTheEdition(t *testing.T) {
+	testplan.Subject(t, "views")
+	t.Parallel()
+	s := installSagas(t, devstack.Postgres(t))
+	s.Exec("CREATE TABLE counters (id int PRIMARY KEY, n bigint); INSERT INTO counters VALUES (1, 0)")
+	s.replace("tables: [", "tables: [public.counters, ")
+	s.put("counter", "view: counter\nfrom: counters\nfields: [id, n]\npostgres:\n")
+	s.start().ready()
+	// Each run of the query has another value, and changes the document.
+	s.Exec("CREATE EXTENSION dblink")
+	s.write("query.sql", fmt.Appendf(nil, `SELECT id, (random() * 1e9)::bigint AS n FROM counters WHERE dblink_exec('%s', 'UPDATE counters SET n = n + 1') <> ''`, s.database.URL()))
+	args := []string{"verify", "counter", "--query", filepath.Join(s.dir, "query.sql")}
+	s.want(t, 3, "no difference was found", args...)
+	s.withoutEdition()
+	s.want(t, 0, "1: unsettled", args...)
+}

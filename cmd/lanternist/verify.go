@@ -29,6 +29,8 @@ type verifyCmd struct {
 	Query   string `help:"Compare with the rows of the SELECT in this file. Its columns are the fields, and the key or _id." placeholder:"FILE"`
 	Rate    int    `help:"Check at most this many documents per second (default 5,000)." placeholder:"N"`
 	JSON    bool   `help:"Print the outcome as JSON."`
+
+	excusesUnsettled bool // as the edition 2026 does
 }
 
 // verifyAnswer is the API's status of a comparison.
@@ -117,6 +119,11 @@ func (c *verifyCmd) print(a *app, answer *verifyAnswer) error {
 	if !c.JSON {
 		c.printResult(a.stdout, answer)
 	}
+	if c.excusesUnsettled {
+		for i := range answer.Result.Sinks {
+			answer.Result.Sinks[i].Unsettled = 0
+		}
+	}
 	if !answer.Result.Equal() || slices.ContainsFunc(answer.Result.Sinks, func(s verify.SinkResult) bool { return s.Uncomposable > 0 }) {
 		return &exitError{code: exitDifferent}
 	}
@@ -137,7 +144,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		case wrong == 0 && len(answer.Result.FieldsWithoutColumn)+len(answer.Result.ColumnsWithoutField) > 0:
 			fmt.Fprint(w, "the other fields are right")
 		case wrong == 0 && len(s.UnsettledIDs) > 0:
-			fmt.Fprint(w, "not proved equal, so compare again under fewer writes")
+			fmt.Fprint(w, "no difference was found, but not all could be compared, so try again under fewer writes")
 		case wrong == 0 && s.Uncomposable == 0:
 			fmt.Fprint(w, "all are right")
 		case wrong == 0:
