@@ -1,11 +1,14 @@
 package e2e
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -46,4 +49,42 @@ func TestFailedFoldMakesDeadLetters(t *testing.T) {
 	s.Exec(`UPDATE lanternist.events SET data = '{"amount": 1}' WHERE stream = 'account-1' AND version = 2`)
 	s.wantDocument("account/account-1", http.StatusOK, "151")
 	s.wantDocument("bank/b", http.StatusOK, "151")
+}
+
+// Without the edition, only the row's own document fails.
+func TestFailedFoldFreezesNoOtherDocument(t *testing.T) {
+	testplan.Subject(t, "processes")
+	t.Parallel()
+	s := installSagas(t, devstack.Postgres(t))
+	s.withoutEdition()
+	keys := redisstack.Keys(t)
+	s.Exec("CREATE TABLE banks (id text PRIMARY KEY, name text); INSERT INTO banks VALUES ('b', 'old')")
+	s.replace("tables: [", "tables: [public.banks, ")
+	s.replace("events: {", fmt.Sprintf("redis: {url: %q, prefix: %q}\nevents: {folds: [folds/*.yaml], ", keys.URL(), keys.Prefix()))
+	s.write("folds/accounts.yaml", []byte(`{fold: accounts, category: account, columns: {bank: text, balance: integer}, on: {
+		opened: {bank: "'b'", balance: data.amount}, deposited: {balance: state.balance + data.amount}}}`))
+	s.put("account", "view: account\nfrom: folds.accounts\nfields: [balance]\ncache: {}\n")
+	s.put("bank", "view: bank\nfrom: banks\nfields: {name: , balances: {many: folds.accounts, on: {bank: id}, value: balance}}\npostgres:\n")
+	d := s.start()
+	d.ready()
+	s.Exec(`SELECT lanternist.append('account-1', 0, '[{"type": "opened", "data": {"amount": 100}}, {"type": "deposited", "data": {}}]')`)
+	s.Exec("UPDATE banks SET name = 'new'")
+	s.wantDocument("bank/b", http.StatusOK, `"name":"new","balances":[100]`)
+	s.wantDocument("account/account-1", http.StatusServiceUnavailable, "document_failed")
+	check(t, s.viewAnswers(s.credential, http.StatusServiceUnavailable, "document_failed", "account/account-1"))
+	s.want(t, 0, "", "rebuild", "bank")
+	s.want(t, 3, "event 2 (deposited)", "verify", "bank")
+
+	const warning = `account-1\" in folds.accounts has stopped`
+	d.stop()
+	s.start().ready()
+	devstack.Eventually(t, reachWithin, func() error { return s.shows("/v1/status", warning) })
+	s.Exec(`UPDATE lanternist.events SET data = '{"amount": 1}' WHERE stream = 'account-1' AND version = 2`)
+	s.wantDocument("bank/b", http.StatusOK, "101")
+	devstack.Eventually(t, reachWithin, func() error {
+		if s.shows("/v1/status", warning) == nil {
+			return errors.New("the warning stays")
+		}
+		return nil
+	})
 }

@@ -54,6 +54,9 @@ func (s *Set) Run(ctx context.Context, between Turns, after After) error {
 func (s *Set) buildAll(ctx context.Context, between Turns, after After) error {
 	for _, t := range s.all() {
 		if _, loaded := s.load(); !loaded || s.current(t) {
+			if err := s.findFailed(ctx, t, between); err != nil {
+				return fmt.Errorf("find failed rows of fold %s: %w", t.Name, err)
+			}
 			continue
 		}
 		if err := s.buildUnlessLeaving(ctx, t, between, after); err != nil {
@@ -71,6 +74,7 @@ var errReloaded = errors.New("the event store is being loaded again")
 func (s *Set) build(ctx context.Context, t *table, between Turns, after After) error {
 	began := time.Now()
 	t.built.Store(false)
+	t.searched.Store(false)
 	var of record
 	var dropped pglogrepl.LSN
 	err := between(ctx, func(ctx context.Context) error {

@@ -36,6 +36,7 @@ func (s *Set) Derive(dst []event.Event, batch *mirror.Batch, events, rest []even
 		for _, t := range s.all() {
 			if t.live {
 				clear(t.absent)
+				t.searched.Store(false)
 				dst = append(dst, event.Event{Op: event.Truncate, Schema: t.schema})
 			}
 		}
@@ -258,6 +259,7 @@ const maxAbsent = 1 << 16
 // change appends the change of a row, if it is one. version is that of the stream's last event.
 func (t *table) change(dst []event.Event, s stream, was, is row.Row, version int64) []event.Event {
 	ev := event.Event{Schema: t.schema, Before: was, BeforeComplete: was != nil, After: is}
+	t.noteChange(s.name, is)
 	if is == nil {
 		if len(t.absent) >= maxAbsent {
 			clear(t.absent)

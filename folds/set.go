@@ -81,6 +81,9 @@ type table struct {
 	failures atomic.Uint64 // events that could not be applied, each time that it was tried; safe
 	built    atomic.Bool   // the table is complete; safe
 
+	failedStream atomic.Pointer[string] // of some row with an error, or nil; safe
+	searched     atomic.Bool            // failedStream is current; safe
+
 	building  sync.Mutex                              // held during a build
 	interrupt atomic.Pointer[context.CancelCauseFunc] // ends that build
 	leaving   atomic.Bool                             // the fold is being replaced or removed, or was; safe

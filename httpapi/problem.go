@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Problem is the body of an error: RFC 9457, with a code, and more members for clients that wait.
@@ -139,6 +140,8 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 	case frozen && (errors.Is(err, query.ErrUnavailable) || errors.Is(err, query.ErrNotReady)):
 		return problem(codeViewFailed, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
 			"remove it with: lanternist rebuild --drop %s", v.name(), v.name())
+	case errors.Is(err, views.ErrEvaluate), errors.Is(err, views.ErrTooLarge): // Redis lacks the document, so it was composed
+		return problem(codeDocumentFailed, "a requested document of view %s cannot be composed; see: lanternist deadletters list --view %s", v.name(), v.name())
 	case errors.Is(err, query.ErrBadQuery):
 		return problem(codeInvalidRequest, "%v", err)
 	case errors.Is(err, query.ErrCursorExpired):

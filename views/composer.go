@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -33,6 +34,8 @@ type settings struct {
 	find     Finder   // reads all rows in place of the snapshot; or nil
 	scans    bool     // summaries are neither used nor requested
 	cheap    bool     // expressions fail beyond cheapCostLimit
+
+	strictFolds bool // see RefuseFailedFolds
 
 	onRead func() error // if set, is called for each row of a join that is read; its error ends the read
 }
@@ -67,7 +70,7 @@ type Composer struct {
 // Composer returns a new composer for the view, with DefaultMaxDocument as its limit.
 func (v *View) Composer() *Composer {
 	c := &Composer{settings: settings{ctx: context.Background(), view: v, max: DefaultMaxDocument}}
-	c.visit = c.onRow
+	c.visit, c.strictFolds = c.onRow, v.def.edition >= edition.Of2027
 	return c
 }
 
@@ -237,7 +240,7 @@ func (c *Composer) newInstance(o *object, rec mirror.Record, stays bool) (*insta
 	from := len(c.values)
 	c.values = o.appendSlots(c.values, rec.Row, rec.Schema)
 	values := c.values[from:len(c.values):len(c.values)]
-	if err := o.checkFold(values); err != nil {
+	if err := c.checkFold(o, values); err != nil {
 		return nil, err
 	}
 	for i := range values {

@@ -230,7 +230,7 @@ func (c *Composer) onLink(rec mirror.Record) error {
 	c.values = c.reading.appendSlots(c.values, rec.Row, rec.Schema)
 	link := c.values[values:]
 	c.values = c.values[:values]
-	if err := c.reading.checkFold(link); err != nil {
+	if err := c.checkFold(c.reading, link); err != nil {
 		return err
 	}
 	if c.linkDown.several {

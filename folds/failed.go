@@ -1,0 +1,62 @@
+package folds
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Warnings names a failed row of each fold that has one. It does no I/O.
+func (s *Set) Warnings() (warnings []string) {
+	for _, t := range s.all() {
+		if stream := t.failedStream.Load(); stream != nil {
+			warnings = append(warnings, fmt.Sprintf("the row of stream %q in %s has stopped at a faulty event, which its column error names; "+
+				"correct the fold or the event", *stream, t.schema.QualifiedName()))
+		}
+	}
+	return warnings
+}
+
+func hasFailed(r row.Row) bool { return r != nil && r.Column(r.Len()-1).IsText() }
+
+// noteChange makes Run search the table again if the change of a stream's row can change the warning.
+func (t *table) noteChange(stream string, is row.Row) {
+	if named := t.failedStream.Load(); named == nil && hasFailed(is) || named != nil && *named == stream && !hasFailed(is) {
+		t.searched.Store(false)
+	}
+}
+
+// findFailed sets the failedStream of a complete table.
+func (s *Set) findFailed(ctx context.Context, t *table, between Turns) error {
+	if t.searched.Load() || !t.built.Load() {
+		return nil
+	}
+	var snapshot *mirror.Snapshot
+	err := between(ctx, func(ctx context.Context) (err error) { // so that the mirror has the changes that were noted
+		snapshot, err = s.mirror.Snapshot(ctx)
+		t.searched.Store(err == nil)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var stream *string
+	errFound := errors.New("found")
+	err = snapshot.Scan(t.schema.OID, nil, func(_ []byte, rec mirror.Record) error {
+		if !hasFailed(rec.Row) {
+			return ctx.Err()
+		}
+		stream = new(string(rec.Row.Column(0).Text))
+		return errFound
+	})
+	if errors.Is(err, errFound) {
+		err = nil
+	}
+	if was := t.failedStream.Swap(stream); err != nil || (was == nil) != (stream == nil) || was != nil && *was != *stream {
+		t.searched.Store(false) // changes during the scan were compared with the former stream
+	}
+	return errors.Join(err, snapshot.Close())
+}
