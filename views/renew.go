@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -72,7 +73,10 @@ func (s *slot) comparisonChange(o *object, now *row.Schema, at int) string {
 	if !o.tracksTypes || now.Incomplete {
 		return ""
 	}
-	return comparisonChange(&s.typ, &now.Columns[at].Type)
+	// Releases before 0.5.0 stored no casing and no currency. The view continues while it is rebuilt with them.
+	was, is := *s.typ.Element(), now.Columns[at].Type.Element()
+	was.Casing, was.Shift = cmp.Or(was.Casing, is.Casing), cmp.Or(was.Shift, is.Shift)
+	return comparisonChange(&was, is)
 }
 
 // keepsLabelOrder reports whether the labels that both types have are in the same order. A row whose label was renamed

@@ -36,7 +36,8 @@ func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
 	}
 	found := confirm.Projector{Paused: p.Paused(), PausedTenants: p.Stale().Paused, View: p.view(), Local: isHeld(p.duty)}
 	v := now.view(found.View.Name())
-	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) {
+	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) &&
+		!v.isCorrected(found.View, now.tables, p.registry) {
 		found.Next = v.wanted
 	}
 	found.Leaving = v.isUntried(p.owner.cfg, now.tables) || v.leaves(found.View)

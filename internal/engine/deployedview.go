@@ -5,6 +5,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -111,4 +113,12 @@ func (v deployedView) needsBuild(p *runner) bool { return !follows(p, v.wanted) 
 // lacksCorrection reports whether a served definition makes wrong documents, and the right ones were refused.
 func (v deployedView) lacksCorrection(served *views.View) bool {
 	return v.notPromoted != "" && v.wanted != nil && v.wanted.Source() == served.Source() && !views.SameRules(v.wanted.Binding(), served.Binding())
+}
+
+// isCorrected reports whether the wanted view replaces a served one because of an upgrade, and not of a migration.
+func (v deployedView) isCorrected(served *views.View, tables tableSet, registry *schemas.Registry) bool {
+	return !views.SameRules(v.wanted.Binding(), served.Binding()) && !slices.ContainsFunc(served.Schemas(), func(used *row.Schema) bool {
+		was, known := registry.Schema(v.accepted.seen(used.OID))
+		return !known || !follow.OnlyAdds(was, tables.latest[used.OID])
+	})
 }

@@ -69,6 +69,20 @@ func Completed(v *views.View, def *views.Definition, catalog []*row.Schema) *vie
 	return cmp.Or(Reproduce(v.Hash(), v.Binding(), []*views.Definition{def}, catalog), v)
 }
 
+// OnlyAdds reports whether a newer definition of a table has only more columns, or facts of types that a release has not
+// stored. now may be nil.
+func OnlyAdds(was, now *row.Schema) bool {
+	if now == nil || now.QualifiedName() != was.QualifiedName() || len(now.Columns) < len(was.Columns) || !slices.Equal(now.Key, was.Key) {
+		return false
+	}
+	return slices.EqualFunc(was.Columns, now.Columns[:len(was.Columns)], func(a, b row.Column) bool {
+		x, y := a.Type.Element(), b.Type.Element()
+		return a.Name == b.Name && a.Number == b.Number && a.Type.OID == b.Type.OID && a.Type.Mod == b.Type.Mod &&
+			(was.Incomplete || x.Collation == y.Collation && x.Labels == y.Labels) &&
+			cmp.Or(x.Casing, y.Casing) == y.Casing && cmp.Or(x.Shift, y.Shift) == y.Shift
+	})
+}
+
 // Definitions returns the definitions of tables that have some IDs, the newest first.
 func Definitions(ids map[uint32]uint32, registry *schemas.Registry) (tables []*row.Schema) {
 	for _, id := range slices.Backward(slices.Sorted(maps.Values(ids))) {
