@@ -39,6 +39,8 @@ func (r *Rule) UseEdition(year int) {
 	}
 	if r.edition >= edition.Of2027 {
 		r.values = asStrictSQL
+	} else if r.edition == edition.OfRelease4 && r.values == asTexts {
+		r.values = asTypes
 	}
 	for _, w := range r.with {
 		w.values = r.values

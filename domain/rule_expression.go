@@ -24,6 +24,7 @@ type comparison int
 
 const (
 	asTexts     comparison = iota // a rule without "values: sql"
+	asTypes                       // the same in a deployment that comes from 0.4.0
 	asSQL                         // a rule with it
 	asStrictSQL                   // a rule of the edition 2027, which also fails at each division by zero
 	inFold                        // as texts; a fold has no such setting
@@ -49,7 +50,7 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type, values
 	typed := plain
 	typed.Columns = &expr.Columns{Origin: provider.origin, SQL: values == asSQL || values == asStrictSQL, RefuseZeroDivisor: values == asStrictSQL}
 	switch values {
-	case asSQL, asStrictSQL:
+	case asTypes, asSQL, asStrictSQL:
 		return &scope{env: expr.NewEnv(typed), rows: rows}
 	case asTexts:
 		return &scope{env: expr.NewEnv(plain), typed: expr.NewEnv(typed), rows: rows}

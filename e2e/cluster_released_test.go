@@ -76,17 +76,17 @@ func (in *installation) uploadArchive() (url string, environment []string) {
 // lastRelease is the commit of the last release without clusters.
 const lastRelease = "5451cac"
 
-// releaseBinary builds the daemon of lastRelease from the repository's history, unless LANTERNIST_E2E_RELEASE names it.
-func releaseBinary(t *testing.T) string {
+// releaseBinary builds the daemon of a commit from the repository's history, unless the environment names it.
+func releaseBinary(t *testing.T, commit string) string {
 	t.Helper()
-	if file := os.Getenv("LANTERNIST_E2E_RELEASE"); file != "" {
+	if file := os.Getenv("LANTERNIST_E2E_RELEASE_" + commit); file != "" {
 		return file
 	}
 	dir := t.TempDir()
 	build := exec.Command("sh", "-ec", `git -C .. archive -o "$1/source.tar" "$2"; cd "$1"; tar -xf source.tar
-		CGO_ENABLED=0 go build -trimpath -buildvcs=false -o lanternist ./cmd/lanternist`, "sh", dir, lastRelease)
+		CGO_ENABLED=0 go build -trimpath -buildvcs=false -o lanternist ./cmd/lanternist`, "sh", dir, commit)
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build release %s: %v\n%s", lastRelease, err, out)
+		t.Fatalf("build release %s: %v\n%s", commit, err, out)
 	}
 	return filepath.Join(dir, "lanternist")
 }
@@ -108,7 +108,7 @@ func TestFaultClusterFromRelease(t *testing.T) {
 	c := installJobs(t, clusterOptions{search: true, verbatim: true})
 	first := c.nodes[0]
 	first.write("lanternist.yaml", clusterSettings.ReplaceAll(c.configurationFile(), nil))
-	d := first.startBinary(releaseBinary(t))
+	d := first.startBinary(releaseBinary(t, lastRelease))
 	d.ready()
 	c.database.Exec("INSERT INTO jobs VALUES (1, 1), (2, 2)")
 	pullJobAtLast(t, first.api().Queue("work"), 1)

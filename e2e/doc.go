@@ -24,7 +24,7 @@
 //	LANTERNIST_E2E_OUTAGE            how long Elasticsearch is down; default 5s, at full size 15s
 //	LANTERNIST_E2E_REBUILD_DOCUMENTS documents of each view in the test of rebuilds; default 4000, at full size 10000
 //	LANTERNIST_E2E_RELAY_FAULTS      how often each fault of relays is caused; default 1
-//	LANTERNIST_E2E_RELEASE           absolute path of the daemon of release 5451cac; default: it is built from git
+//	LANTERNIST_E2E_RELEASE_<commit>  absolute path of the daemon of a release; default: it is built from git
 //	LANTERNIST_E2E_ROUNDS            rounds of write and read; the default depends on the test
 //	LANTERNIST_LIVE_FOR              how long TestLiveModel repeats its steps; default: each runs once
 //	LANTERNIST_RELAYS_FOR            how long rounds of generated changes begin for relays and queues; default 15s

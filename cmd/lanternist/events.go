@@ -214,7 +214,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		if err != nil {
 			return err
 		}
-		translator, err := events.NewTranslator(cfg, types, source, s.Journal, s.Registry, s.Registry.Tables)
+		translator, err := events.NewTranslator(cfg, types, source, s, s.Registry.Tables)
 		if err != nil {
 			return err
 		}

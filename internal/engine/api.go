@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -28,7 +29,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores.Journal, n.stores.Registry, n.host.TablesNow)
+	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores, n.host.TablesNow)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +55,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		Translator: translator, Consumers: n.host.consumers,
 		Warnings: func() []string {
 			now := n.state.get()
-			return append(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses)...)
+			return slices.Concat(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses), n.folds.Warnings())
 		},
 	}
 	parts.Claims, parts.WithheldClaims, parts.Preparation = n.state.claimsSource, n.withheldClaims, n.reconciler.describePreparation

@@ -45,7 +45,7 @@ func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, type
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(rs.cfg, types, rs.lineage.Source, rs.stores.Journal, rs.stores.Registry, feed.Tables)
+	translator, err := events.NewTranslator(rs.cfg, types, rs.lineage.Source, rs.stores, feed.Tables)
 	if err != nil {
 		return nil, err
 	}

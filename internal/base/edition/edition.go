@@ -13,8 +13,14 @@ import (
 
 // The editions.
 const (
-	Of2026 = 2026 // the defaults of the releases before 0.5.0; it applies if none is chosen
+	Of2026 = 2026 // it applies if none is chosen
 	Of2027 = 2027
+)
+
+// The variants of 2026 that rules and processes keep in a deployment that has skipped 0.5.0. No file can name them.
+const (
+	OfRelease3 = 3 // up to 0.3.0: processes neither pass on metadata nor infer versions
+	OfRelease4 = 4 // 0.4.0: the same, and rules compare values by their types
 )
 
 // Key is the name of the setting.

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -17,15 +17,22 @@ import (
 
 // NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
 // rules of the configuration. tables returns the captured tables.
-func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, j *journal.Journal, registry *schemas.Registry,
-	tables func() []*row.Schema,
-) (*domain.Translator, error) {
-	d, err := DeclaredRules(cfg)
+func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, s *stores.Stores, tables func() []*row.Schema) (*domain.Translator, error) {
+	d, err := deployedRules(cfg, s.KeptEdition)
 	if err != nil {
 		return nil, err
 	}
-	d.Contracts, d.Tables, d.Versions = types, tables, follow.Versions(cfg, registry)
-	return domain.New(d, source, j)
+	d.Contracts, d.Tables, d.Versions = types, tables, follow.Versions(cfg, s.Registry)
+	return domain.New(d, source, s.Journal)
+}
+
+// deployedRules is DeclaredRules for a deployment with a stores.Stores.KeptEdition.
+func deployedRules(cfg *config.Config, kept int) (domain.Config, error) {
+	d, err := DeclaredRules(cfg)
+	for _, r := range d.Rules {
+		r.UseEdition(kept)
+	}
+	return d, err
 }
 
 // DeclaredRules returns the configured outboxes and rules. Together with an error, it returns those that are valid.

@@ -45,7 +45,7 @@ func CheckVersions(registry *contracts.Registry, p *process.Process) (refusals, 
 		case len(t.Versions) < 2, !slices.Contains(used, t.Name), version > len(t.Versions): // UseContracts reports the last
 		case version == 0:
 			example := fmt.Sprintf("versions: {%s: %d}", t.Name, len(t.Versions))
-			warnings = append(warnings, p.Problemf(p.Versions.Line, "%s has %d versions, and %s names none, so the members that it uses decide; "+
+			warnings = append(warnings, p.Problemf(p.Versions.Line, "%s has %d versions, and %s names none; "+
 				"name the version that it is written for, as in %s", t.Name, len(t.Versions), p.Name, example))
 		case slices.Contains(read, t.Name):
 			if err := t.Gives(version); err != nil {
