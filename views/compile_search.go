@@ -31,6 +31,15 @@ var searchTypes = []string{
 	"version", "wildcard", "xy_point", "xy_shape",
 }
 
+// indexType returns the type that a value of `as` names. Sinks index the numeric of SQL as a double, which is exact in
+// Postgres.
+func indexType(as string) string {
+	if as == "numeric" || as == "decimal" {
+		return "double"
+	}
+	return as
+}
+
 // searchFields reports the fields that Elasticsearch would refuse.
 func (c *compiler) searchFields() {
 	names := map[string]bool{}

@@ -57,7 +57,8 @@ func (o *object) describe(path string) []Field {
 		if f.prefix == nil {
 			continue
 		}
-		d := Field{Name: f.name, Path: joinPath(path, f.name), Type: f.typ, As: f.as}
+		d := Field{Name: f.name, Path: joinPath(path, f.name), Type: f.typ, As: indexType(f.as)}
+		d.Decimal = f.isEvaluated() && f.typ.Class == row.Float && !f.origin().IsBinary()
 		switch f.kind {
 		case joinField:
 			d.Many = f.join.many

@@ -68,7 +68,7 @@ func (m *fieldMerger) merge(all, own []Field) []Field {
 		if was.As != "" && f.As != "" && was.As != f.As {
 			m.fail(f.Path, fmt.Sprintf("has as: %s in branch %s and as: %s in branch %s; a sink has one type for it", was.As, m.first[f.Path], f.As, m.branch))
 		}
-		was.As = cmp.Or(was.As, f.As)
+		was.As, was.Decimal = cmp.Or(was.As, f.As), was.Decimal && f.Decimal
 		if why := orderConflict(&was.Type, &f.Type); why != "" && m.sqlValues {
 			m.fail(f.Path, fmt.Sprintf("has %s in branch %s than in branch %s; give both the same one, or give the fields different names", why, m.branch, m.first[f.Path]))
 		}

@@ -109,6 +109,8 @@ type Field struct {
 	// Rounded is set in such a view for a number that Elasticsearch rounds to a double, or a time that it cuts to
 	// milliseconds.
 	Rounded bool
+	// Decimal is set for a computed double that SQL would give the type numeric. Its Type is that of a float.
+	Decimal bool
 
 	isDuration bool // the text is a computed duration, such as "90s"
 }

@@ -35,7 +35,7 @@ type commands struct {
 	Run     runCmd     `cmd:"" group:"Daily work" help:"Run the daemon."`
 	Apply   applyCmd   `cmd:"" group:"Daily work" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
 	Status  statusCmd  `cmd:"" group:"Daily work" help:"Show state, position and lag of each projector."`
-	Types   typesCmd   `cmd:"" group:"Daily work" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
+	Types   typesCmd   `cmd:"" group:"Daily work" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source. With --lang sql, print the SQL view that replaces a materialized view."`
 
 	Demo    demoCmd    `cmd:"" group:"Set up and remove" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
 	Init    initCmd    `cmd:"" group:"Set up and remove" help:"Read a database's tables and write a first configuration."`

@@ -2,13 +2,20 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -17,11 +24,12 @@ import (
 type typesCmd struct {
 	configFlag
 	Views []string `arg:"" optional:"" name:"view" help:"The views. Default: all, or all that have the rule."`
-	Lang  string   `required:"" help:"The language." enum:"ts,python" placeholder:"LANGUAGE"`
+	Lang  string   `required:"" help:"The language." enum:"ts,python,sql" placeholder:"LANGUAGE"`
 	Rule  string   `help:"Print only what this access rule shows to end users." placeholder:"NAME"`
+	Like  string   `help:"With --lang sql, the materialized view or table whose names and types to use. Default: public.VIEW." placeholder:"SCHEMA.NAME"`
 }
 
-// typeWriters has the function for each value of --lang.
+// typeWriters has the function for each client.
 var typeWriters = map[string]func(typegen.Model) []byte{
 	"ts":     typegen.TypeScript,
 	"python": typegen.Python,
@@ -34,8 +42,13 @@ func (c *typesCmd) Run(a *app) error {
 		return err
 	}
 	defs, err := c.definitions(cfg)
-	if err != nil {
+	switch {
+	case err != nil:
 		return badInput(err)
+	case c.Lang == "sql":
+		return c.printReplacement(a, cfg)
+	case c.Like != "":
+		return badInput(errors.New("--like needs --lang sql"))
 	}
 	compiled, err := compileWithSource(a.ctx, cfg, defs...)
 	if err != nil {
@@ -49,6 +62,27 @@ func (c *typesCmd) Run(a *app) error {
 	}
 	_, err = a.stdout.Write(typeWriters[c.Lang](model))
 	return err
+}
+
+// printReplacement prints the SQL view that replaces a materialized view.
+func (c *typesCmd) printReplacement(a *app, cfg *config.Config) error {
+	switch {
+	case len(c.Views) != 1 || c.Rule != "":
+		return badInput(errors.New("--lang sql needs the name of one view, and takes no --rule"))
+	case cfg.Postgres == nil:
+		return badInput(fmt.Errorf("--lang sql needs a postgres section in %s", cfg.File))
+	}
+	client, err := sinks.PostgresClient(cfg, nil, nil)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(a.ctx, kind.CheckTimeout)
+	defer cancel()
+	sql, err := client.ReplacementSQL(ctx, c.Views[0], cmp.Or(c.Like, pgx.Identifier{"public", c.Views[0]}.Sanitize()))
+	if err == nil {
+		_, err = a.stdout.Write(escape.AppendText(nil, []byte(sql)))
+	}
+	return errors.Join(err, client.Close())
 }
 
 // definitions returns the views that the arguments and the rule choose, sorted by name.

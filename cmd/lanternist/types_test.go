@@ -31,6 +31,8 @@ func TestTypesRefuses(t *testing.T) {
 		"--lang ts --rule membre":           `no view has a rule "membre"; the rules are: manager, member (did you mean "member"?)`,
 		"--lang ts --rule manager items":    `view items has no rule "manager"; the rules are: member`,
 		"--lang ts --rule member customers": "add an access section, or leave out --rule",
+		"--lang sql":                        "the name of one view",
+		"--lang ts --like public.orders":    "--like needs --lang sql",
 		"--lang python":                     "read the tables of the source",
 	} {
 		code, stdout, stderr := lanternist(strings.Fields("types --config " + file + " " + args)...)

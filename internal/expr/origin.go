@@ -31,6 +31,7 @@ type Origin struct {
 	depth    int               // of lists around the values
 	whole    bool              // it is a column that CEL has as JSON, and not one of its members
 	shape    bool              // it can be a geometry of PostGIS
+	binary   bool              // it can be a float, or computed from one
 }
 
 // Types of values that no column has.
@@ -46,7 +47,7 @@ func OriginOf(t *row.Type) Origin {
 	case row.Array:
 		return OriginOf(t.Elem).List()
 	case row.Float, row.Numeric:
-		return Origin{numbers: []*row.Type{t}}
+		return Origin{numbers: []*row.Type{t}, binary: t.Class == row.Float}
 	case row.JSON, row.HStore:
 		return Origin{texts: []*row.Type{anyText}, whole: true}
 	case row.Point, row.Vector, row.Geometry:
@@ -87,7 +88,7 @@ func (o Origin) member(name string) Origin {
 func (o Origin) or(other Origin) Origin {
 	sum := Origin{
 		texts: union(o.texts, other.texts), numbers: union(o.numbers, other.numbers), literals: union(o.literals, other.literals),
-		members: maps.Clone(o.members), depth: max(o.depth, other.depth), shape: o.shape || other.shape,
+		members: maps.Clone(o.members), depth: max(o.depth, other.depth), shape: o.shape || other.shape, binary: o.binary || other.binary,
 	}
 	if sum.members == nil {
 		sum.members = other.members
@@ -116,6 +117,7 @@ func (o Origin) computed(result *types.Type) Origin {
 	}
 	var made Origin
 	unknown := result.Kind() == types.DynKind || result.Kind() == types.OpaqueKind
+	made.binary = o.binary && (unknown || result.Kind() == types.DoubleKind)
 	if len(o.numbers) > 0 && (unknown || result.Kind() == types.DoubleKind) {
 		made.numbers = []*row.Type{computedNumber}
 	}
@@ -154,6 +156,9 @@ func (o Origin) textType() *row.Type {
 	}
 	return o.texts[max(slices.IndexFunc(o.texts, func(t *row.Type) bool { return !sqlvalue.IsCaseless(t) }), 0)]
 }
+
+// IsBinary reports whether a number can be a float of a column or a square root, or computed from these without round.
+func (o Origin) IsBinary() bool { return o.binary }
 
 // isPadded reports whether the value can have the blanks that fill a character(n).
 func (o Origin) isPadded() bool { return slices.ContainsFunc(o.texts, sqlvalue.IsPadded) }

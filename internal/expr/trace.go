@@ -214,6 +214,7 @@ func (t *tracer) function(e ast.Expr, operands []ast.Expr, origins []Origin) Ori
 		}
 		return all
 	}
+	all.binary = name == "math.sqrt" || all.binary && name != "round"
 	return all.computed(t.checked.GetType(e.ID()))
 }
 

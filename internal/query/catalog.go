@@ -121,7 +121,7 @@ func (c *Catalog) field(path string) (*Field, error) {
 		if i := slices.IndexFunc(c.Paths, func(p string) bool { return strings.HasPrefix(p, prefix) }); i >= 0 {
 			return nil, fmt.Errorf("%q is an object: name a field of it, such as %q", path, c.Paths[i])
 		}
-		return nil, fmt.Errorf("%q is not indexed: give it a type with \"as\" in the view", path)
+		return nil, fmt.Errorf("%q is not indexed: give it a type with \"as\" in the view, such as keyword or double", path)
 	}
 	if near := c.nearest(path); near != "" {
 		return nil, fmt.Errorf("the view has no field %q; did you mean %q?", path, near)

@@ -81,7 +81,7 @@ func (l *layout) columnsOf(fields []*query.Field) []*column {
 // check returns the plan of a query, or its problems. current is the layout that a new generation would get.
 func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) {
 	named, unindexed := namedPaths(&asked), r.Unindexed
-	outdated := r.Format < rankedFormat && r.Hash == current.definition
+	outdated := (r.Format < rankedFormat || len(r.Unindexed) > len(current.Unindexed)) && r.Hash == current.definition
 	if outdated {
 		unindexed = current.Unindexed
 	}

@@ -53,6 +53,13 @@ type column struct {
 	// KeyRules is set in a column of keys. It identifies how they were computed.
 	KeyRules string `json:"key_rules,omitempty"`
 
+	// Releases up to 0.5.0 store none of the following; see sqlviewindexes.go.
+
+	// Collated reports that the column is an Indexed text, and has the database's collation in the SQL view.
+	Collated bool `json:"collated,omitempty"`
+	// UUID reports that each index that the view names has a copy in which this text is a uuid.
+	UUID bool `json:"uuid,omitempty"`
+
 	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
 	selection *selection
 }
@@ -145,6 +152,9 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 		}
 		t := f.Type.Element()
 		c.List = c.List || t != &f.Type
+		if f.Decimal {
+			t = &row.Type{Name: sqlNumeric, Class: row.Numeric}
+		}
 		switch c.Type = typeAs(as, t); {
 		case c.Type != "":
 			c.describe(as, t, own[f.Path])
@@ -166,6 +176,7 @@ func (c *column) describe(as string, t *row.Type, mapping map[string]any) {
 	indexed := mapping["index"] != false
 	c.Words = c.Type == sqlText && indexed
 	c.Text = c.Type == sqlText && isText(as, t)
+	c.UUID = c.Type == sqlText && t.Class == row.UUID && !c.List && !c.Text
 	c.NoValues = !c.Text && (!indexed || mapping["doc_values"] == false)
 	switch {
 	case c.Type != sqlBigint && c.Type != sqlFloat && c.Type != sqlNumeric:

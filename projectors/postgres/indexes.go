@@ -27,6 +27,7 @@ type fieldIndex struct {
 	list    bool  // a GIN index on the elements of an array, and not a B-tree
 	withID  bool  // the last column is _id, so that the index has the order of a page
 	limited bool  // it has texts or numerics, which may not fit
+	named   bool  // postgres.indexes has it
 }
 
 // fieldIndexes returns the indexes on the first dates and times, the one for facets, and those that the view names.
@@ -46,7 +47,7 @@ func (l *layout) fieldIndexes() []fieldIndex {
 		list = append(list, facets)
 	}
 	for _, names := range l.Indexes {
-		var x fieldIndex
+		x := fieldIndex{named: true}
 		for _, name := range names {
 			x.columns = append(x.columns, slices.IndexFunc(l.Columns, func(c column) bool { return c.Name == name }))
 		}
@@ -85,7 +86,10 @@ func (l *layout) indexes() []string {
 		return list
 	}
 	for _, x := range l.fieldIndexes() {
-		list = append(list, l.defineIndex(x))
+		if l.needsCopy(x) {
+			list = append(list, l.defineIndex(x, (*column).inCopy))
+		}
+		list = append(list, l.defineIndex(x, func(c *column) string { return quote(c.Name) }))
 	}
 	for i := range l.Columns {
 		if c := &l.Columns[i]; c.Type == sqlPoint {
@@ -102,11 +106,11 @@ func (l *layout) indexes() []string {
 }
 
 // defineIndex returns the definition of an index. Its condition is the one that every search has, so that facets are
-// counted without reading the table.
-func (l *layout) defineIndex(x fieldIndex) string {
+// counted without reading the table. element returns the SQL of a column.
+func (l *layout) defineIndex(x fieldIndex, element func(*column) string) string {
 	var names []string
 	for _, c := range x.columns {
-		names = append(names, quote(l.Columns[c].Name))
+		names = append(names, element(&l.Columns[c]))
 	}
 	if x.withID {
 		names = append(names, "_id")

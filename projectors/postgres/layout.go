@@ -86,6 +86,7 @@ func layoutOf(view View) layout {
 		c := &l.Columns[i]
 		c.Words = c.Words && l.Text == nil
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
+		c.Collated = c.Indexed && c.Text
 	}
 	l.placeColumns()
 	l.addKeys()
@@ -102,7 +103,9 @@ func (l *layout) withIndexes(indexes [][]string) layout {
 	next.Columns, next.Indexes = slices.Clone(l.Columns), nil
 	for i := range next.Columns {
 		c := &next.Columns[i]
+		keepsC := c.Indexed && !c.Collated
 		c.Indexed = slices.Contains(named, c.Path) || c.isKey() && !c.Packed && slices.Contains(named, c.Path[len(".."):])
+		c.Collated = c.Indexed && c.Text && !keepsC
 	}
 	next.addIndexes(indexes)
 	next.addKeyIndexes()
@@ -139,6 +142,14 @@ func (l *layout) addIndexes(indexes [][]string) {
 			l.Indexes = append(l.Indexes, names)
 		}
 	}
+}
+
+// column returns the first column of a field, or nil.
+func (l *layout) column(path string) *column {
+	if i := slices.IndexFunc(l.Columns, func(c column) bool { return c.Path == path }); i >= 0 {
+		return &l.Columns[i]
+	}
+	return nil
 }
 
 // lookupColumn returns the name of the column with the values of the nth lookup.

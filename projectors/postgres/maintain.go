@@ -102,7 +102,7 @@ func (s *Store) showAndWarn(ctx context.Context, tx *pgx.Conn, r *record, repair
 	if err != nil {
 		return err
 	}
-	s.warn(append(warnings, encoding...))
+	s.warn(slices.Concat(warnings, s.outdatedColumns(r), encoding))
 	return nil
 }
 

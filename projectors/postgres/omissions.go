@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 // Omission is a part of a view's definition that has no effect in Postgres.
@@ -30,6 +32,7 @@ func Omissions(view View) []Omission {
 			list = append(list, Omission{What: "Postgres ignores search.dynamic", Fix: fixInElasticsearch, Search: true})
 		}
 	}
+	list = append(list, l.ignoredTypes(view.Fields())...)
 	if own := view.Postgres(); own != nil {
 		for _, path := range slices.Concat(own.Indexes...) {
 			if !slices.ContainsFunc(l.Columns, func(c column) bool { return c.Path == path && (!c.Packed || c.As == asFlattened) }) {
@@ -46,13 +49,25 @@ func Omissions(view View) []Omission {
 	return list
 }
 
+// ignoredTypes returns an omission for each field that has no column because of its as:, unless that is its purpose.
+func (l *layout) ignoredTypes(fields []views.Field) (list []Omission) {
+	for _, f := range fields {
+		list = append(list, l.ignoredTypes(f.Children)...)
+		if !slices.Contains([]string{"", asNone, asPlace}, f.As) && slices.Contains(l.Unindexed, f.Path) && typeAs(f.As, &f.Type) == "" {
+			list = append(list, Omission{
+				What:   fmt.Sprintf("Postgres has no index type %q, so %q is not indexed and has no column in the SQL view", f.As, f.Path),
+				Fix:    "remove as:, or choose keyword, string, long, numeric, boolean, date, ip, flattened or none",
+				Search: sqlType(f.Type.Element()) == "", // it would have no column anyway
+			})
+		}
+	}
+	return list
+}
+
 // ignoredMappings returns an omission for each mapping that Postgres does not apply completely.
 func (l *layout) ignoredMappings(own mappings) (list []Omission) {
 	for _, path := range slices.Sorted(maps.Keys(own)) {
-		var c *column // nil for an object
-		if i := slices.IndexFunc(l.Columns, func(c column) bool { return c.Path == path }); i >= 0 {
-			c = &l.Columns[i]
-		}
+		c := l.column(path) // nil for an object
 		object := slices.ContainsFunc(l.Columns, func(c column) bool { return isBelow(c.Path, path) })
 		var ignored []string
 		for _, option := range slices.Sorted(maps.Keys(own[path])) {

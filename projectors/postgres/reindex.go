@@ -36,7 +36,7 @@ func (s *Store) KeepIndexes(ctx context.Context, owned func(live projectors.Info
 // reindex compares the indexes of a generation with the definition, and changes them. The stored layout names an index
 // for as long as it may exist, so that every writer marks the rows that do not fit it.
 func (s *Store) reindex(ctx context.Context, r *record) error {
-	c, wanted := s.client, r.reindexed(s.section.Indexes)
+	c, wanted := s.client, r.withUUIDsOf(&s.layout).reindexed(s.section.Indexes)
 	create, drop, err := c.indexChanges(ctx, wanted)
 	if err != nil || len(create)+len(drop) == 0 && reflect.DeepEqual(r.layout, wanted.layout) {
 		return err

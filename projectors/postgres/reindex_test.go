@@ -71,7 +71,7 @@ func TestIndexesChangeInPlace(t *testing.T) {
 		if create, drop, err := pooled.indexChanges(t.Context(), r); err != nil || len(create)+len(drop) > 0 {
 			t.Errorf("after %s: %q, %q, %v", indexes, create, drop, err)
 		}
-		if got := ask(t, pooled.pool, `SELECT collation for (name) FROM lanternist_views.t LIMIT 1`); (got == `"C"`) != strings.Contains(indexes, "name") {
+		if got := ask(t, pooled.pool, `SELECT collation for (name) FROM lanternist_views.t LIMIT 1`); got != collationDefault {
 			t.Errorf("with %s, the SQL view has the collation %s", indexes, got)
 		}
 	}

@@ -64,10 +64,13 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		}
 	}
 	for _, c := range fields.misfits(columns) {
-		f := fields.of(c)
-		warnings = append(warnings, fmt.Sprintf("column %s of %s.%s keeps the type %s and is NULL where a value does not fit; column %s has all values, as %s. "+
+		f, loss := fields.of(c), "NULL"
+		if f.rounds && c.typ.element == sqlFloat {
+			loss = "rounded"
+		}
+		warnings = append(warnings, fmt.Sprintf("column %s of %s.%s keeps the type %s and is %s where a value does not fit; column %s has all values, as %s. "+
 			"The type changes within seconds after you drop what depends on the SQL view: %s",
-			c.Name, s.client.cfg.Schema, s.view, c.typ, fields.holder(columns, f).Name, f.typ, strings.Join(present.dependents, ", ")))
+			c.Name, s.client.cfg.Schema, s.view, c.typ, loss, fields.holder(columns, f).Name, f.typ, strings.Join(present.dependents, ", ")))
 	}
 	return warnings, s.rememberColumns(ctx, tx, r, columns)
 }
@@ -82,7 +85,7 @@ func (s *Store) createSQLView(r *record, fields shownFields, columns []sqlColumn
 	for _, c := range columns {
 		value := c.typ.cast("NULL")
 		if f := fields.of(c); f != nil {
-			value = convert(f.value, f.stored, c.typ)
+			value = f.in(c.typ)
 		}
 		list = append(list, value+" AS "+quote(c.Name))
 	}

@@ -25,6 +25,9 @@ type shownField struct {
 	typ    valueType // of a new column
 	// needed is the narrowest type that holds all values. It differs from typ for a smallint or an integer of the source.
 	needed string
+	text   bool // see column.Text
+	// rounds reports that the field is a computed numeric, for which a column may still be a float.
+	rounds bool
 }
 
 // shownFields are the fields of a generation that the SQL view shows.
@@ -42,12 +45,13 @@ func (s *Store) shownFields(r *record) shownFields {
 			continue
 		}
 		if c.Type == sqlText {
-			f.typ.collation = `"C"`
+			f.typ.collation = collationC
 		}
 		f.stored = f.typ
-		// In "C", ILIKE and lower know only ASCII letters. But an index serves only conditions in its own collation.
-		if c.Text && !c.Indexed && !c.Facet {
-			f.typ.collation = `"default"`
+		f.text, f.rounds = c.Text, s.isDecimal(c)
+		// In "C", ILIKE and lower know only ASCII letters.
+		if c.Text && (!c.Indexed || c.Collated) && !c.Facet {
+			f.typ.collation = collationDefault
 		}
 		if narrow := s.sourceTypes[c.Path]; integerBits[narrow] > 0 && c.Type == sqlBigint && r.Hash == s.hash {
 			f.needed = narrow
@@ -59,6 +63,14 @@ func (s *Store) shownFields(r *record) shownFields {
 		fields.list, fields.byPath[f.path] = append(fields.list, f), f
 	}
 	return fields
+}
+
+// in returns the field's value in a column of a type.
+func (f *shownField) in(typ valueType) string {
+	if f.rounds && typ.element == sqlFloat && typ.list == f.stored.list {
+		return typ.cast(f.value)
+	}
+	return convert(f.value, f.stored, typ)
 }
 
 // of returns the field of a column, or nil if the generation has none.

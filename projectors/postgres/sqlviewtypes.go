@@ -2,6 +2,12 @@ package postgres
 
 import "fmt"
 
+// The collations of texts in the SQL view.
+const (
+	collationC       = `"C"`
+	collationDefault = `"default"`
+)
+
 // valueType is the type of a column of the SQL view.
 type valueType struct {
 	element   string // SQL type of one value

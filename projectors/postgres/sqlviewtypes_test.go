@@ -8,8 +8,6 @@ import (
 
 func TestSQLViewCollations(t *testing.T) {
 	const (
-		collations = `SELECT string_agg(attname || ' ' || attcollation::regcollation, ', ' ORDER BY attnum)
-			FROM pg_attribute WHERE attrelid = 'lanternist_views.t'::regclass AND attnum > 3`
 		identity = `SELECT oid || pg_get_viewdef(oid) FROM pg_class WHERE oid = 'lanternist_views.t'::regclass`
 		body     = `{"name":"Éclair","code":"a","city":"Oslo","tags":["b"]}`
 		values   = `name text "Éclair", code text "a", city text "Oslo", tags text[] ["b"]`
@@ -28,7 +26,7 @@ func TestSQLViewCollations(t *testing.T) {
 		v.wantWarning()
 	}
 	define("[city]")
-	v.build(body)
+	v.asRelease(body)
 	check(wanted)
 
 	// An upgrade leaves the SQL view of an older version alone.
@@ -58,10 +56,7 @@ func TestSQLViewCollations(t *testing.T) {
 	check(wanted)
 	v.db.Exec("DROP VIEW public.report")
 	v.build(body)
-	check(`name "C", code "C", city "C", tags "default"`)
-	define("[city]")
-	v.build(body)
-	check(wanted)
+	check(`name "default", code "C", city "C", tags "default"`)
 }
 
 func TestKeptColumnIsExactOrNull(t *testing.T) {
