@@ -35,7 +35,7 @@ const (
 )
 
 const (
-	hintRights      = "grant the user of the postgres section CREATE on the database, or create the schema with this user as its owner"
+	hintRights      = "grant the user of the postgres section CREATE on the database, or create the schema with this user as its owner; lanternist check names other missing rights"
 	hintCredentials = "check user and password in the url of the postgres section"
 	hintDatabase    = "create the database that the url of the postgres section names"
 	hintEncoding    = "name another database in postgres.url; create it with: CREATE DATABASE views TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'"

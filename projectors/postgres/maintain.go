@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 
@@ -16,7 +17,7 @@ import (
 // Maintain repairs the SQL view of the live generation, and keeps its home and its dictionary current. It does nothing
 // if owned returns an error for the generation.
 func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) error) error {
-	repairErr := s.repairSQLView(ctx, owned)
+	repairErr := errors.Join(s.repairSQLView(ctx, owned), s.watchObjects(ctx))
 	if err := s.recordHome(ctx, owned); err != nil {
 		repairErr = errors.Join(repairErr, fmt.Errorf("record the home of %s: %w", s.view, classify(err)))
 	}
@@ -29,17 +30,18 @@ func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) e
 	return repairErr
 }
 
-// repairSQLView creates a missing SQL view, and gives columns their types once nothing depends on it. While nothing is
-// wrong, it only reads one row of the catalog.
+// repairSQLView creates a missing SQL view, replaces one that reads another generation, and gives columns their types
+// once nothing depends on it. While nothing is wrong or changed, it only reads one row of the catalog.
 func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.Info) error) error {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
-	const find = `SELECT (SELECT relkind = 'v' FROM pg_class WHERE oid = to_regclass($1))`
-	var isView *bool
-	if err := s.client.pool.QueryRow(ctx, find, s.client.table(s.view)).Scan(&isView); err != nil {
+	const find = `SELECT (SELECT xmin::text FROM pg_rewrite WHERE ev_class = to_regclass($1) AND rulename = '_RETURN')`
+	var version *string // of the query; nil if there is no SQL view
+	if err := s.client.pool.QueryRow(ctx, find, s.client.table(s.view)).Scan(&version); err != nil {
 		return fmt.Errorf("find SQL view of %s: %w", s.view, classify(err))
 	}
-	if known := s.warnings.Load(); isView != nil && *isView && known != nil && len(*known) == 0 {
+	seen, known := s.examined.Swap(version), s.warnings.Load()
+	if version != nil && seen != nil && *seen == *version && known != nil && len(*known) == 0 {
 		return nil
 	}
 	repaired := false
@@ -56,7 +58,7 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 			return nil
 		}
 		// The first promotion may have created it before this transaction got the lock.
-		if err := tx.QueryRow(ctx, find, s.client.table(s.view)).Scan(&isView); err != nil {
+		if err := tx.QueryRow(ctx, find, s.client.table(s.view)).Scan(&version); err != nil {
 			return err
 		}
 		return s.showAndWarn(ctx, tx, records[live], true)
@@ -70,17 +72,19 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 		}
 		return err
 	}
-	if repaired && isView == nil {
+	if repaired && version == nil {
 		s.client.log.Warn("SQL view was missing and is created again, without its grants", "view", s.view, "schema", s.client.cfg.Schema)
 	}
 	return nil
 }
 
-// Warnings returns what is wrong with the SQL view, as of the last call of Promote or Maintain. It also names terms of
-// an earlier format, a change of indexes, and missing indexes. It does no I/O.
+// Warnings returns what is wrong with the SQL view and the tables, as of the last call of Promote or Maintain. It also
+// names terms of an earlier format, a change of indexes, and missing indexes. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
-	if list := s.warnings.Load(); list != nil {
-		warnings = slices.Clone(*list)
+	for _, list := range []*[]string{s.harm.Load(), s.warnings.Load()} {
+		if list != nil {
+			warnings = append(warnings, *list...)
+		}
 	}
 	if r := s.live.Load(); r != nil && r.Text != nil && r.Text.IsFirstFormat() {
 		warnings = append(warnings, terms.FirstFormatWarning(s.view))
@@ -106,12 +110,17 @@ func (s *Store) showAndWarn(ctx context.Context, tx *pgx.Conn, r *record, repair
 	return nil
 }
 
-// warn replaces the warnings, and logs the new ones.
+// warn replaces the warnings about the SQL view.
 func (s *Store) warn(warnings []string) {
-	before := s.warnings.Swap(&warnings)
+	s.publish(&s.warnings, warnings, "SQL view differs from the documents")
+}
+
+// publish replaces a list of warnings, and logs the new ones.
+func (s *Store) publish(list *atomic.Pointer[[]string], warnings []string, message string) {
+	before := list.Swap(&warnings)
 	for _, warning := range warnings {
 		if before == nil || !slices.Contains(*before, warning) {
-			s.client.log.Warn("SQL view differs from the documents", "view", s.view, "reason", warning)
+			s.client.log.Warn(message, "view", s.view, "reason", warning)
 		}
 	}
 }

@@ -42,6 +42,9 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		if err := s.keepCollations(ctx, tx, present, fields); err != nil {
 			return nil, err
 		}
+		if err := s.admitOwner(ctx, tx, r); err != nil {
+			return nil, err
+		}
 	} else {
 		present.columns = fields.retyped(slices.DeleteFunc(remembered, func(c sqlColumn) bool { return fields.of(c) == nil }))
 	}
@@ -125,9 +128,9 @@ func (s *Store) recreateSQLView(ctx context.Context, tx *pgx.Conn, create string
 	return nil
 }
 
-// statements runs a query that selects statements about a relation.
-func statements(ctx context.Context, tx *pgx.Conn, query, relation string) ([]string, error) {
-	rows, err := tx.Query(ctx, query, relation)
+// statements runs a query that selects statements or sentences.
+func statements(ctx context.Context, from querier, query string, args ...any) ([]string, error) {
+	rows, err := from.Query(ctx, query, args...)
 	if err != nil {
 		return nil, err
 	}

@@ -41,6 +41,8 @@ type shared struct {
 	admit atomic.Pointer[func(projectors.Info) error]
 	// warnings are about the SQL view; nil until it was examined.
 	warnings atomic.Pointer[[]string]
+	examined atomic.Pointer[string]    // the version of the SQL view's query at the last Maintain; may be nil
+	harm     atomic.Pointer[[]string]  // the last result of CheckObjects; may be nil
 	term     atomic.Uint64             // see UseTerm
 	indexing atomic.Pointer[string]    // the warning of KeepIndexes; nil unless a change is due
 	advised  atomic.Pointer[time.Time] // see hintPause

@@ -72,13 +72,27 @@ func (c *ownerCheck) copies(ctx context.Context, client *postgres.Client) ([]pos
 	return client.Copies(ctx, names)
 }
 
+// checkObjects warns of harmful changes of a view's tables. Views share some tables, so each warning is added once.
+func (c *ownerCheck) checkObjects(ctx context.Context, tables *postgres.Store) {
+	changes, _ := tables.CheckObjects(ctx) // another check reports the sink
+	for _, what := range changes {
+		if !slices.ContainsFunc(c.problems, func(p kind.Problem) bool { return p.What == what }) {
+			c.problems = append(c.problems, kind.Problem{Where: "postgres", What: what, Warning: true})
+		}
+	}
+}
+
 // checkSink adds the problems of the views that a sink holds, and that of its copies.
 func (c *ownerCheck) checkSink(ctx context.Context, sink *sinks.OpenSink, held []*views.View, copies []postgres.Holding) error {
 	stopped := false // by a copy
 	for _, v := range held {
 		store := sink.Store(v)
+		tables, inPostgres := store.(*postgres.Store)
+		if inPostgres {
+			c.checkObjects(ctx, tables)
+		}
 		infos, problem := store.Generations(ctx)
-		if tables, ok := store.(*postgres.Store); ok && problem == nil {
+		if inPostgres && problem == nil {
 			problem = tables.CheckNames(ctx)
 		}
 		if problem != nil && !errors.Is(problem, projectors.ErrNameTaken) {

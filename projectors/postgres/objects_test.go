@@ -1,0 +1,80 @@
+package postgres
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// plainView returns a built view whose daemon is no superuser, its role, and another role of which that is a member.
+func plainView(t *testing.T) (v *changingView, daemon, other string) {
+	db := devstack.Postgres(t)
+	daemon, other = db.Name()+"_daemon", db.Name()+"_other"
+	db.Exec("CREATE ROLE "+other, "CREATE ROLE "+daemon+" LOGIN PASSWORD 'test' IN ROLE "+other, SchemaSQL("lanternist_views", daemon))
+	t.Cleanup(func() { db.Exec("DROP OWNED BY "+daemon+", "+other+" CASCADE", "DROP ROLE "+daemon+", "+other) })
+	u, err := url.Parse(db.URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.User = url.UserPassword(daemon, "test")
+	v = &changingView{t: t, db: db, client: testClient(t, func(cfg *Config) { cfg.URL = u.String() })}
+	v.define("{qty: }", "qty integer")
+	v.build(`{"qty":1}`)
+	return v, daemon, other
+}
+
+// Each harmful change is named, and the statement in the warning corrects it.
+func TestHarmfulChangesAreNamed(t *testing.T) {
+	v, daemon, other := plainView(t)
+	for change, want := range map[string]string{
+		"ALTER TABLE lanternist_views._t_1_words OWNER TO CURRENT_USER":                         "_t_1_words belongs to role",
+		"ALTER VIEW lanternist_views.t OWNER TO CURRENT_USER":                                   "lanternist_views.t belongs to role",
+		"REVOKE UPDATE ON lanternist_views._t_1 FROM " + daemon:                                 "lacks rights on lanternist_views._t_1",
+		"REVOKE ALL ON lanternist_views._writers FROM " + daemon:                                "lacks rights on lanternist_views._writers",
+		"REVOKE ALL ON SCHEMA lanternist_views FROM " + daemon:                                  "lacks rights on schema",
+		"ALTER TABLE lanternist_views._t_1 ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY": "row-level security",
+		"ALTER TABLE lanternist_views._t_1 SET UNLOGGED":                                        "is unlogged",
+		"ALTER VIEW lanternist_views.t OWNER TO " + other:                                       "its owner may not read",
+	} {
+		v.db.Exec(change)
+		_ = v.store.Maintain(t.Context(), func(projectors.Info) error { return nil }) // it fails without some rights
+		v.wantWarning(want)
+		for _, warning := range *v.store.harm.Load() {
+			_, statement, _ := strings.Cut(warning, "; run: ")
+			v.db.Exec(statement)
+		}
+		v.maintain()
+		v.wantWarning()
+		v.wantRow("qty bigint 1")
+		v.db.Exec("ALTER VIEW lanternist_views.t OWNER TO " + daemon)
+	}
+}
+
+func TestHarmlessChanges(t *testing.T) {
+	v, _, other := plainView(t)
+	v.db.Exec(`COMMENT ON TABLE lanternist_views._t_1 IS 'theirs'; COMMENT ON SCHEMA lanternist_views IS 'theirs';
+		ALTER TABLE lanternist_views._t_1 DISABLE TRIGGER ALL, ENABLE ROW LEVEL SECURITY; ALTER TABLE lanternist_views._writers DISABLE TRIGGER ALL;
+		ALTER DATABASE `+v.db.Name()+` SET session_replication_role = replica`, `VACUUM FULL lanternist_views._t_1`)
+	v.client.pool.conns.Reset()
+	v.maintain()
+	v.wantWarning()
+	v.build(`{"qty":2}`)
+	v.wantRow("qty bigint 2")
+
+	// The owner of the SQL view keeps its right to read.
+	v.db.Exec("ALTER VIEW lanternist_views.t OWNER TO "+other, "GRANT SELECT ON lanternist_views._t_2 TO "+other)
+	v.build(`{"qty":3}`)
+	v.wantRow("qty bigint 3")
+
+	// A tool applies a definition that it has dumped earlier.
+	dumped := ask(t, v.client.pool, "SELECT pg_get_viewdef('lanternist_views.t')")
+	v.build(`{"qty":4}`)
+	v.maintain()
+	v.db.Exec("CREATE OR REPLACE VIEW lanternist_views.t AS " + dumped)
+	v.maintain()
+	v.wantRow("qty bigint 4")
+	v.wantWarning()
+}
