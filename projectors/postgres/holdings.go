@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/base/pgdepend"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -63,6 +64,26 @@ func Holds(holdings []Holding, view string, number int) bool {
 	return slices.ContainsFunc(holdings, func(h Holding) bool {
 		return h.View == view && slices.ContainsFunc(h.Generations, func(g projectors.Info) bool { return g.Number == number })
 	})
+}
+
+// Obstacles returns why Drop would fail for a view: the objects that depend on it, and the relations of other owners.
+func (c *Client) Obstacles(ctx context.Context, view string) (obstacles []string, err error) {
+	s := c.Store(named(view))
+	err = c.pool.transact(ctx, func(tx *pgx.Conn) error {
+		relations, err := s.relations(ctx, tx)
+		if err != nil {
+			return err
+		}
+		if obstacles, err = pgdepend.Find(ctx, tx, c.cfg.Schema, append(relations, LedgerName(view))); err != nil {
+			return err
+		}
+		// The owner of a schema may drop all that is in it.
+		owners, err := statements(ctx, tx, `SELECT `+foreignOwner+` FROM `+namedRelations+`
+			WHERE NOT pg_has_role(c.relowner, 'USAGE') AND NOT pg_has_role(n.nspowner, 'USAGE') ORDER BY 1`, c.cfg.Schema, relations)
+		obstacles = append(obstacles, owners...)
+		return err
+	})
+	return obstacles, classify(err)
 }
 
 // DeleteGeneration deletes one generation of a view, even the live one, which leaves the SQL view without rows. The SQL

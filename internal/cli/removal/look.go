@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
@@ -55,9 +56,10 @@ type Remover struct {
 
 	confirmedCopies []postgres.Holding // as of the first removal of one
 
-	removals []removal
-	kept     []string // with the reason
-	Left     []string // what could not be removed or examined, with the reason
+	obstacles []string // why a removal would fail
+	removals  []removal
+	kept      []string // with the reason
+	Left      []string // what could not be removed or examined, with the reason
 }
 
 func (r *Remover) remove(place, what string, do func(context.Context) error) {
@@ -112,6 +114,13 @@ func (r *Remover) look(ctx context.Context) error {
 		return err
 	}
 	r.lookSinks(ctx)
+	if len(r.obstacles) > 0 { // without the slot, what stays would be read but never written again
+		text := "drop or change these objects first:"
+		for _, obstacle := range r.obstacles {
+			text += escape.Sprintf("\n  %s", obstacle)
+		}
+		return &refusedError{text}
+	}
 	r.lookArchive(ctx)
 	r.lookJournal(ctx)
 	return r.lookControl(ctx)

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/base/pgdepend"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/migrations"
@@ -158,6 +159,13 @@ func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 	case len(others) > 0:
 		r.keep("%s: the reader of slot %s may need it, too; when it does not: DROP SCHEMA lanternist CASCADE;", what, strings.Join(others, ", "))
 		return nil
+	}
+	dependents, err := pgdepend.Find(ctx, conn, "lanternist", nil)
+	if err != nil {
+		return fmt.Errorf("find what depends on schema lanternist: %w", err)
+	}
+	for _, text := range dependents {
+		r.obstacles = append(r.obstacles, text+"; --keep-schema keeps both")
 	}
 	if stored.Events > 0 {
 		what += "; keep it with --keep-schema"

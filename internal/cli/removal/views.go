@@ -29,7 +29,14 @@ func (r *Remover) lookViews(ctx context.Context) error {
 	}
 	var others []string
 	for _, h := range holdings {
-		others = append(others, r.lookView(h)...)
+		foreign := r.lookView(h)
+		if others = append(others, foreign...); len(foreign) == 0 {
+			obstacles, err := client.Obstacles(ctx, h.View)
+			if err != nil {
+				return err
+			}
+			r.obstacles = append(r.obstacles, obstacles...)
+		}
 	}
 	if r.keepOthers("views in Postgres", others); len(others) == 0 {
 		r.remove("Postgres", "schema "+schema, client.DropSchema)

@@ -19,7 +19,7 @@ func TestWhatOthersHaveInSinks(t *testing.T) {
 	binary := harness.Binary(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"staging": testStaging, "copied state": testCopiedState, "shared sink": testSharedSink,
-		"tables": testTakenTables, "keys": testTakenKeys,
+		"tables": testTakenTables, "keys": testTakenKeys, "dependents": testDependents,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,6 +136,27 @@ func testSharedSink(t *testing.T, binary string) {
 	host.want("remove --yes", 0)
 	host.want("remove --copies --yes", 0, "No copy")
 	guest.await("b", "guest")
+}
+
+// Nothing is removed while the application's objects depend on a view or on the schema lanternist.
+func testDependents(t *testing.T, binary string) {
+	db := people(t, "real")
+	d := deploy(t, binary, db, section(t, "postgres", db), "v")
+	d.want("migrations apply", 0)
+	d.serve("real", "v")
+	db.Exec(`CREATE VIEW report AS SELECT document FROM lanternist_views.v`, `CREATE VIEW audit AS SELECT 1 FROM lanternist.events`,
+		`ALTER TABLE lanternist_views._v_1 SET UNLOGGED`)
+	for _, command := range []string{"remove --dry-run", "remove --yes"} {
+		d.want(command, 1, "nothing was removed", "report depends on view lanternist_views.v", "audit depends on table lanternist.events")
+	}
+	d.want("check", 0, "_v_1 is unlogged")
+	db.Exec(`DROP VIEW report`)
+	if slots := value(t, db, `SELECT count(*) FROM pg_replication_slots WHERE database = current_database()`); slots != "1" {
+		t.Errorf("%s slots are left", slots)
+	}
+	d.want("remove --dry-run --keep-schema", 0)
+	db.Exec(`DROP VIEW audit`)
+	d.want("remove --yes", 0, "Nothing of this deployment is left")
 }
 
 func testTakenTables(t *testing.T, binary string) {
