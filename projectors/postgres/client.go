@@ -26,6 +26,8 @@ type Client struct {
 	writers   chan int // slots of _writers that no write uses
 
 	slow       time.Duration       // slowSearch, except in tests
+	longReader time.Duration       // the constant, except in tests
+	readers    sync.Map            // by view, when the transactions began that yieldToReaders saw last
 	reindexing *semaphore.Weighted // one view at a time changes its indexes
 	layouts    sync.RWMutex        // keeps Open from giving writers a layout that storeLayout has replaced
 
@@ -37,6 +39,7 @@ type Client struct {
 func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 	cfg = cfg.withDefaults()
 	c := &Client{cfg: cfg, log: orDiscard(log), open: map[string]*generation{}, slow: slowSearch, reindexing: semaphore.NewWeighted(1)}
+	c.longReader = longReader
 	c.writers = make(chan int, max(1, cfg.Connections/2))
 	for slot := range cap(c.writers) {
 		c.writers <- slot

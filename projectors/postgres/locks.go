@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -26,6 +28,10 @@ var (
 // lockPause is the pause between two attempts, in which the readers that have waited continue.
 const lockPause = 50 * time.Millisecond
 
+// longReader is the age from which a transaction is not expected to end within one attempt. With a lower one, a series
+// of slow queries could prevent a promotion for ever.
+const longReader = 10 * time.Second
+
 // exclusively calls locking for a change of the view's generations. The change is refused if the view has another term.
 func (s *Store) exclusively(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
 	return s.locking(ctx, wait, relations, func(tx *pgx.Conn) error {
@@ -47,7 +53,7 @@ func (s *Store) locking(ctx context.Context, wait lockWait, relations []string, 
 			}
 			return change(tx)
 		})
-		if code(err) != codeLockNotAvailable {
+		if code(err) != codeLockNotAvailable && !errors.Is(err, errLongReader) {
 			return classify(err)
 		}
 		if attempt == wait.attempts {
@@ -57,6 +63,36 @@ func (s *Store) locking(ctx context.Context, wait lockWait, relations []string, 
 			return err
 		}
 	}
+}
+
+var errLongReader = errors.New("a long transaction has read the relation")
+
+// yieldToReaders returns errLongReader if a transaction that has read one of the relations has lasted for longReader. A
+// request for an exclusive lock would then delay all other readers in vain. Postgres hides the age of other roles'
+// transactions, so that is counted from the first call that has seen them.
+func (s *Store) yieldToReaders(ctx context.Context, tx *pgx.Conn, relations ...string) error {
+	c := s.client
+	rows, err := tx.Query(ctx, `SELECT l.virtualtransaction, coalesce(extract(epoch FROM clock_timestamp() - a.xact_start), 0)::float8
+FROM `+namedRelations+` JOIN pg_locks l ON l.relation = c.oid LEFT JOIN pg_stat_activity a ON a.pid = l.pid
+WHERE l.granted AND l.mode = 'AccessShareLock' AND l.pid IS DISTINCT FROM pg_backend_pid()
+  AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())`, c.cfg.Schema, relations)
+	if err != nil {
+		return err
+	}
+	seen, _ := c.readers.Load(s.view)
+	before, _ := seen.(map[string]time.Time)
+	begun, isLong := map[string]time.Time{}, false
+	var id string
+	var seconds float64
+	_, err = pgx.ForEachRow(rows, []any{&id, &seconds}, func() error {
+		begun[id] = cmp.Or(before[id], time.Now().Add(-time.Duration(seconds)*time.Second))
+		isLong = isLong || time.Since(begun[id]) >= c.longReader
+		return nil
+	})
+	if c.readers.Store(s.view, begun); err == nil && isLong {
+		return errLongReader
+	}
+	return err
 }
 
 // blocked returns projectors.ErrBlocked with the three oldest transactions that have a lock on one of the relations. It

@@ -20,6 +20,9 @@ func (s *Store) addLongColumn(ctx context.Context, r, wanted *record) error {
 		return nil
 	}
 	return s.exclusively(ctx, dropWait, []string{r.table}, func(tx *pgx.Conn) error {
+		if err := s.yieldToReaders(ctx, tx, r.table); err != nil {
+			return err
+		}
 		// The first lock ends an autovacuum, and delays neither reads nor writes.
 		_, err := tx.Exec(ctx, fmt.Sprintf(`LOCK %s IN SHARE UPDATE EXCLUSIVE MODE; SET LOCAL lock_timeout = %d;
 ALTER TABLE %[1]s ADD COLUMN IF NOT EXISTS _long boolean DEFAULT false`, s.client.table(r.table), promoteWait.timeout.Milliseconds()))

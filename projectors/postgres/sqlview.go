@@ -62,6 +62,9 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 	}
 	columns = fields.supplement(columns)
 	if !repair || !slices.Equal(columns, present.columns) || !slices.Contains(present.tables, r.table) {
+		if err := s.yieldToReaders(ctx, tx, s.view); err != nil {
+			return nil, err
+		}
 		if _, err := tx.Exec(ctx, s.createSQLView(r, fields, columns, present.options)); err != nil {
 			return nil, err
 		}
@@ -102,6 +105,9 @@ func (s *Store) createSQLView(r *record, fields shownFields, columns []sqlColumn
 // recreateSQLView drops the SQL view and creates it with the same owner, grants and comments. After an error, it is as
 // it was, and the transaction can continue.
 func (s *Store) recreateSQLView(ctx context.Context, tx *pgx.Conn, create string) error {
+	if err := s.yieldToReaders(ctx, tx, s.view); err != nil {
+		return err
+	}
 	if _, err := tx.Exec(ctx, `SAVEPOINT recreate`); err != nil {
 		return err
 	}
@@ -165,6 +171,9 @@ SELECT statement FROM (
 func (s *Store) detachSQLView(ctx context.Context, tx *pgx.Conn, tables []string) error {
 	present, err := s.readSQLView(ctx, tx)
 	if err != nil || present.foreign || !slices.ContainsFunc(present.tables, func(t string) bool { return slices.Contains(tables, t) }) {
+		return err
+	}
+	if err := s.yieldToReaders(ctx, tx, slices.Concat(tables, []string{s.view})...); err != nil {
 		return err
 	}
 	_, err = tx.Exec(ctx, s.createSQLView(nil, shownFields{}, present.columns, present.options))

@@ -322,6 +322,9 @@ func (s *Store) Drop(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := s.yieldToReaders(ctx, tx, append(tables, s.view)...); err != nil {
+			return err
+		}
 		if !present.foreign {
 			if _, err := tx.Exec(ctx, `DROP VIEW IF EXISTS `+s.client.table(s.view)); err != nil {
 				return err
