@@ -52,4 +52,7 @@ func TestSQLViewIsRepaired(t *testing.T) {
 	in.want(t, 0, "", "apply", "--wait")
 	shows("report", "3")
 	in.want(t, 0, "column qty_2 has all values", "status")
+
+	in.put("parcels", "view: boxes\nfrom: public.parcels\nfields: [id]\npostgres: {}\n")
+	in.want(t, 0, "may stay with its old rows: view public.report depends on", "apply", "--dry-run")
 }

@@ -69,6 +69,8 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		a.plan = n.planPreparation(t)
 	} else if a.plan, err = n.planApply(t, o); err != nil {
 		return nil, err
+	} else if !o.KeepData {
+		a.plan.Warnings = append(a.plan.Warnings, t.removalWarnings(ctx, n.state.get(), &n.stores.Sinks)...)
 	}
 	change := n.changeOf(a)
 	change.Begin = func(ctx context.Context) error {

@@ -268,3 +268,24 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 	d.Settings, err = kind.Settings(cfg)
 	return d, err
 }
+
+// removalWarnings names what keeps the removed views from being dropped in Postgres. It is no reason to refuse the
+// files, because a later migration may drop it.
+func (t *target) removalWarnings(ctx context.Context, now *state, open *sinks.Set) (warnings []string) {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	for _, p := range now.projectors() {
+		if p.sink != sinks.Postgres || slices.ContainsFunc(t.wanted.Projectors, func(w plan.Projector) bool { return w.Name == p.Name() }) {
+			continue
+		}
+		view := p.view().Name()
+		obstacles, err := open.Postgres().Obstacles(ctx, view)
+		if err != nil {
+			obstacles = []string{"it is unknown what depends on it: " + err.Error()}
+		}
+		for _, text := range obstacles {
+			warnings = append(warnings, "the SQL view "+view+" is no longer written, but may stay with its old rows: "+text)
+		}
+	}
+	return warnings
+}
