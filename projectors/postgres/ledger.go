@@ -8,8 +8,10 @@ import (
 	"hash/crc32"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/base/tablename"
@@ -32,13 +34,18 @@ type Ledger struct {
 type ledgerMark struct {
 	Format     int    `json:"format"`
 	Generation string `json:"generation"`         // the identity of the one whose triggers write
-	Compared   uint32 `json:"compared,omitempty"` // the ledger's file, once all rows are right; TRUNCATE makes another
+	Compared   uint32 `json:"compared,omitempty"` // ledgerFacts.version, once all rows are right
 }
 
 const (
 	ledgerFormat = 1
 	ledgerChunk  = 1000 // ids that one transaction compares; writes of the view wait meanwhile
+	// ledgerIDs is the setting that gives a comparison its ids. So its text is constant, for pg_stat_statements.
+	ledgerIDs = `'lanternist.ledger_ids'`
 )
+
+// releaseWait is short, because the readers of a view wait behind a request to drop a trigger.
+var releaseWait = lockWait{timeout: 5 * time.Millisecond, attempts: 3}
 
 // LedgerName returns the name of a view's ledger.
 func LedgerName(view string) string { return sideTable("_"+view, tablename.LedgerSuffix) }
@@ -58,28 +65,59 @@ func (l *Ledger) Follow(ctx context.Context) (oid uint32, err error) {
 	if err != nil {
 		return 0, err
 	}
-	var comment []byte
-	stored, equal := ledgerMark{}, ledgerMark{Format: ledgerFormat, Generation: live.identity}
-	err = c.pool.QueryRow(ctx, `SELECT oid, relfilenode, obj_description(oid, 'pg_class') FROM pg_class WHERE oid = to_regclass($1)`,
-		l.table).Scan(&oid, &equal.Compared, &comment)
-	if comment != nil {
-		err = jsonrecord.Decode(comment, ledgerFormat, &stored)
-	}
+	facts, err := l.inspect(ctx, live)
+	equal := ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.version}
 	switch {
-	case err != nil && !errors.Is(err, pgx.ErrNoRows):
-	case stored == equal:
-		l.comparing = ledgerMark{}
-		return oid, nil
-	case stored.Generation != live.identity:
+	case err != nil:
+	case !facts.permitted:
+		err = errors.New("the role in postgres.url does not own the ledger and its function, or may not write it")
+	case !facts.attached || facts.mark.Generation != live.identity:
 		l.comparing, err = ledgerMark{}, l.attach(ctx, live)
+	case facts.mark == equal:
+		l.comparing = ledgerMark{}
+		return facts.oid, nil
 	default:
 		err = l.compareChunk(ctx, live, equal)
 	}
-	if err != nil {
-		l.comparing = ledgerMark{} // a failover may have lost earlier chunks
-		return 0, fmt.Errorf("write the ledger of %s: %w", l.store.view, classify(err))
+	if err == nil {
+		return 0, nil
 	}
-	return 0, nil
+	l.comparing = ledgerMark{} // a failover may have lost earlier chunks
+	if facts.role != "" && !facts.permitted {
+		err = fmt.Errorf("%w; run as a superuser: ALTER TABLE %[2]s OWNER TO %[3]s; GRANT ALL ON %[2]s TO %[3]s; "+
+			"ALTER FUNCTION %[2]s OWNER TO %[3]s; GRANT ALL ON FUNCTION %[2]s TO %[3]s;", err, l.table, quote(facts.role))
+	}
+	return 0, fmt.Errorf("write the ledger of %s: %w", l.store.view, classify(err))
+}
+
+// ledgerFacts is what the catalog has about a ledger, which a person or a tool may have changed.
+type ledgerFacts struct {
+	oid       uint32 // 0 if there is no ledger
+	mark      ledgerMark
+	attached  bool   // the function and all triggers are as attach has left them
+	version   uint32 // changes with TRUNCATE, and with any change of the function or a trigger, even if it was undone
+	role      string
+	permitted bool // the role has all rights to what exists
+}
+
+// inspect reads only the catalog, so it waits for no lock on a table.
+func (l *Ledger) inspect(ctx context.Context, r *record) (f ledgerFacts, err error) {
+	var comment, version []byte
+	err = l.store.client.pool.QueryRow(ctx, `SELECT coalesce(c.oid, 0), obj_description(c.oid, 'pg_class'),
+  t.enabled = 3 AND p.prosrc IS NOT DISTINCT FROM $3, concat_ws(' ', c.relfilenode, p.xmin, t.versions), current_user::text,
+  (pg_has_role(c.relowner, 'USAGE') AND pg_has_role(p.proowner, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE') AND
+    (SELECT bool_and(has_table_privilege(c.oid, name)) FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRIGGER}'::text[]) AS name)) IS NOT FALSE
+FROM (SELECT) AS one LEFT JOIN pg_class c ON c.oid = to_regclass($1) LEFT JOIN pg_proc p ON p.oid = to_regprocedure($1 || '()'),
+  LATERAL (SELECT count(*) FILTER (WHERE tgenabled = 'A') AS enabled, string_agg(xmin::text, ' ' ORDER BY oid) AS versions
+    FROM pg_trigger WHERE tgrelid IN (c.oid, to_regclass($2)) AND tgfoid = p.oid AND tgname LIKE 'ledger%') AS t`,
+		l.table, l.store.client.table(r.table), l.functionBody()).Scan(&f.oid, &comment, &f.attached, &version, &f.role, &f.permitted)
+	f.version = max(crc32.ChecksumIEEE(version), 1)
+	if unread := jsonrecord.Decode(comment, ledgerFormat, &f.mark); errors.Is(unread, jsonrecord.ErrNewer) {
+		return f, unread
+	} else if unread != nil || !strings.Contains(string(comment), markOf(r.identity)) { // attach replaces a person's comment
+		f.mark = ledgerMark{}
+	}
+	return f, err
 }
 
 func (l *Ledger) findLive(ctx context.Context) (*record, error) {
@@ -101,10 +139,17 @@ func (l *Ledger) lockKeys() string {
 	return fmt.Sprintf("%d, %d", advisoryLock>>24, crc32.ChecksumIEEE([]byte(l.table))>>1)
 }
 
-// follows returns the condition that the ledger exists, and is marked with a generation.
+// markOf returns the text by which a mark names a generation.
+func markOf(identity string) string { return `"generation":"` + identity + `"` }
+
+// follows returns the condition that the ledger exists, and is marked with a generation. It does not parse the comment,
+// because a person's text must not make the writes of the view fail.
 func (l *Ledger) follows(identity string) string {
-	return `obj_description(to_regclass(` + literal(l.table) + `), 'pg_class')::json ->> 'generation' = ` + identity
+	return `strpos(obj_description(to_regclass(` + literal(l.table) + `), 'pg_class'), format(` + literal(markOf("%s")) + `, ` + identity + `)) > 0`
 }
+
+// unmarkSQL ends all writes of the triggers, until the ledger is attached and compared again.
+func (l *Ledger) unmarkSQL() string { return `COMMENT ON TABLE ` + l.table + ` IS NULL;` }
 
 func (l *Ledger) markSQL(m ledgerMark) string {
 	text, _ := json.Marshal(m) // numbers and texts are always encoded
@@ -121,25 +166,36 @@ WHERE checksum IS DISTINCT FROM (SELECT checksum FROM ` + l.table + ` WHERE docu
 ON CONFLICT (document_id) DO UPDATE SET checksum = excluded.checksum, bytes = excluded.bytes, revision = l.revision + 1;`
 }
 
-// attach makes a generation write the ledger. Triggers of earlier ones stay and do nothing, because dropping them would
-// wait for every reader, such as pg_dump.
+// functionBody returns the code of the triggers. That on the ledger itself has no argument.
+func (l *Ledger) functionBody() string {
+	return `BEGIN
+IF TG_NARGS = 0 THEN ` + l.unmarkSQL() + ` RETURN NULL; END IF;
+IF NOT EXISTS (SELECT FROM written) THEN RETURN NULL; END IF;
+PERFORM pg_advisory_xact_lock_shared(` + l.lockKeys() + `);
+IF ` + l.follows(`TG_ARGV[0]`) + ` THEN
+  DELETE FROM ` + l.table + ` WHERE document_id = ANY (ARRAY(SELECT _id FROM written WHERE _deleted IS NOT NULL));
+  ` + l.recordSQL("written") + `
+END IF;
+RETURN NULL;
+END`
+}
+
+// attach makes a generation write the ledger, whatever session_replication_role is. It takes no lock that readers wait
+// for. Triggers of earlier generations stay and do nothing, because dropping them would wait for every reader.
 func (l *Ledger) attach(ctx context.Context, r *record) error {
 	sql := `CREATE TABLE IF NOT EXISTS ` + l.table + ` (document_id text COLLATE "C" PRIMARY KEY, checksum text NOT NULL, bytes integer NOT NULL,
   created bigint NOT NULL DEFAULT txid_current(), revision bigint NOT NULL DEFAULT 1) WITH (fillfactor = 85);
-CREATE OR REPLACE FUNCTION ` + l.table + `() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog SET enable_seqscan = off AS ` + literal(`BEGIN
-IF NOT EXISTS (SELECT FROM written) THEN RETURN NULL; END IF;
-PERFORM pg_advisory_xact_lock_shared(`+l.lockKeys()+`);
-IF `+l.follows(`TG_ARGV[0]`)+` THEN
-  DELETE FROM `+l.table+` WHERE document_id = ANY (ARRAY(SELECT _id FROM written WHERE _deleted IS NOT NULL));
-  `+l.recordSQL("written")+`
-END IF;
-RETURN NULL;
-END`) + `;`
+CREATE OR REPLACE FUNCTION ` + l.table + `() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog SET enable_seqscan = off AS ` +
+		literal(l.functionBody()) + `;`
 	for _, op := range []string{"insert", "update"} {
-		sql += fmt.Sprintf(`CREATE OR REPLACE TRIGGER ledger_%[1]s AFTER %[1]s ON %s REFERENCING NEW TABLE AS written EXECUTE FUNCTION %s(%s);`,
-			op, l.store.client.table(r.table), l.table, literal(r.identity))
+		sql += fmt.Sprintf(`CREATE OR REPLACE TRIGGER ledger_%[1]s AFTER %[1]s ON %[2]s REFERENCING NEW TABLE AS written EXECUTE FUNCTION %[3]s(%[4]s);
+ALTER TABLE %[2]s ENABLE ALWAYS TRIGGER ledger_%[1]s;`, op, l.store.client.table(r.table), l.table, literal(r.identity))
 	}
-	return l.store.locking(ctx, dropWait, []string{r.table}, func(tx *pgx.Conn) error {
+	// All our writes disable sequential scans, also those of a leader with an earlier version.
+	sql += fmt.Sprintf(`CREATE OR REPLACE TRIGGER ledger_edited AFTER INSERT OR UPDATE OR DELETE ON %[1]s
+WHEN (current_setting('enable_seqscan')::boolean) EXECUTE FUNCTION %[1]s();
+ALTER TABLE %[1]s ENABLE ALWAYS TRIGGER ledger_edited;`, l.table)
+	return l.store.locking(ctx, dropWait, []string{r.table, LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
 		_, err := tx.Exec(ctx, sql+l.markSQL(ledgerMark{Format: ledgerFormat, Generation: r.identity}))
 		return err
 	})
@@ -156,23 +212,27 @@ func (l *Ledger) compareChunk(ctx context.Context, r *record, equal ledgerMark) 
 		(SELECT document_id FROM `+l.table+` WHERE document_id >= $1 ORDER BY 1 OFFSET $2 LIMIT 1))`, l.from, ledgerChunk).Scan(&next); err != nil {
 		return err
 	}
-	from := ` >= ` + literal(l.from)
 	if next == nil {
-		return l.correct(ctx, r, func(id string) string { return id + from }, l.markSQL(equal))
+		return l.correct(ctx, r, `%s >= ids[1]`, []string{l.from}, l.markSQL(equal))
 	}
+	bounds := []string{l.from, *next}
 	l.from = *next
-	return l.correct(ctx, r, func(id string) string { return id + from + ` AND ` + id + ` < ` + literal(*next) }, "")
+	return l.correct(ctx, r, `%[1]s >= ids[1] AND %[1]s < ids[2]`, bounds, "")
 }
 
-// correct makes the rows whose ids meet a condition equal to a generation, and then runs further statements. All is sent
-// at once, so that a paused process does not hold the lock.
-func (l *Ledger) correct(ctx context.Context, r *record, chosen func(idColumn string) string, then string) error {
-	documents := `(SELECT * FROM ` + l.store.client.table(r.table) + ` WHERE ` + chosen("_id") + `)`
-	_, err := l.store.client.pool.Exec(ctx, `DO `+literal(`BEGIN
+// correct makes some rows equal to a generation, and then runs further statements. chosen is the format of their
+// condition, which gets the column of the id, and can read ids. All is sent at once, so that a paused process does not
+// hold the lock.
+func (l *Ledger) correct(ctx context.Context, r *record, chosen string, ids []string, then string) error {
+	list, _ := pgtype.NewMap().Encode(pgtype.TextArrayOID, pgtype.TextFormatCode, ids, nil) // texts are always encoded
+	documents := `(SELECT * FROM ` + l.store.client.table(r.table) + ` WHERE ` + fmt.Sprintf(chosen, "_id") + `)`
+	_, err := l.store.client.pool.Exec(ctx, `SELECT set_config(`+ledgerIDs+`, `+literal(string(list))+`, true); DO `+literal(`#variable_conflict use_variable
+DECLARE ids text[] := current_setting(`+ledgerIDs+`);
+BEGIN
 PERFORM set_config('enable_seqscan', 'off', true), set_config('lock_timeout', '5s', true);
 PERFORM pg_advisory_xact_lock(`+l.lockKeys()+`);
 IF `+l.follows(literal(r.identity))+` THEN
-  DELETE FROM `+l.table+` WHERE `+chosen("document_id")+` AND document_id NOT IN (SELECT _id FROM `+documents+` AS d WHERE _deleted IS NULL);
+  DELETE FROM `+l.table+` WHERE `+fmt.Sprintf(chosen, "document_id")+` AND document_id NOT IN (SELECT _id FROM `+documents+` AS d WHERE _deleted IS NULL);
   `+l.recordSQL(documents)+then+`
 END IF;
 END`))
@@ -187,11 +247,7 @@ func (l *Ledger) Correct(ctx context.Context, ids []string) error {
 	if err != nil {
 		return err
 	}
-	list := make([]string, len(ids))
-	for i, id := range ids {
-		list[i] = literal(id)
-	}
-	return l.correct(ctx, live, func(id string) string { return id + ` IN (` + strings.Join(list, ", ") + `)` }, "")
+	return l.correct(ctx, live, `%s = ANY (ids)`, ids, "")
 }
 
 // Live returns the generation that was last found to be live, or the zero value. It does no I/O.
@@ -238,9 +294,27 @@ func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byt
 	return found, live.Info, nil
 }
 
-// DropLedger drops the ledger with a name, if it exists, and its triggers.
+// DropLedger drops the ledger with a name, if it exists, and its triggers. It returns projectors.ErrBlocked at once if
+// another session, such as pg_dump, uses their tables. The triggers then do nothing.
 func (c *Client) DropLedger(ctx context.Context, name string) error {
-	return c.Store(named("")).locking(ctx, dropWait, []string{name}, func(tx *pgx.Conn) error { return c.dropLedger(ctx, tx, name) })
+	l := &Ledger{store: c.Store(named("")), table: c.table(name)}
+	for _, step := range []struct {
+		wait lockWait
+		sql  string
+	}{
+		{dropWait, `DO ` + literal(`BEGIN PERFORM pg_advisory_xact_lock(`+l.lockKeys()+`);
+IF to_regclass(`+literal(l.table)+`) IS NOT NULL THEN `+l.unmarkSQL()+` END IF; END`)},
+		{releaseWait, `DROP TABLE IF EXISTS ` + l.table},
+		{releaseWait, `DROP FUNCTION IF EXISTS ` + l.table + `() CASCADE`},
+	} {
+		if err := l.store.locking(ctx, step.wait, []string{name}, func(tx *pgx.Conn) error {
+			_, err := tx.Exec(ctx, step.sql)
+			return err
+		}); err != nil {
+			return fmt.Errorf("drop %s: %w", l.table, err)
+		}
+	}
+	return nil
 }
 
 func (c *Client) dropLedger(ctx context.Context, tx *pgx.Conn, name string) error {
