@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -146,7 +147,7 @@ func (l *viewLedger) advance(ctx context.Context) (more bool) {
 	}
 	problem := ""
 	if err != nil {
-		if problem = err.Error(); problem != l.problem() {
+		if problem = strings.Join(strings.Fields(err.Error()), " "); problem != l.problem() {
 			l.host.Logger.Warn("changes of documents are not recorded, trying again", "view", l.view, "error", err)
 		}
 	}
@@ -165,6 +166,9 @@ func (l *viewLedger) step(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	if err := l.host.OwnTables.Capture(ctx, captureName(l.name)); err != nil {
+		if why, sql := missingRights(ctx, l.host.Config, captureName(l.name)); why != "" { // err names only the first obstacle
+			err = fmt.Errorf("%s; run as a superuser: %s", why, strings.Join(sql, " "))
+		}
 		return false, fmt.Errorf("capture the ledger of %s: %w", l.view, err)
 	}
 	return false, nil

@@ -72,15 +72,31 @@ func checkLedgers(ctx context.Context, cfg *config.Config) (problems []kind.Prob
 			break
 		}
 		name := captureName(&row.Schema{Namespace: cfg.Postgres.Schema, Name: postgres.LedgerName(view)})
-		// After an error, the ledger does not exist yet, or the check of the source reports it.
-		if change, err := cdc.PlanPublication(ctx, capture.SourceConfig(cfg), []string{name}, nil); err == nil && len(change.SQL) > 0 && change.Refused != "" {
+		if why, sql := missingRights(ctx, cfg, name); why != "" {
 			problems = append(problems, kind.Problem{
-				Where: "consumers", What: "the consumers of view " + view + " wait until its ledger is published: " + change.Refused,
-				Fix: strings.Join(change.SQL, "\n"), Warning: true,
+				Where: "consumers", What: "the consumers of view " + view + " wait for their ledger: " + why, Fix: strings.Join(sql, "\n"), Warning: true,
 			})
 		}
 	}
 	return problems
+}
+
+// missingRights returns why the role in source.url cannot capture a ledger, or "", and all statements that permit it. It
+// ignores errors: then the ledger does not exist yet, or the check of the source reports them.
+func missingRights(ctx context.Context, cfg *config.Config, ledger string) (why string, sql []string) {
+	var reasons []string
+	source := capture.SourceConfig(cfg)
+	if report, err := cdc.PreflightTables(ctx, source, []string{ledger}); err == nil && len(report.Tables) > 0 {
+		for _, p := range report.Problems {
+			if p.Severity == cdc.Blocking {
+				reasons, sql = append(reasons, p.What), append(sql, p.Fix)
+			}
+		}
+	}
+	if change, err := cdc.PlanPublication(ctx, source, []string{ledger}, nil); err == nil && len(change.SQL) > 0 && change.Refused != "" {
+		reasons, sql = append(reasons, "publication "+change.Publication+" lacks it, and "+change.Refused), append(sql, strings.Join(change.SQL, "; ")+";")
+	}
+	return strings.Join(reasons, "; "), sql
 }
 
 // ledgerOf returns the ledger of a consumer's view, or nil if it has none.
