@@ -81,7 +81,7 @@ func (c *changes) strip(chosen func(*Letter) bool) {
 	defer c.mu.Unlock()
 	for i := range c.ring {
 		if l := &c.ring[i].Letter; chosen(l) {
-			l.Reason = l.withoutData()
+			l.Reason = l.ReasonWithoutData()
 		}
 	}
 }

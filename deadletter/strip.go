@@ -33,9 +33,9 @@ var dataFree = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`object mapping for \[[\w.]+\] tried to parse field \[[\w.]+\] as object, but found a concrete value`,
 }, "|") + `)*`)
 
-// withoutData returns the letter's reason up to where it may repeat values of a document. The document's id
-// is kept, as in DocumentID.
-func (l *Letter) withoutData() string {
+// ReasonWithoutData returns the letter's reason up to where it may repeat values of a document. The document's
+// id is kept, as in DocumentID.
+func (l *Letter) ReasonWithoutData() string {
 	rest := l.Reason
 	for _, named := range []string{"compose " + l.DocumentID + " ", "view " + l.View + ", document " + l.DocumentID + ": "} {
 		rest = strings.TrimPrefix(rest, named)
@@ -58,7 +58,7 @@ func anyLetter(*Letter) bool { return true }
 // RepeatingIf is Repeating for the letters for which chosen returns true. chosen gets neither payload nor event.
 func (s *Store) RepeatingIf(ctx context.Context, chosen func(*Letter) bool) (ids []string, err error) {
 	err = s.List(ctx, Filter{}, func(l Letter) error {
-		if chosen(&l) && (l.Pieces.Payload > 0 || l.withoutData() != l.Reason) {
+		if chosen(&l) && (l.Pieces.Payload > 0 || l.ReasonWithoutData() != l.Reason) {
 			ids = append(ids, l.ID)
 		}
 		return nil
@@ -106,6 +106,6 @@ func (s *Store) strip(ctx context.Context, id string) (bool, error) {
 	if l.Event, err = s.pieces(ctx, eventPrefix, &l, l.Pieces.Event); err != nil {
 		return false, err
 	}
-	l.Reason, l.Pieces = l.withoutData(), Pieces{}
+	l.Reason, l.Pieces = l.ReasonWithoutData(), Pieces{}
 	return true, s.rewrite(ctx, old, l)
 }

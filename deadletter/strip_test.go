@@ -50,7 +50,7 @@ func TestReleasedReasonsAreKept(t *testing.T) {
 		"the document is not on one line",
 	} {
 		l := Letter{View: "t", DocumentID: "7", Reason: reason + "Ann"}
-		if got := l.withoutData(); got != reason+"…" {
+		if got := l.ReasonWithoutData(); got != reason+"…" {
 			t.Errorf("%s\nleaves %s", l.Reason, got)
 		}
 	}
@@ -77,10 +77,10 @@ func TestReasonWithoutData(t *testing.T) {
 		"":                                                                                                                                "",
 	} {
 		l := Letter{View: "t", DocumentID: "7", Reason: reason}
-		if l.Reason = l.withoutData(); l.Reason != want {
+		if l.Reason = l.ReasonWithoutData(); l.Reason != want {
 			t.Errorf("%s\nleaves %s\nwant   %s", reason, l.Reason, want)
 		}
-		if again := l.withoutData(); again != want {
+		if again := l.ReasonWithoutData(); again != want {
 			t.Errorf("%s\nleaves %s when it is stripped again", want, again)
 		}
 	}

@@ -175,6 +175,9 @@ func TestErasureOfSentDocuments(t *testing.T) {
 	if files := filesWith(t, in.dir+"/data", personal); len(files) > 0 {
 		t.Errorf("%v have the data", files)
 	}
+	if log := d.Log(); strings.Contains(log, personal) || !strings.Contains(log, "422 Unprocessable Entity") {
+		t.Errorf("want the status of the answer in the log, without its text:\n%s", log)
+	}
 }
 
 // streamCopy is a webhook that wants the events of each stream in order. It rejects one until it is corrected.

@@ -44,7 +44,8 @@ func (b letterbox) park(ctx context.Context, from *views.View, d views.Document,
 		return err
 	}
 	b.set.counters.parked.Add(1)
-	b.set.log.Error("document parked", "document", d.ID, "offset", version, "generation", b.generation, "attempts", attempts, "reason", reason)
+	b.set.log.Error("document parked", "document", d.ID, "offset", version, "generation", b.generation, "attempts", attempts,
+		"reason", letter.ReasonWithoutData())
 	return nil
 }
 

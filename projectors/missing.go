@@ -55,7 +55,7 @@ func (gs *generationSet) checkComplete(ctx context.Context, u *updater, request 
 	err := gs.findMissing(ctx, u, request)
 	if refusal, ok := errors.AsType[*MissingError](err); ok {
 		gs.refused.Store(refusal)
-		gs.log.Error("generation not promoted", "generation", u.info.Number, "missing", refusal.Missing, "document", refusal.Document, "reason", refusal.Reason)
+		gs.log.Error("generation not promoted", "generation", u.info.Number, "missing", refusal.Missing, "document", refusal.Document)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
@@ -67,7 +68,7 @@ func (a *app) logger(cfg config.Log) *slog.Logger {
 	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {
 		level = slog.LevelInfo // the configuration was checked; a demo may have none
 	}
-	options := &slog.HandlerOptions{Level: level}
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: logsafe.ReplaceAttr}
 	if cfg.Format == "json" {
 		return slog.New(slog.NewJSONHandler(a.stderr, options))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -76,10 +77,10 @@ func New(cfg Config, target Target) *Relay {
 
 // Configure sets what the relay needs of its projector, and takes the attempts, the backoff and Confirm from it.
 func (r *Relay) Configure(cfg *stream.Config) {
-	if cfg.Confirm != nil {
-		if t, ok := r.target.(*renewing); ok {
-			t.confirm = cfg.Confirm // it can make a second request
-		}
+	if t, ok := r.target.(*renewing); ok && cfg.Confirm != nil {
+		t.confirm = cfg.Confirm // it can make a second request
+	}
+	if r.target = (markingTarget{r.target}); cfg.Confirm != nil {
 		r.target = confirmedTarget{r.target, cfg.Confirm}
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
@@ -235,6 +236,9 @@ func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress)
 		if d := p.deliveries[messageRef{ev.Offset, gap.id}]; d != nil && d.failures > 0 {
 			gap.order = Order{}
 		}
+	}
+	if refusal != nil {
+		refusal = logsafe.Mark(refusal, "no message can be made of the event; the dead letter has the cause")
 	}
 	r.batch.add(index, ev.Offset, first, refusal, p.confirmed)
 	return nil

@@ -255,8 +255,8 @@ func (d *Decider) commit(ctx context.Context, plans ...*plan) (open []*instance,
 
 // stored takes over a plan that is durable, and wakes the goroutines that have work now.
 func (d *Decider) stored(p *plan) {
-	if p.after.Status == process.Stuck && p.of.at.Status != process.Stuck {
-		d.x.log.Error("instance stuck", "process", d.process.Name, "key", p.of.key, "reason", p.after.Reason)
+	if p.after.Status == process.Stuck && p.of.at.Status != process.Stuck { // the reason may quote an answer
+		d.x.log.Error("instance stuck", "process", d.process.Name, "key", p.of.key, "state", p.after.State)
 	}
 	if p.Ended && p.of.at.Locks != nil {
 		d.x.clock.unlocked()

@@ -145,10 +145,10 @@ func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 		body = nil // it may end within a secret
 	}
 	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryafter.Parse(resp.Header, time.Now(), maxRetryAfter)}
-	o.status = resp.StatusCode
+	o.status, o.summary = resp.StatusCode, strings.TrimSpace(strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode))
 	o.open = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout // a proxy has given up
 	if o.class != answered && one.Personal {
-		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))
+		o.reason = o.summary
 	} else if o.class != answered {
 		for _, s := range secrets {
 			body = bytes.ReplaceAll(body, []byte(s), []byte("****"))

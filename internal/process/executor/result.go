@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -28,12 +29,13 @@ const blockedPause = 30 * time.Second
 
 // outcome is the result of one attempt.
 type outcome struct {
-	class  class
-	status int // of the response; 0 without one
-	answer json.RawMessage
-	reason string        // for an answer: why it cannot be used
-	wait   time.Duration // that the service asks for
-	open   bool          // there was no response, so the request may still be running
+	class   class
+	status  int // of the response; 0 without one
+	answer  json.RawMessage
+	reason  string        // for an answer: why it cannot be used
+	summary string        // replaces reason in the log if that may quote data
+	wait    time.Duration // that the service asks for
+	open    bool          // there was no response, so the request may still be running
 }
 
 // finish stores the result of a call, or schedules its next attempt.
@@ -50,7 +52,7 @@ func (x *Executor) finish(ctx context.Context, c *call, o outcome) error {
 		return x.reschedule(brief, c, outcome{class: failed, reason: "interrupted by a shutdown", open: o.open}, 0)
 	case o.class == blocked:
 		if !c.blocked {
-			x.log.Error("call blocked: correct the configuration", "stream", c.stream, "step", c.Step, "reason", o.reason)
+			x.log.Error("call blocked: correct the configuration", "stream", c.stream, "step", c.Step, "reason", cmp.Or(o.summary, o.reason))
 		}
 		return x.reschedule(ctx, c, o, blockedPause)
 	case o.class == failed && c.attempt < c.Retry.Attempts:

@@ -61,8 +61,11 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 func (c *call) outcomeOf(err error) outcome {
 	o := sqlOutcome(err)
 	_, fromServer := errors.AsType[*pgconn.PgError](err)
+	if fromServer {
+		o.summary = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
+	}
 	if fromServer && c.Personal {
-		o.reason = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
+		o.reason = o.summary
 	}
 	o.open = err != nil && !fromServer && !pgconn.SafeToRetry(err)
 	return o

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -45,7 +46,10 @@ func isOneOf(err error, list []*kerr.Error) bool {
 // classify adds class and hint to an error. named is the topic if the message names it, or "". Errors that the list of
 // fatal ones does not have can end by themselves.
 func (t *Target) classify(err error, named string) error {
-	code, _ := errors.AsType[*kerr.Error](err)
+	code, answered := errors.AsType[*kerr.Error](err)
+	if answered {
+		err = logsafe.Mark(err, "kafka: "+code.Error())
+	}
 	switch {
 	case err == nil:
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -20,6 +21,10 @@ var (
 
 // classify returns the error of a message with its class.
 func classify(m *relay.Message, stream string, err error) error {
+	if answer, ok := errors.AsType[redis.Error](err); ok {
+		code, _, _ := strings.Cut(answer.Error(), " ")
+		err = logsafe.Mark(err, "redis: "+code)
+	}
 	err = fmt.Errorf("redis stream %q: %w", stream, err)
 	is := func(prefixes ...string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return redis.HasErrorPrefix(err, prefix) })

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/requests"
 )
@@ -45,6 +46,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 		timeout: cmp.Or(address.Timeout, defaultTimeout), client: requests.NewClient(address, defaultConcurrency, nil),
 	}
 	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
+	t.noAnswer = logsafe.Mark(t.noAnswer, t.name+": "+t.noAnswer.Error())
 	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0 // t.timeout applies, and may be longer
 	if address.Batch > 0 {
 		return batching{t, address.Batch}, nil
