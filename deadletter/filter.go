@@ -21,11 +21,13 @@ type Filter struct {
 	Limit      int       // at most so many; 0 is no limit
 	// WithStubs also chooses the stubs that discarded letters of documents have left. DiscardAll then leaves none.
 	WithStubs bool
+	// WithSent makes View and DocumentID also match Letter.Sent.
+	WithSent bool
 }
 
 // All reports whether the filter matches every letter.
 func (f Filter) All() bool {
-	f.After, f.Limit, f.WithStubs = "", 0, false
+	f.After, f.Limit, f.WithStubs, f.WithSent = "", 0, false, false
 	return f == Filter{}
 }
 
@@ -52,11 +54,12 @@ func (f Filter) Validate() error {
 
 // Matches reports whether the filter matches a letter, wherever it is in the list.
 func (f *Filter) Matches(l *Letter) bool {
+	view, id := l.Document()
 	return (f.ID == "" || f.ID == l.ID) &&
 		(f.WithStubs || !l.IsStub()) &&
 		(f.Projector == "" || f.Projector == l.Projector) &&
-		(f.View == "" || f.View == l.View) &&
-		(f.DocumentID == "" || f.DocumentID == l.DocumentID) &&
+		(f.View == "" || f.View == l.View || f.WithSent && f.View == view) &&
+		(f.DocumentID == "" || f.DocumentID == l.DocumentID || f.WithSent && f.DocumentID == id) &&
 		(f.Class == "" || f.Class == l.Class) &&
 		(f.Reason == "" || strings.Contains(strings.ToLower(l.Reason), strings.ToLower(f.Reason))) &&
 		(f.Since.IsZero() || !l.Time.Before(f.Since)) &&

@@ -42,6 +42,8 @@ type Letter struct {
 	// Tables has the OIDs of all tables that the document is composed from. It is empty for an event, and in letters
 	// that an older version has parked.
 	Tables []uint32 `json:"tables,omitempty"`
+	// Sent is the document that an event gives to a consumer with a view. It is nil for all other letters.
+	Sent *Sent `json:"sent,omitempty"`
 
 	Reason   string    `json:"reason"`   // as the sink has given it, at most ReasonMaxBytes
 	Class    string    `json:"class"`    // of the error, as package projectors names it; or Waiting or Unembedded
@@ -61,6 +63,20 @@ type Letter struct {
 	Pieces Pieces `json:"pieces"`
 
 	damaged *damaged // nil when it could be read
+}
+
+// Sent names a document of a view.
+type Sent struct {
+	View string `json:"view"`
+	ID   string `json:"id"`
+}
+
+// Document returns the view and the id by which a person knows the letter.
+func (l *Letter) Document() (view, id string) {
+	if l.Sent != nil {
+		return l.Sent.View, l.Sent.ID
+	}
+	return l.View, l.DocumentID
 }
 
 // Pieces describes how payload and event of a letter are divided. A letter that is written again gets a new set of

@@ -169,7 +169,6 @@ func TestErasureOfSentDocuments(t *testing.T) {
 	if _, letters, _ := in.run("deadletters", "list", "--json"); strings.Contains(letters, personal) {
 		t.Errorf("dead letters have the data: %s", letters)
 	}
-	in.want(t, 0, "", "deadletters", "redrive", "--projector", "queue.work")
 	wantDocuments(t, q, `job.stored 1 {"note":null}`, `job.stored 2 {"note":null}`)
 	d.stop()
 	if files := filesWith(t, in.dir+"/data", personal); len(files) > 0 {

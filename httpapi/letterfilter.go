@@ -22,6 +22,7 @@ type LetterFilter struct {
 func (f *LetterFilter) filter() letterSelection {
 	return letterSelection{group: f.Group, Filter: deadletter.Filter{
 		Projector: f.Projector, View: f.View, DocumentID: f.Document, Class: f.Class, Reason: f.Reason, Since: f.Since, Until: f.Until,
+		WithSent: true,
 	}}
 }
 
@@ -31,7 +32,7 @@ func (s *letterRoutes) checkOwner(ctx context.Context, f *LetterFilter) error {
 		return nil
 	}
 	left := false
-	err := s.letters.List(ctx, deadletter.Filter{View: f.View, Projector: f.Projector, Limit: 1}, func(deadletter.Letter) error {
+	err := s.letters.List(ctx, deadletter.Filter{View: f.View, Projector: f.Projector, Limit: 1, WithSent: true}, func(deadletter.Letter) error {
 		left = true
 		return nil
 	})
@@ -58,7 +59,7 @@ type chooseInput struct {
 // choose returns the filter for the selected letters. It refuses a bad selection before anything is done.
 func (s *letterRoutes) choose(ctx context.Context, in *chooseInput) (letterSelection, error) {
 	f := in.filter()
-	f.ID = in.ID
+	f.ID, f.WithSent = in.ID, in.ID != "" || in.Projector != "" // so that mending a view leaves its consumers alone
 	if err := f.Validate(); err != nil {
 		return f, problem(codeInvalidRequest, "%v; see: lanternist deadletters list", err)
 	}
@@ -76,15 +77,15 @@ func (s *letterRoutes) choose(ctx context.Context, in *chooseInput) (letterSelec
 // chooseOne checks that the letter with an id exists, and that it matches the rest of the filter.
 func (s *letterRoutes) chooseOne(ctx context.Context, f deadletter.Filter) error {
 	l, ok, err := s.letters.Get(ctx, f.ID)
-	switch {
+	switch view, _ := l.Document(); {
 	case err != nil:
 		return s.lettersProblem(err)
 	case !ok:
 		return noLetter(f.ID)
 	case f.Projector != "" && f.Projector != l.Projector:
 		return problem(codeInvalidRequest, "dead letter %s belongs to projector %s, not to %s; see: lanternist deadletters show %s", f.ID, l.Projector, f.Projector, f.ID)
-	case f.View != "" && f.View != l.View:
-		return problem(codeInvalidRequest, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, l.View, f.View, f.ID)
+	case f.View != "" && f.View != view:
+		return problem(codeInvalidRequest, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, view, f.View, f.ID)
 	}
 	return nil
 }

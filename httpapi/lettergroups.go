@@ -80,8 +80,9 @@ func (b *letterGroupsBody) add(l *deadletter.Letter) {
 	case len(b.Groups) == maxLetterGroups:
 		b.Other++
 	default:
+		view, _ := l.Document()
 		b.Groups = append(b.Groups, letterGroup{
-			Group: id, Projector: l.Projector, View: l.View, Class: l.Class, Reason: l.Reason, First: l.ID, Letters: 1, Oldest: l.Time,
+			Group: id, Projector: l.Projector, View: view, Class: l.Class, Reason: l.Reason, First: l.ID, Letters: 1, Oldest: l.Time,
 		})
 	}
 }

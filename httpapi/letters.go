@@ -111,8 +111,9 @@ func (s *letterRoutes) getLetter(ctx context.Context, in *LetterInput) (*letterO
 }
 
 func letterOf(l deadletter.Letter, payload bool) letter {
+	view, id := l.Document()
 	shown := letter{
-		ID: l.ID, Projector: l.Projector, View: l.View, Generation: l.Generation, DocumentID: l.DocumentID, Offset: l.Offset,
+		ID: l.ID, Projector: l.Projector, View: view, Generation: l.Generation, DocumentID: id, Offset: l.Offset,
 		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, RetryAt: l.RetryAt, PayloadSize: l.PayloadSize,
 	}
 	if payload && l.Payload != nil {

@@ -192,7 +192,11 @@ func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSel
 		return nil, s.lettersProblem(err)
 	}
 	if work.Letters == 0 && !f.All() {
-		return nil, problem(codeNotFound, "no dead letter matches the filter; see: lanternist deadletters list")
+		note := ""
+		if !f.WithSent && f.View+f.DocumentID != "" {
+			note = "; for those of a consumer, also name its projector"
+		}
+		return nil, problem(codeNotFound, "no dead letter matches the filter%s; see: lanternist deadletters list", note)
 	}
 	return work, nil
 }

@@ -57,6 +57,7 @@ func (f *letterFilter) query() url.Values {
 func (f *letterFilter) filter() deadletter.Filter {
 	return deadletter.Filter{
 		Projector: f.Projector, View: f.View, DocumentID: f.Document, Class: f.Class, Reason: f.Reason, Since: f.Since, Until: f.Until,
+		WithSent: true,
 	}
 }
 
@@ -93,7 +94,8 @@ type letter struct {
 }
 
 func letterOf(l deadletter.Letter) letter {
-	out := letter{ID: l.ID, Projector: l.Projector, View: l.View, Generation: l.Generation, DocumentID: l.DocumentID, Offset: l.Offset,
+	view, id := l.Document()
+	out := letter{ID: l.ID, Projector: l.Projector, View: view, Generation: l.Generation, DocumentID: id, Offset: l.Offset,
 		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, RetryAt: l.RetryAt, PayloadSize: l.PayloadSize}
 	if json.Valid(l.Payload) {
 		out.Payload = l.Payload

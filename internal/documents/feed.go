@@ -66,7 +66,12 @@ type Result struct {
 	Envelope *event.Envelope // nil if nothing is sent
 	// Err is ErrNotReady, or the error of Selects. The envelope is then the notice.
 	Err error
+
+	redundant *event.Envelope // is not sent, because the earlier events of the document have the same effect
 }
+
+// Replacing returns the envelope for a receiver that may have rejected the earlier events of the document.
+func (r Result) Replacing() *event.Envelope { return cmp.Or(r.Envelope, r.redundant) }
 
 // Await calls Complete until all events are ready. It returns ErrNotReady if that takes long.
 func (f *Feed) Await(ctx context.Context, events []event.Event) ([]Result, error) {
@@ -177,7 +182,7 @@ func (f *Feed) decide(ctx context.Context, events []event.Event, results []Resul
 		case ready || isFull():
 			*n.result, sent[n.id] = f.result(n.Event, found[n.id]), true
 		default:
-			*n.result, differing = Result{new(f.envelope(n.Event, Stored, nil)), ErrNotReady}, append(differing, n.id)
+			*n.result, differing = Result{Envelope: new(f.envelope(n.Event, Stored, nil)), Err: ErrNotReady}, append(differing, n.id)
 		}
 	}
 	if known && len(differing) > 0 && f.isCorrectionDue() {
@@ -227,22 +232,27 @@ func (f *Feed) isCorrectionDue() bool {
 
 // result returns the event that gives a receiver a document, or removes it if it is nil or not selected.
 func (f *Feed) result(ev *event.Event, document []byte) Result {
+	redundant := false
 	if document != nil {
 		e := f.envelope(ev, Stored, document)
 		changed, known := false, false
 		if ev.Op == event.Existing {
 			changed, known = f.Refiltered(ev.Transaction.CommitTime)
 		}
-		switch selected, err := f.Selects(&e); {
+		selected, err := f.Selects(&e)
+		switch redundant = known && err == nil && f.agreesWithEarlier(&e, selected); {
 		case err != nil:
-			return Result{new(f.envelope(ev, Stored, nil)), err}
-		case known && f.agreesWithEarlier(&e, selected):
-			return Result{}
+			return Result{Envelope: new(f.envelope(ev, Stored, nil)), Err: err}
+		case selected && redundant:
+			return Result{redundant: &e}
 		case selected:
 			return Result{Envelope: &e}
 		case ev.Op == event.Insert || ev.Op == event.Existing && !changed: // the receiver does not have it
-			return Result{}
+			redundant = true
 		}
+	}
+	if redundant {
+		return Result{redundant: new(f.envelope(ev, Removed, nil))}
 	}
 	return Result{Envelope: new(f.envelope(ev, Removed, nil))}
 }

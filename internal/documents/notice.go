@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"strconv"
 
+	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/row"
 )
@@ -67,16 +68,31 @@ func (f *Feed) Size(ev *event.Event) int {
 	return entryAfter(ev).bytes
 }
 
+// Document implements stream.Config.Document. The payload is the event without its document, which an erasure could miss.
+func (f *Feed) Document(ev *event.Event) (_ *deadletter.Sent, payload []byte) {
+	if !f.namesDocument(ev) {
+		return nil, nil
+	}
+	e := f.notice(ev)
+	return &deadletter.Sent{View: f.View, ID: entryAfter(ev).id}, e.AppendJSON(nil)
+}
+
+// notice returns the event of a document without the document.
+func (f *Feed) notice(ev *event.Event) event.Envelope {
+	if ev.Op == event.Delete {
+		return f.envelope(ev, Removed, nil)
+	}
+	return f.envelope(ev, Stored, nil)
+}
+
 // CandidatesWith implements relay.Translator. A copy needs recovered changes in any case.
 func (f *Feed) CandidatesWith(func(string) bool, bool) func(*event.Event) bool { return f.isOfLedger }
 
 // AppendWithRecovered implements relay.Translator. It appends a notice, or a gap after which the differences are not known.
 func (f *Feed) AppendWithRecovered(_ context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
 	switch {
-	case f.namesDocument(ev) && ev.Op == event.Delete:
-		return append(dst, f.envelope(ev, Removed, nil)), nil
 	case f.namesDocument(ev):
-		return append(dst, f.envelope(ev, Stored, nil)), nil
+		return append(dst, f.notice(ev)), nil
 	case f.isOfLedger(ev):
 		at := ev.Transaction.CommitLSN.String()
 		gap, err := event.NewGap(event.GapInfo{

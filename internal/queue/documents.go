@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/internal/relay"
 )
 
 const (
@@ -42,6 +43,9 @@ func (q *Queue) addDocuments(ctx context.Context, p *pull) (removed int, err err
 	var returned []int
 	for i, m := range leased.messages {
 		p.room, p.bytes = p.room+1, p.bytes-q.cfg.Documents.Size(&leased.events[i])
+		if m.Replaces && p.unread == nil {
+			results[i].Envelope = results[i].Replacing()
+		}
 		switch _, stopped := stoppedAt[m.Key]; {
 		case stopped || p.unread != nil:
 			returned = append(returned, i)
@@ -68,4 +72,42 @@ func (q *Queue) addDocuments(ctx context.Context, p *pull) (removed int, err err
 		q.state.save(m)
 	}
 	return removed, err
+}
+
+// withinChanges names the line that the messages of all rows share. A gap is exclusive in it.
+var withinChanges = digest(scopePrefix + relay.AllChanges)
+
+// documentLine returns the name of the line that has the messages of a notice's document, or "" for a gap.
+func (m *message) documentLine() string {
+	switch {
+	case !slices.Contains(m.Shared, withinChanges):
+		return ""
+	case len(m.Exclusive) > 0: // the key is an expression
+		return m.Exclusive[0]
+	}
+	return m.Key
+}
+
+// removeReplaced removes the dead messages that a later one of their document or a gap follows, and their letters.
+func (q *Queue) removeReplaced(ctx context.Context) error {
+	if q.cfg.Documents == nil {
+		return nil
+	}
+	var replaced []*message
+	for _, m := range q.state.dead {
+		name := m.documentLine()
+		if name == "" || len(replaced) == maxChores {
+			continue
+		}
+		line := q.state.lines[name].all
+		if i := slices.IndexFunc(line, func(later *message) bool { return later.Number > m.Number && later.documentLine() == name }); i >= 0 {
+			line[i].Replaces = true
+			q.state.save(line[i])
+		} else if gaps := q.state.lines[withinChanges].exclusive; len(gaps) == 0 || gaps[len(gaps)-1].Number < m.Number {
+			continue
+		}
+		q.state.remove(m)
+		replaced = append(replaced, m)
+	}
+	return q.resolve(ctx, replaced)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -29,8 +30,11 @@ func (q *Queue) park(ctx context.Context, m *message, reason string) error {
 		Projector: q.projector, DocumentID: m.documentID(), Offset: m.Offset,
 		Reason: reason, Class: projectors.Permanent.String(), Attempts: m.Failures,
 	}
-	if e, _, err := q.events.envelope(ctx, m); err == nil {
-		l.Payload = e.AppendJSON(nil)
+	var ev event.Event
+	if e, _, err := q.events.envelopeAnd(ctx, m, &ev); err == nil {
+		if l.Payload = e.AppendJSON(nil); q.cfg.Documents != nil {
+			l.Sent, _ = q.cfg.Documents.Document(&ev)
+		}
 	} else if !isUnreadable(err) {
 		return err
 	}
@@ -60,16 +64,21 @@ func (q *Queue) Redrive(ctx context.Context, letters []deadletter.Letter) error 
 				revived = append(revived, m)
 			}
 		}
-		if err := q.flush(ctx); err != nil {
+		return q.resolve(ctx, revived)
+	})
+}
+
+// resolve stores the changes, and then removes the letters of messages that are no longer dead.
+func (q *Queue) resolve(ctx context.Context, messages []*message) error {
+	if err := q.flush(ctx); err != nil {
+		return err
+	}
+	for _, m := range messages {
+		if err := q.parts.Letters.Resolve(ctx, q.projector, m.documentID(), m.Offset); err != nil {
 			return err
 		}
-		for _, m := range revived {
-			if err := q.parts.Letters.Resolve(ctx, q.projector, m.documentID(), m.Offset); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // reconcile removes the messages whose dead letters were discarded.
@@ -89,7 +98,7 @@ func (q *Queue) reconcile(ctx context.Context) error {
 	return nil
 }
 
-// removeStaleLetters removes the letters that have no dead message. A crash during park or Redrive leaves them.
+// removeStaleLetters removes the letters that have no dead message. A crash during park or resolve leaves them.
 func (q *Queue) removeStaleLetters(ctx context.Context) error {
 	return q.parts.Letters.List(ctx, deadletter.Filter{Projector: q.projector}, func(l deadletter.Letter) error {
 		if l.Class == deadletter.Damaged || q.state.deadMessage(&l) != nil {

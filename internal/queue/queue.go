@@ -181,7 +181,11 @@ func (q *Queue) Run(ctx context.Context) error {
 		if tick%retainTicks == 0 {
 			chore = q.retain
 		}
-		if err := q.update(ctx, chore); err != nil {
+		err := q.update(ctx, chore)
+		if err == nil {
+			err = q.update(ctx, q.removeReplaced)
+		}
+		if err != nil {
 			if !errors.Is(err, context.Cause(ctx)) {
 				q.log.Warn("queue not updated", "error", err)
 			}

@@ -22,6 +22,7 @@ type message struct {
 	Unrouted bool         `json:"unrouted,omitempty"` // an expression failed, so a pull must evaluate it again
 	Pieces   int          `json:"pieces,omitempty"`   // of the copy of the event; 0 if only the journal has it
 	Detached bool         `json:"detached,omitempty"` // the event was copied by Detach, and not because the message is held
+	Replaces bool         `json:"replaces,omitempty"` // a dead message of its document was removed for it
 	// Digests of what else the message stays in order with: see setOrder.
 	Exclusive []string `json:"exclusive,omitempty"`
 	Shared    []string `json:"shared,omitempty"`

@@ -36,12 +36,15 @@ func (r *Relay) readDocuments(ctx context.Context, events []event.Event) (err er
 }
 
 // translate sets the envelopes of an event of the present call.
-func (r *Relay) translate(ctx context.Context, index int, ev *event.Event) (err error) {
+func (r *Relay) translate(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
 	if r.envelopes = r.envelopes[:0]; r.batch.documents == nil {
 		r.envelopes, err = r.cfg.Translator.AppendWithRecovered(ctx, r.envelopes, ev)
 		return err
 	}
 	result := r.batch.documents[index]
+	if p.ofLetters {
+		result.Envelope = result.Replacing()
+	}
 	if result.Envelope != nil {
 		r.envelopes = append(r.envelopes, *result.Envelope)
 	}

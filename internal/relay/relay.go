@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/logsafe"
+	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -53,6 +54,7 @@ type Relay struct {
 type progress struct {
 	confirmed  map[messageRef]bool // the target has stored them, so they are not sent twice
 	deliveries map[messageRef]*delivery
+	ofLetters  bool // the events are those of dead letters, and may have replaced others
 }
 
 func newProgress() progress {
@@ -71,7 +73,7 @@ func New(cfg Config, target Target) *Relay {
 		cfg: cfg, target: target, encoder: newEncoder(cfg.Route, cfg.Preset, limits.Binding), batch: newBatch(limits),
 		live: newProgress(), replayed: newProgress(), redriven: newProgress(),
 	}
-	r.encoder.tombstones = cfg.Tombstones
+	r.encoder.tombstones, r.redriven.ofLetters = cfg.Tombstones, true
 	return r
 }
 
@@ -87,7 +89,10 @@ func (r *Relay) Configure(cfg *stream.Config) {
 	cfg.Select = func() func(*event.Event) bool {
 		return r.cfg.Translator.CandidatesWith(r.cfg.Consumer.Wants, r.cfg.Recovered)
 	}
-	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages), 16_000) // several full rounds
+	if feed, hasView := r.cfg.Translator.(*documents.Feed); hasView {
+		cfg.Document = feed.Document
+	}
+	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages*max(r.batch.limits.Concurrency, 1)), 16_000) // several full rounds
 	if r.batch.limits.Concurrency > 0 {
 		r.dispatcher = newDispatcher(r.target, newHealth(cfg.MaxAttempts, cfg.Backoff))
 		cfg.Retry = r.retry()
@@ -215,7 +220,7 @@ func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress
 // add adds the messages of an event to the batch. If an expression fails, the event is refused and blocks its keys.
 func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
 	var refusal error
-	if err = r.translate(ctx, index, ev); err != nil {
+	if err = r.translate(ctx, index, ev, p); err != nil {
 		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
 			return refusal
 		}

@@ -32,8 +32,8 @@ func (r *Relay) retry() *stream.Retry {
 		Temporary: func(err error) bool { return errors.As(err, &exhaustedError{}) },
 		Send: func(ctx context.Context, ev *event.Event) error {
 			defer sender.batch.reset()
-			err := sender.sendRounds(ctx, []event.Event{*ev}, progress{}, func(ctx context.Context, round []Message) ([]Rejected, error) {
-				return nil, r.dispatcher.sendOne(ctx, round[0]) // the messages of one event follow each other
+			err := sender.sendRounds(ctx, []event.Event{*ev}, progress{ofLetters: true}, func(ctx context.Context, round []Message) ([]Rejected, error) {
+				return nil, r.dispatcher.call(ctx, round[:1]).errorOf(0) // the messages of one event follow each other
 			})
 			r.sent.Add(uint64(sender.batch.stored))
 			if err == nil || projectors.Class(err) == projectors.Fatal {

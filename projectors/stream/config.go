@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 )
 
@@ -65,6 +66,10 @@ type Config struct {
 	Source event.Source
 	// Retry tries some dead letters again without a redrive. It needs the refusal Hold. Default: none.
 	Retry *Retry
+	// Document returns the document whose whole state an event gives, or nil, and the payload of its dead letter. The
+	// letter is removed when a later event of that document is held, which is then handed on in its place. An event
+	// without a document that concerns a whole group, such as a gap, replaces all. It needs Order. Default: none.
+	Document func(*event.Event) (_ *deadletter.Sent, payload []byte)
 }
 
 // Order names what an event concerns. Two events are handed on in order if they have a key in common, or if one concerns
@@ -111,6 +116,9 @@ func (c Config) validate() error {
 	}
 	if r := c.Retry; r != nil && (c.OnRefusal != Hold || r.Temporary == nil || r.Send == nil || r.First <= 0) {
 		errs = append(errs, errors.New("retry needs the refusal Hold, Temporary, Send and a positive First"))
+	}
+	if c.Document != nil && (c.OnRefusal != Hold || c.Order == nil) {
+		errs = append(errs, errors.New("document needs the refusal Hold, and Order"))
 	}
 	for _, bound := range []struct {
 		name  string

@@ -204,7 +204,7 @@ func (p *Projector) letter(ctx context.Context, ev *event.Event) (deadletter.Let
 		Projector: p.cfg.Name, DocumentID: p.eventID(ev), Offset: letterOffset(ev),
 		Payload: event.AppendEnvelope(nil, ev, p.cfg.Source), Event: kept,
 	}
-	if p.cfg.OnRefusal == Hold {
+	if p.nameDocument(&l, ev); p.cfg.OnRefusal == Hold {
 		l.Keys, err = p.keysOf(ctx, ev)
 	}
 	return l, err

@@ -18,9 +18,9 @@
 //   - A handler with Hold may leave events pending (see PendingError). They come again at the front of the next slice.
 //   - Existing rows (see Config.Existing) are handed on at the offset at which they were read, like events.
 //   - An error repeats the slice, parks the event or stops the projector. Nothing is dropped.
-//   - With Hold, an event is handed on only after every earlier one with its key was handled or discarded. A waiting
-//     event is a dead letter of class waiting, which is durable before the checkpoint passes it. At Config.HoldEvents
-//     held events, the projector stops.
+//   - With Hold, an event is handed on only after every earlier one with its key was handled, discarded or replaced
+//     (see Config.Document). A waiting event is a dead letter of class waiting, which is durable before the checkpoint
+//     passes it. At Config.HoldEvents held events, the projector stops.
 //
 // The handler decides where the events are sent, and in which form. Package projectors defines the classes of errors.
 package stream

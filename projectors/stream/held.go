@@ -77,6 +77,12 @@ func (p *Projector) findNewKeys(ctx context.Context) error {
 		if err != nil {
 			return ctx.Err() // the letter keeps its stored keys, and a redrive reports the error
 		}
+		if l.Sent == nil && p.nameDocument(&l, &ev) { // an earlier version has parked it
+			l.Attempts = 0 // Park adds the stored ones
+			if err := p.parts.Letters.Park(ctx, l); err != nil {
+				return err
+			}
+		}
 		keys, err := p.keysOf(ctx, &ev)
 		if ev.Op == event.Gap && (len(keys) == 0 || len(l.Keys) == 0) {
 			changed[l.ID] = nil

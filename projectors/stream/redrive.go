@@ -134,11 +134,9 @@ func (p *Projector) again(ctx context.Context, id string) (taken bool, err error
 func (p *Projector) settle(ctx context.Context, l *deadletter.Letter, result error, attempts int) (taken bool, err error) {
 	switch {
 	case result == nil:
-		if err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) }); err != nil {
+		if err := p.remove(ctx, l); err != nil {
 			return false, err
 		}
-		p.held.add(p.letterKeys(l), -1)
-		delete(p.newKeys, l.ID)
 		p.handled(1)
 		return true, nil
 	case ctx.Err() != nil:
@@ -154,6 +152,16 @@ func (p *Projector) settle(ctx context.Context, l *deadletter.Letter, result err
 		})
 		return err
 	})
+}
+
+// remove removes a letter, and frees its keys. The caller must have the right to hand events on.
+func (p *Projector) remove(ctx context.Context, l *deadletter.Letter) error {
+	err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) })
+	if err == nil {
+		p.held.add(p.letterKeys(l), -1)
+		delete(p.newKeys, l.ID)
+	}
+	return err
 }
 
 // eventOf returns the event of a letter. Older letters do not contain it; then it is read from the journal.
@@ -215,22 +223,32 @@ func (p *Projector) releaseHeld(ctx context.Context) error {
 	return p.repeat(ctx, func() error { return p.walk(ctx, nil) })
 }
 
-// watchLetters calls releaseHeld whenever letters of the projector are discarded, and retries those that are due.
+// watchLetters calls releaseHeld whenever letters of the projector are discarded or replaced, and retries those that are
+// due. With Config.Retry, retryDue sends what replaces a letter, so that a slow document delays no other.
 func (p *Projector) watchLetters(ctx context.Context, seen uint64) error {
 	retries := newRetryTimer(p.cfg.Retry)
-	for {
+	for replaced := true; ; replaced = false {
 		some, last, missed, changed := p.parts.Letters.Changes(seen)
 		discarded := missed
+		replaced = replaced || missed
 		for i := range some {
 			if l := &some[i].Letter; l.Projector == p.cfg.Name {
 				discarded = discarded || some[i].Kind == deadletter.Discarded
 				missed = missed || l.Class != deadletter.Waiting
+				replaced = replaced || l.Class == deadletter.Waiting && some[i].Kind == deadletter.Parked
 			}
 		}
 		if seen = last; missed || discarded {
 			retries.lettersChanged()
 		}
-		if discarded {
+		if replaced = replaced && p.cfg.Document != nil; replaced && p.cfg.Retry != nil {
+			retries.soon()
+		} else if replaced {
+			if err := p.removeReplaced(ctx); err != nil {
+				return err
+			}
+		}
+		if discarded || replaced && p.cfg.Retry == nil {
 			if err := p.releaseHeld(ctx); err != nil {
 				return err
 			}
@@ -271,6 +289,9 @@ func (p *Projector) Serve(ctx context.Context) error {
 
 func (p *Projector) waitForRoom(ctx context.Context) error {
 	waits, retries := backoff.New(p.cfg.Backoff), newRetryTimer(p.cfg.Retry)
+	if err := p.removeReplaced(ctx); err != nil {
+		return err
+	}
 	for {
 		_, _, _, changed := p.parts.Letters.Changes(^uint64(0))
 		if p.parts.Letters.Count(p.cfg.Name) < p.cfg.HoldEvents {

@@ -71,6 +71,9 @@ func (t *retryTimer) lettersChanged() {
 	}
 }
 
+// soon makes the next call as early as set allows.
+func (t *retryTimer) soon() { t.next = earlier(t.next, time.Now().Add(t.retry.First/5)) }
+
 // earlier returns the earlier of two times. The zero time means never.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
@@ -87,6 +90,9 @@ func (p *Projector) retryDue(ctx context.Context) (next time.Time, err error) {
 		return next, err
 	}
 	defer release()
+	if err := p.removeReplaced(ctx); err != nil {
+		return next, err
+	}
 	letters, err := p.heldLetters(ctx)
 	if err != nil {
 		return next, err

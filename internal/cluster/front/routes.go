@@ -148,7 +148,7 @@ func viewOf(r *http.Request, query url.Values, to destination) string {
 		if id := parameter("id"); id != "" {
 			return viewOfProjector(projectorOfLetter(id))
 		}
-		if view := parameter("view"); view != "" {
+		if view := parameter("view"); view != "" && parameter("projector") == "" { // the leader has the letters of consumers
 			return view
 		}
 		return viewOfProjector(parameter("projector"))
