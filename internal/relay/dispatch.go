@@ -20,6 +20,7 @@ const patience = 100 * time.Millisecond
 // delivery is a message that was sent at least once. It outlives a call of Handle, and so may its request.
 type delivery struct {
 	trial
+	part   int  // the messages with the same number are repeated together; 0 if it is repeated alone
 	open   bool // a request is in progress
 	stored bool
 	dead   bool
@@ -27,16 +28,18 @@ type delivery struct {
 
 // answer is the result of a request.
 type answer struct {
-	delivery *delivery
-	err      error
-	canceled bool // the context of Handle ended the request, so err does not count as a failure
+	deliveries []*delivery
+	outcome
+	canceled bool // the context of Handle ended the request, so its errors do not count as failures
 }
 
-// dispatcher sends the messages of a batch in requests of their own, and repeats each one separately. So a message that
-// fails or takes long delays only the events that wait for it. Only sendOne is safe for concurrent use.
+// dispatcher sends the messages of a batch in independent requests. One with several messages is halved after a failure.
+// So a message that fails or takes long delays only the events that wait for it. Only call is safe for concurrent use.
 type dispatcher struct {
 	target   Target
+	limits   Capabilities
 	health   health
+	parts    int           // the last value of delivery.part
 	answers  chan answer   // has room for all open requests
 	open     int           // requests whose answers were not taken yet
 	slots    chan struct{} // has a token for each request in progress, including the retry of a dead letter
@@ -44,8 +47,8 @@ type dispatcher struct {
 }
 
 func newDispatcher(target Target, h health) *dispatcher {
-	limit := target.Capabilities().Concurrency
-	return &dispatcher{target: target, health: h, answers: make(chan answer, limit), slots: make(chan struct{}, limit)}
+	limits := target.Capabilities()
+	return &dispatcher{target: target, limits: limits, health: h, answers: make(chan answer, limits.Concurrency), slots: make(chan struct{}, limits.Concurrency)}
 }
 
 func (d *dispatcher) full() bool { return d.open == cap(d.answers) }
@@ -136,17 +139,47 @@ func (c *dispatch) resume() {
 // take records the answer to a request, which may belong to another call.
 func (c *dispatch) take(a answer) {
 	c.open--
-	a.delivery.open = false
-	switch {
-	case a.err == nil:
-		a.delivery.stored = true
+	if a.err == nil && len(a.rejected) < len(a.deliveries) {
 		c.health.succeeded()
-	case a.canceled:
-	case projectors.Class(a.err) == projectors.Fatal:
-		c.fatal = a.err
-	default:
-		c.failures++
-		a.delivery.dead = c.health.failed(&a.delivery.trial, a.err, time.Now(), c.heldBy(a.delivery))
+	}
+	var together []*delivery // have failed, and any of them may be the cause
+	var cause error
+	for i, d := range a.deliveries {
+		d.open, d.part = false, 0
+		switch err := a.errorOf(i); {
+		case err == nil:
+			d.stored = true
+		case a.canceled:
+		case projectors.Class(err) == projectors.Fatal:
+			c.fatal = err
+		case projectors.Class(err) == projectors.Permanent:
+			c.fail([]*delivery{d}, err)
+		default:
+			together, cause = append(together, d), err
+		}
+	}
+	if len(together) > 0 {
+		c.fail(together, cause)
+	}
+}
+
+// fail records the failure of one message, or of several that were sent together.
+func (c *dispatch) fail(failed []*delivery, err error) {
+	c.failures++
+	first := failed[0]
+	if len(failed) == 1 {
+		first.dead = c.health.failed(&first.trial, err, time.Now(), c.heldBy(first))
+		return
+	}
+	size := len(failed)
+	if c.health.failedTogether(&first.trial, err, time.Now()) {
+		size = (size + 1) / 2
+	}
+	for part := range slices.Chunk(failed, size) {
+		c.parts++
+		for _, d := range part {
+			d.trial, d.part = first.trial, c.parts
+		}
 	}
 }
 
@@ -186,7 +219,7 @@ func (c *dispatch) start(ctx context.Context, now time.Time) (wake time.Time) {
 		fresh, freshAt := len(c.batch.ready) > 0, c.health.opensAt(false)
 		switch {
 		case retry != nil && !retryAt.After(now) && (!fresh || !c.health.outage()):
-			c.request(ctx, *retry, now)
+			c.request(ctx, c.partOf(retry), now)
 		case fresh && !freshAt.After(now):
 			c.request(ctx, c.activate(), now)
 		case fresh && (retry == nil || freshAt.Before(retryAt)):
@@ -211,45 +244,66 @@ func (c *dispatch) nextRetry() (next *activeEntry, at time.Time) {
 	return next, later(next.due, c.health.opensAt(true))
 }
 
-// activate takes the first ready entry. During an outage it takes any, because the first ones may all be at fault.
-func (c *dispatch) activate() activeEntry {
-	ready := c.batch.ready
-	if c.health.outage() {
-		i := rand.IntN(len(ready))
-		ready[0], ready[i] = ready[i], ready[0]
+// partOf returns the messages that are repeated together with one.
+func (c *dispatch) partOf(a *activeEntry) (part []activeEntry) {
+	if a.part == 0 {
+		return []activeEntry{*a}
 	}
-	a := activeEntry{&delivery{}, ready[0]}
-	c.batch.ready, c.active = ready[1:], append(c.active, a)
-	c.deliveries[c.batch.ref(a.entry)] = a.delivery
-	return a
+	for _, other := range c.active {
+		if other.part == a.part {
+			part = append(part, other)
+		}
+	}
+	return part
 }
 
-// request sends the next message of an entry in the background.
-func (c *dispatch) request(ctx context.Context, a activeEntry, now time.Time) {
-	m := *c.batch.message(a.entry)
-	m.Headers = slices.Clone(m.Headers) // the batch may be reset meanwhile
-	c.health.began(&a.trial, now)
-	a.open = true
+// activate takes the first ready entries that fit into a request. During an outage it takes any one, because the first
+// ones may all be at fault.
+func (c *dispatch) activate() []activeEntry {
+	ready, most, first := c.batch.ready, max(c.limits.MaxMessages, 1), len(c.active)
+	if c.health.outage() {
+		i := rand.IntN(len(ready))
+		ready[0], ready[i], most = ready[i], ready[0], 1
+	}
+	size := 0
+	for i, n := range ready[:min(most, len(ready))] {
+		if size += c.batch.message(n).Size(); i > 0 && c.limits.MaxRequestBytes > 0 && size > c.limits.MaxRequestBytes {
+			break
+		}
+		a := activeEntry{&delivery{}, n}
+		c.batch.ready, c.active = ready[i+1:], append(c.active, a)
+		c.deliveries[c.batch.ref(n)] = a.delivery
+	}
+	return c.active[first:]
+}
+
+// request sends the next messages of entries with the same history in the background.
+func (c *dispatch) request(ctx context.Context, entries []activeEntry, now time.Time) {
+	c.health.began(&entries[0].trial, now)
+	messages, deliveries := make([]Message, len(entries)), make([]*delivery, len(entries))
+	for i, a := range entries {
+		messages[i], deliveries[i] = *c.batch.message(a.entry), a.delivery
+		messages[i].Headers = slices.Clone(messages[i].Headers) // the batch may be reset meanwhile
+		a.trial, a.open = entries[0].trial, true
+	}
 	c.open++
 	d := c.dispatcher
 	d.requests.Go(func() {
-		err := d.sendOne(ctx, m)
-		d.answers <- answer{a.delivery, err, ctx.Err() != nil}
+		result := d.call(ctx, messages)
+		d.answers <- answer{deliveries, result, ctx.Err() != nil}
 	})
 }
 
-func (d *dispatcher) sendOne(ctx context.Context, m Message) error {
+// call sends messages as soon as the target has room for a request.
+func (d *dispatcher) call(ctx context.Context, messages []Message) outcome {
 	select {
 	case d.slots <- struct{}{}:
 		defer func() { <-d.slots }()
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return outcome{err: context.Cause(ctx)}
 	}
-	rejected, err := d.target.Send(ctx, []Message{m})
-	if err == nil && len(rejected) > 0 {
-		return rejected[0].Err
-	}
-	return err
+	rejected, err := d.target.Send(ctx, messages)
+	return outcome{rejected, err}
 }
 
 // result returns nil if all events are stored, or else what has become of them.
@@ -286,7 +340,7 @@ func (d *dispatcher) redrive(ctx context.Context, round []Message) (rejected []R
 		}
 	}
 	for i := range round {
-		err := d.sendOne(ctx, round[i])
+		err := d.call(ctx, round[i:i+1]).errorOf(0)
 		if err == nil {
 			d.health.succeeded()
 			continue

@@ -37,6 +37,7 @@ type simulation struct {
 	requests   map[string]int
 	arrived    map[string]time.Time
 	open, most int
+	calls      int
 }
 
 func simulate(t *testing.T, answer func(key string) (time.Duration, error), test func(*simulation)) {
@@ -54,10 +55,15 @@ func (*simulation) Capabilities() Capabilities { return Capabilities{Concurrency
 func (*simulation) Close() error               { return nil }
 
 func (s *simulation) Send(ctx context.Context, messages []Message) ([]Rejected, error) {
-	key := messages[0].Key
 	s.mu.Lock()
-	takes, err := s.answer(key)
-	s.requests[key]++
+	var takes time.Duration
+	var err error
+	for _, m := range messages {
+		if s.requests[m.Key]++; err == nil {
+			takes, err = s.answer(m.Key)
+		}
+	}
+	s.calls++
 	s.open++
 	s.most = max(s.most, s.open)
 	s.mu.Unlock()
@@ -68,7 +74,9 @@ func (s *simulation) Send(ctx context.Context, messages []Message) ([]Rejected, 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open--; err == nil {
-		s.arrived[key] = time.Now()
+		for _, m := range messages {
+			s.arrived[m.Key] = time.Now()
+		}
 	}
 	return nil, err
 }
@@ -284,4 +292,49 @@ func TestLoneMessageAfterRedrive(t *testing.T) {
 			s.want(1, i+1)
 		}
 	})
+}
+
+func TestBatchesAreHalvedUntilFailingMessagesAreAlone(t *testing.T) {
+	for _, bad := range []int{0, 1, 20, 100} {
+		simulate(t, failing(latency, errCrash), func(s *simulation) {
+			s.dispatcher.limits.MaxMessages = 100
+			for i := range 2000 {
+				s.add(fmt.Sprint(map[bool]string{true: "bad", false: "good"}[bad > 0 && i%(2000/bad) == 7], i, "-"), 1)
+			}
+			s.run(2 * time.Minute)
+			if len(s.arrived) != 2000-bad || bad == 0 && s.calls != 20 {
+				t.Fatalf("with %d bad messages, %d have arrived in %d requests", bad, len(s.arrived), s.calls)
+			}
+			for i := range 200 {
+				s.add(fmt.Sprint("later", i, "-"), 1)
+				s.run(time.Second)
+			}
+			s.want(2200-bad, bad)
+		})
+	}
+}
+
+// One batch is accepted after all others have failed.
+func TestOutageParksNoMessageOfBatches(t *testing.T) {
+	for _, err := range []error{errCrash, errNotFound, errRefused} {
+		for _, n := range []int{3, 300} {
+			simulate(t, func(key string) (time.Duration, error) {
+				if key[0] == 'b' {
+					return latency, err
+				}
+				return 3 * latency / 2, nil
+			}, func(s *simulation) {
+				s.dispatcher.limits.MaxMessages = 100
+				s.add("good", 100)
+				s.add("bad", n)
+				s.run(15 * time.Minute)
+				if s.want(100, 0); s.calls > 250 {
+					t.Errorf("%v: %d requests in a quarter of an hour", err, s.calls)
+				}
+				s.change(failing(latency, nil))
+				s.run(time.Minute)
+				s.want(100+n, 0)
+			})
+		}
+	}
 }

@@ -155,6 +155,20 @@ func (h *health) failed(t *trial, err error, now time.Time, held hold) (dead boo
 	return false
 }
 
+// failedTogether records the transient failure of a request with several messages, whose history is t. It reports whether
+// they are sent in halves. Each half must fail after a later success to be suspected, so that one late answer does not
+// blame all messages of an outage.
+func (h *health) failedTogether(t *trial, err error, now time.Time) (halve bool) {
+	due := t.due
+	t.failures = 0 // so it is not dead
+	if h.failed(t, err, now, holdsNothing); errors.Is(err, ErrBusy) {
+		return false
+	}
+	t.first, t.failures, t.failingIn, t.unexplainedIn = h.accepted, 0, 0, 0
+	t.due = due // they keep their place, so the search ends before another begins
+	return true
+}
+
 // count adds a message that has failed to the signs of an outage.
 func (h *health) count(t *trial, now time.Time) {
 	period, unexplained := h.accepted+1, t.first == h.accepted

@@ -14,6 +14,14 @@ type outcome struct {
 	err      error
 }
 
+// errorOf returns the error of a message, or nil if it is stored.
+func (o outcome) errorOf(index int) error {
+	if i, found := slices.BinarySearchFunc(o.rejected, index, func(r Rejected, index int) int { return r.Index - index }); found {
+		return o.rejected[i].Err
+	}
+	return o.err
+}
+
 // has reports whether the error of the call or of a message matches.
 func (o outcome) has(matches func(error) bool) bool {
 	if o.err != nil {

@@ -170,7 +170,7 @@ func (r *Relay) Handle(ctx context.Context, events []event.Event) (err error) {
 	return err
 }
 
-// dispatch sends each message in a request of its own.
+// dispatch sends the messages in independent requests.
 func (r *Relay) dispatch(ctx context.Context, events []event.Event, p progress) error {
 	if err := r.readDocuments(ctx, events); err != nil {
 		return err

@@ -71,8 +71,8 @@ type Capabilities struct {
 	// MaxMessages and MaxRequestBytes limit one call of Send. 0 means no limit.
 	MaxMessages     int
 	MaxRequestBytes int
-	// Concurrency is set by a target that sends each message in a request of its own. The relay then calls Send with single
-	// messages, from so many goroutines, and repeats each message separately. See ErrBusy for the errors.
+	// Concurrency is set by a target whose errors do not show whether a message is at fault. The relay then calls Send from
+	// so many goroutines, with single messages unless MaxMessages is set. See ErrBusy for the errors.
 	Concurrency int
 	// MaxHeaders is how many configured headers a message can have: 0 for the limit of all relays, or NoHeaders.
 	MaxHeaders int

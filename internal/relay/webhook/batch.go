@@ -10,8 +10,7 @@ import (
 // batchBytes limits the body of a batch. It is the default limit of nginx. A larger event is a batch of its own.
 const batchBytes = 1 << 20
 
-// batching is a target that posts several events in one request, in the batched mode of CloudEvents. One answer covers
-// several events, so the relay sends rounds, as it does to a broker, and repeats transient failures without a limit.
+// batching is a target that posts several events in one request, in the batched mode of CloudEvents.
 type batching struct {
 	*target
 	events int // in one request, at most
@@ -19,12 +18,14 @@ type batching struct {
 
 // Capabilities implements relay.Target. The empty binding makes each body a whole CloudEvent.
 func (b batching) Capabilities() relay.Capabilities {
-	return relay.Capabilities{Order: true, MaxMessages: b.events * b.client.Parallel, MaxHeaders: relay.NoHeaders}
+	return relay.Capabilities{
+		Order: true, Concurrency: b.client.Parallel, MaxMessages: b.events, MaxRequestBytes: batchBytes, MaxHeaders: relay.NoHeaders,
+	}
 }
 
 // Send implements relay.Target. A rejected batch is halved until the rejected events are alone.
 func (b batching) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	limits := requests.Limits{Messages: b.events, Bytes: batchBytes - len("["), Parallel: b.client.Parallel}
+	limits := requests.Limits{Messages: b.events, Bytes: batchBytes - len("["), Parallel: 1}
 	size := func(m *relay.Message) int { return len(m.Body) + len(",") }
 	return requests.Send(ctx, messages, limits, size, func(ctx context.Context, part []*relay.Message) ([]relay.Rejected, error) {
 		if err := b.awaitResume(ctx); err != nil {

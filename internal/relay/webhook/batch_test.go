@@ -126,3 +126,20 @@ func TestBatchesOutlastAnOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestFailingEventOfBatchHoldsOnlyItsKey(t *testing.T) {
+	p := newBatchPartner(t, func(ids []string) int {
+		if slices.Contains(ids, "e1") {
+			return http.StatusInternalServerError
+		}
+		return http.StatusOK
+	})
+	p.publish("a")
+	p.awaitError("500")
+	p.publish("a", "b", "c")
+	p.Finish(p.projector)
+	p.await("e3", "e4")
+	if refused, waiting := p.Held(); len(refused) != 1 || len(waiting) != 1 || refused[0].RetryAt.IsZero() {
+		t.Errorf("the letters are %+v and %+v", refused, waiting)
+	}
+}
