@@ -48,17 +48,22 @@ events:
     hook: {view: orders, to: {webhook: "${HOOK}", mode: structured}}
     work: {view: orders, when: data.document.mark == 0, queue: {lease: 3s, attempts: 2}}
     topic: {view: orders, to: {kafka: "${KAFKA}", mode: structured, tombstones: true}}
-projectors: {overrides: {relay.hook: {backoff_max: 1s}}}
+    picky: {view: orders, to: {webhook: "${HOOK}/picky", mode: structured}}
+    picky_batch: {view: orders, when: data.document.mark == 0, to: {webhook: "${HOOK}/picky_batch", batch: 8}}
+    picky_work: {view: orders, when: data.document.mark == 0, queue: {lease: 3s, attempts: 2}}
+projectors: {overrides: {relay.hook: {backoff_max: 1s}, relay.picky: {backoff_max: 1s}, relay.picky_batch: {backoff_max: 1s}}}
 `
 )
 
-// sending is a deployment whose view is sent to three receivers.
+// sending is a deployment whose view is sent to several receivers.
 type sending struct {
 	*run
 	patroni           *devstack.PatroniCluster
 	db                *session
 	nodes             []*node
 	hook, work, topic *sentCopy
+	picky             map[string]*sentCopy // by consumer; they always reject some states, and get no redrive
+	judging           atomic.Bool
 	column            string // that the view shows
 	refusing          atomic.Bool
 	compacted         sync.Map // by key, the value of the topic's last record
@@ -98,6 +103,10 @@ func startSending(t *testing.T, nodes int) *sending {
 	s.ctx, s.cancel = context.WithCancel(t.Context())
 	s.stage.Store("start")
 	s.changes, s.hook, s.work, s.topic = s.random(0), s.newCopy("the webhook"), s.newCopy("the queue"), s.newCopy("the topic")
+	s.picky = map[string]*sentCopy{}
+	for _, name := range []string{"picky", "picky_batch", "picky_work"} {
+		s.picky[name] = s.newCopy(name)
+	}
 	s.patroni = devstack.Patroni(t, devstack.PatroniOptions{Version: "15"})
 	s.db = newSession(s.run, s.patroni.URL("postgres"))
 	s.must(s.db.exec(sentSchema))
@@ -121,7 +130,8 @@ func startSending(t *testing.T, nodes int) *sending {
 	t.Cleanup(s.stop)
 	s.every(30*time.Millisecond, func() { _ = s.changeOne() }) // it fails during the failover
 	for _, n := range s.nodes {
-		s.every(50*time.Millisecond, func() { s.pull(n) })
+		s.every(50*time.Millisecond, func() { s.pull(n, "work", s.work, s.refuses) })
+		s.every(50*time.Millisecond, func() { s.pull(n, "picky_work", s.picky["picky_work"], isRejectedEvent) })
 	}
 	s.judge()
 	return s
@@ -139,15 +149,39 @@ func (s *sending) refuses(text []byte) bool {
 }
 
 func (s *sending) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if body, err := io.ReadAll(r.Body); err != nil || s.refuses(body) {
+	body, err := io.ReadAll(r.Body)
+	if picky := s.picky[r.URL.Path[1:]]; err == nil && picky != nil {
+		w.WriteHeader(s.answerPickily(picky, body))
+	} else if err != nil || s.refuses(body) {
 		w.WriteHeader([]int{http.StatusUnprocessableEntity, http.StatusBadGateway}[crc32.ChecksumIEEE(body)%2])
 	} else {
 		s.hook.apply(body)
 	}
 }
 
+// answerPickily applies an event or a batch, unless it has a rejected state. Without traffic nothing shows that a 500 is the
+// fault of an event, so the answer is then 422.
+func (s *sending) answerPickily(to *sentCopy, body []byte) (status int) {
+	var events []json.RawMessage
+	if json.Unmarshal(body, &events) != nil {
+		events = []json.RawMessage{body}
+	}
+	for _, e := range events {
+		if isRejectedEvent(e) {
+			if crc32.ChecksumIEEE(e)%2 == 0 && !s.judging.Load() {
+				return http.StatusInternalServerError
+			}
+			return http.StatusUnprocessableEntity
+		}
+	}
+	for _, e := range events {
+		to.apply(e)
+	}
+	return http.StatusOK
+}
+
 // pull ignores failed requests, because the queue must then deliver the messages again.
-func (s *sending) pull(n *node) {
+func (s *sending) pull(n *node, queue string, to *sentCopy, refuses func([]byte) bool) {
 	var pulled struct {
 		Messages []struct {
 			Lease string `json:"lease_id"`
@@ -155,17 +189,17 @@ func (s *sending) pull(n *node) {
 			Event json.RawMessage
 		}
 	}
-	_ = n.request(operator, http.MethodPost, "/v1/queues/work/pull?limit=100", nil, &pulled)
+	_ = n.request(operator, http.MethodPost, "/v1/queues/"+queue+"/pull?limit=100", nil, &pulled)
 	var leases []string
 	failed := map[string]bool{}
 	for _, m := range pulled.Messages {
-		if failed[m.Group] = failed[m.Group] || s.refuses(m.Event); !failed[m.Group] {
-			s.work.apply(m.Event)
+		if failed[m.Group] = failed[m.Group] || refuses(m.Event); !failed[m.Group] {
+			to.apply(m.Event)
 			leases = append(leases, m.Lease)
 		}
 	}
 	if body, _ := json.Marshal(map[string]any{"lease_ids": leases}); len(leases) > 0 {
-		_ = n.request(operator, http.MethodPost, "/v1/queues/work/ack", body, new([]byte))
+		_ = n.request(operator, http.MethodPost, "/v1/queues/"+queue+"/ack", body, new([]byte))
 	}
 }
 
@@ -276,10 +310,14 @@ func (s *sending) judge() {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	s.refusing.Store(false)
+	s.judging.Store(true)
+	defer s.judging.Store(false)
 	query := fmt.Sprintf(sentQuery, s.column)
 	s.must(s.await(func() error {
 		all, err := s.db.pairs(query)
 		selected, errSelected := s.db.pairs(query + " AND " + s.column + " = 0")
+		err = errors.Join(err, s.picky["picky"].compareAccepted(all), s.picky["picky_batch"].compareAccepted(selected),
+			s.picky["picky_work"].compareAccepted(selected))
 		if err = errors.Join(err, errSelected, s.hook.compare(all), s.work.compare(selected), s.topic.compare(all)); err == nil {
 			return s.compareCompacted(all)
 		}
@@ -288,7 +326,9 @@ func (s *sending) judge() {
 		}
 		err = errors.Join(err, s.nodes[0].get(operator, "/v1/status", &status))
 		for _, letters := range status.DeadLetters {
-			err = errors.Join(err, s.command("deadletters", "redrive", "--projector", letters.Projector))
+			if !strings.Contains(letters.Projector, "picky") {
+				err = errors.Join(err, s.command("deadletters", "redrive", "--projector", letters.Projector))
+			}
 		}
 		return err
 	}))

@@ -3,6 +3,8 @@ package year
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"strings"
 	"sync"
 )
 
@@ -70,12 +72,40 @@ func (c *sentCopy) apply(text []byte) {
 	}
 }
 
+// isRejected reports whether a picky receiver rejects a state. The document of a removal is "".
+func isRejected(id, document string) bool {
+	var order struct {
+		Rev      int64
+		Customer struct{ Rev int64 }
+	}
+	if json.Unmarshal([]byte(document), &order) != nil {
+		return strings.HasSuffix(id, "3")
+	}
+	return (order.Rev+order.Customer.Rev)%4 == 1
+}
+
+func isRejectedEvent(text []byte) bool {
+	var e sentEvent
+	return json.Unmarshal(text, &e) == nil && e.Data.ID != "" && isRejected(e.Data.ID, string(e.Data.Document))
+}
+
+// compareAccepted compares the documents whose last state a picky receiver accepts.
+func (c *sentCopy) compareAccepted(want map[string]string) error {
+	return c.compareSome(want, func(id string) bool { return isRejected(id, want[id]) })
+}
+
 func (c *sentCopy) compare(want map[string]string) error {
+	return c.compareSome(want, func(string) bool { return false })
+}
+
+func (c *sentCopy) compareSome(all map[string]string, skips func(id string) bool) error {
+	want := maps.Clone(all)
+	maps.DeleteFunc(want, func(id, _ string) bool { return skips(id) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	got := map[string]string{}
 	for id, s := range c.states {
-		if s.document != "" && s.version >= c.gap {
+		if s.document != "" && s.version >= c.gap && !skips(id) {
 			got[id] = s.document
 		}
 	}
