@@ -219,6 +219,7 @@ func TestPreparedReleaseInACluster(t *testing.T) {
 	a.awaitOutput("status", "chore: prepared", "hand: prepared", "sailor: prepared")
 	c.stepDownTo(a)
 	a.awaitOutput("status", "chore: prepared", "hand: prepared", "sailor: prepared")
+	a.want(t, 1, "a deployment is prepared", "step-down", "--to", "b", "--adopt")
 	stop := readOwnChore(user, a.installation, b.installation)
 	c.database.Exec(fillShips)
 	c.database.Exec(dropCrews)
@@ -291,4 +292,46 @@ func TestTokenWaitsForWaitingFile(t *testing.T) {
 	f.setInSource("exclude_columns: [public.items.weight]")
 	f.want(t, 2, "which view v reads while its file waits", "apply", "--wait")
 	f.d.stop()
+}
+
+// The columns of the ships take the names of those of the crews, so no file of a claim or a rule changes.
+func TestColumnsOfClaimsAreReplaced(t *testing.T) {
+	testplan.Subject(t, "deployments")
+	t.Parallel()
+	swap := func(table string) string {
+		return fmt.Sprintf("ALTER TABLE %s ADD ship bigint; UPDATE %[1]s SET ship = crew # 1; ALTER TABLE %[1]s RENAME crew TO legacy; ALTER TABLE %[1]s RENAME ship TO crew;", table)
+	}
+	t.Run("prepared", func(t *testing.T) {
+		t.Parallel()
+		c := newSailor()
+		in, _ := startCrews(t, c)
+		in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
+		stop := readOwnChore(c, in)
+		in.put("chore", strings.Replace(choreView, "crew: ,", "crew: , legacy: ,", 1))
+		in.want(t, 0, "", "apply", "--prepare", "--wait")
+		in.want(t, 2, "run its migrations first", "apply", "--wait")
+		for table, view := range map[string]string{"berths": "sailor", "chores": "chore"} {
+			in.database.Exec(swap(table))
+			in.awaitState(view, "paused", "")
+		}
+		in.awaitOutput("status", "that ends the preparation")
+		in.want(t, 0, "", "apply", "--wait")
+		check(t, in.viewAnswers(c.key, http.StatusOK, `"crew":9007199254740992,"legacy"`, chorePaths...))
+		stop()
+	})
+	t.Run("unprepared", func(t *testing.T) {
+		t.Parallel()
+		c := newSailor()
+		in, _ := startCrews(t, c)
+		in.choresAfter(hireSailor+"; INSERT INTO chores (id, crew, kind) SELECT n, 77, 'other' FROM generate_series(100, 20000) n", c, http.StatusOK, `"total":1,`)
+		in.database.Exec(swap("berths") + swap("chores"))
+		devstack.Eventually(t, reachWithin, func() error {
+			for _, path := range append([]string{"chore/2"}, chorePaths...) {
+				if in.viewAnswers(c.key, http.StatusOK, `{"id":2,`, path) == nil {
+					t.Fatalf("%s has the chore of another crew", path)
+				}
+			}
+			return in.viewAnswers(c.key, http.StatusOK, `"crew":9007199254740992`, chorePaths...)
+		})
+	})
 }

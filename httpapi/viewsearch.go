@@ -50,7 +50,7 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	case err != nil:
 		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)
 	case r.restricted():
-		if err = r.admitHits(result.Hits); err == nil {
+		if err = r.admitHits(sink.Projector, result.Hits); err == nil {
 			err = r.withholdHits(ctx, sink.Projector, result)
 		}
 	}
@@ -88,11 +88,13 @@ func (r *viewReader) withStoredForms(filters []query.Filter) ([]query.Filter, er
 
 // admitHits removes the hidden parts of hits. Each engine reads a document from the same snapshot as its index entries.
 // So a forbidden hit means that the engine compares differently than the grant, and the total and facets are wrong too.
-func (r *viewReader) admitHits(hits []query.Hit) error {
+func (r *viewReader) admitHits(p Projector, hits []query.Hit) error {
 	hidden := func(path string) bool { return !r.grant.Visible(path) }
 	for i := range hits {
 		hit := &hits[i]
-		if hit.Source = r.admit(hit.Source); hit.Source == nil {
+		if hit.Source = r.admit(hit.Source); hit.Source == nil && len(p.Status().Paused) > 0 { // another sink has the new type already
+			return problem(codeViewBuilding, "view %s is being rebuilt after a migration", r.name()).retryAfter(time.Second)
+		} else if hit.Source == nil {
 			r.log.Error("search refused: it found a document that the rule forbids", "view", r.name(), "rule", r.grant.Rule(), "id", hit.ID)
 			return problem(codeInternalError, "view %s cannot be read", r.name())
 		}

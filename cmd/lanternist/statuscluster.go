@@ -62,7 +62,7 @@ func nodeNotes(n *httpapi.NodeStatus) (notes string) {
 		return ""
 	case n.DigestDiffers:
 		notes = escape.Sprintf("node %s has other settings than the cluster, and takes no duty; restart it with the files of the leader, "+
-			"or store its settings: lanternist step-down --to %s --adopt\n", n.Name, n.Name)
+			"finish the deployment with lanternist apply, or store its settings: lanternist step-down --to %s --adopt\n", n.Name, n.Name)
 	case !n.Ready && n.Waiting != "":
 		notes = escape.Sprintf("node %s is not ready: %s\n", n.Name, n.Waiting)
 	}

@@ -84,6 +84,9 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 
 // planApply returns the plan for a target. Its error is a RefusedError.
 func (n *Daemon) planApply(t *target, o plan.Options) (*plan.Plan, error) {
+	if problems := t.unfitPrepared(n); len(problems) > 0 {
+		return nil, &httpapi.RefusedError{Problems: problems}
+	}
 	deployed := n.Deployed()
 	for _, kept := range deployed.Projectors {
 		if t.waiting[kept.View] != nil && n.state.get().projector(kept.Name) != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
@@ -52,6 +53,11 @@ func mayPromote(p *runner, def *views.View) (open bool, changed <-chan struct{})
 	if now.group.holds(def) || !slices.Contains(v.projectors, p) || dismissed {
 		p.held.Store(def)
 		return false, changed
+	}
+	if claimsWait(now, p, def) {
+		later := make(chan struct{})
+		time.AfterFunc(claimsPoll, func() { close(later) })
+		return false, later
 	}
 	p.held.Store(nil)
 	return true, changed

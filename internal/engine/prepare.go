@@ -42,8 +42,8 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 		list, err := CompileViews(&next, []*views.Definition{def}, usable)
 		if t.compiled = append(t.compiled, list...); err != nil && n.awaits(t) {
 			t.waiting[def.Name] = &follow.Ahead{File: def, Problem: follow.Reason(err, next.Source.Tables)}
-		} else {
-			errs = append(errs, err)
+		} else if err != nil {
+			errs = append(errs, fmt.Errorf("%w; a file can wait for its migration only with edition: 2027 and schema_change: follow", err))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -111,6 +111,17 @@ func (t *target) markPrepared(n *Daemon, p *plan.Plan) {
 			p.Views[i].Prepared = status.State == preparedDone
 		}
 	}
+}
+
+// unfitPrepared returns why prepared files still wait. An apply would switch only the others, and report success.
+func (t *target) unfitPrepared(n *Daemon) (problems []string) {
+	for _, def := range t.waiting.files() {
+		if prepared := n.state.get().view(def.Name).prepared; prepared != nil && prepared.file.Source() == def.Source() {
+			problems = append(problems, n.reconciler.pauses.shorten(t.waiting[def.Name].Problem)+
+				"; the file is prepared, so run its migrations first, or correct it")
+		}
+	}
+	return problems
 }
 
 // switchesLater reports whether an apply begins only when its views are prepared. It does not if it must first open the

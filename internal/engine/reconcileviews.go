@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
@@ -59,8 +60,11 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		if err == nil && keepsLastClaims(now, r.runners.access, v.name) {
 			err = r.runners.access.CheckDropped(compiled) // the last documents have the claims
 		}
+		served := v.projectors[0].view()
+		if err == nil && !asked {
+			err = checkDuringPreparation(now, r.runners.access, served, compiled)
+		}
 		if err != nil {
-			served := v.projectors[0].view()
 			r.state.setChecked(served, now.tables, follow.Refusal(err, r.pauses.shorten))
 			errs = append(errs, r.pauses.explainConflicts(served, err))
 			continue
@@ -167,6 +171,11 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedu
 		},
 		Run: func(ctx context.Context) error {
 			defer r.pauses.update(p)
+			for claimsWait(r.state.get(), p, to) {
+				if err := delay.For(ctx, claimsPoll); err != nil {
+					return err
+				}
+			}
 			p.again.Store(false)
 			def, err := r.definitions.redefined(p.sink, p.Definition().Store, to)
 			if err == nil {

@@ -62,13 +62,20 @@ func compiledOf(list []*views.View, name string) *views.View {
 // setStandIns sets the stand-ins and the group of a target. It returns why end users would be refused for as long as a
 // file waits.
 func (t *target) setStandIns(now *state, access *callers.Control, compiled []*views.View) (problems []string) {
+	// The last rows have old claims, which must not meet the documents of a replaced column.
+	replaces := slices.ContainsFunc(now.projectors(), func(p *runner) bool {
+		served := p.view()
+		next := compiledOf(compiled, served.Name())
+		return len(p.Paused()) > 0 && next != nil && next.Source() == served.Source() &&
+			isReplaced(served, next, callers.ComparedFields(served.Declared()), now.tables)
+	})
 	var all []replacement
 	for _, def := range t.defs {
 		v, source := now.view(def.Name), def.Source()
 		for _, p := range v.projectors {
 			if earlier := p.view(); earlier.Source() != source {
 				continues := access.StandsIn(earlier.Declared()) && (v.awaited == source || now.group[def.Name] == source)
-				all = append(all, replacement{def, compiledOf(compiled, def.Name), earlier, t.waiting[def.Name] != nil || continues || hasLastRows(p, now)})
+				all = append(all, replacement{def, compiledOf(compiled, def.Name), earlier, t.waiting[def.Name] != nil || continues || !replaces && hasLastRows(p, now)})
 			}
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // Change is a view whose file differs from the definition that readers see.
 type Change struct{ File, Served *views.Definition }
 
-// comparedFields returns the paths that the rules of a definition compare.
-func comparedFields(def *views.Definition) (paths []string) {
+// ComparedFields returns the paths that the rules of a definition compare.
+func ComparedFields(def *views.Definition) (paths []string) {
 	for _, rule := range def.Rules() {
 		for _, condition := range rule.Compared() {
 			paths = append(paths, condition.Field)
@@ -49,7 +49,7 @@ func Group(section *config.Access, changes []Change) (names []string) {
 // OnlyRespells reports whether a compiled file has other names than a served view for what rules compare and for its
 // claims, and the same values.
 func OnlyRespells(section *config.Access, file, served *views.View) bool {
-	paths := slices.Concat(comparedFields(file.Declared()), claimedFields(section)[file.Name()])
+	paths := slices.Concat(ComparedFields(file.Declared()), claimedFields(section)[file.Name()])
 	return len(paths) > 0 && file.Reduced(paths).Respells(served.Reduced(paths))
 }
 

@@ -155,6 +155,12 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 		return err
 	}
 	defer open.Close()
+	if prepared, err := shared.ReadPreparation(ctx, open.Control); err != nil {
+		return err
+	} else if prepared != nil { // the new claims would meet the old views
+		return errors.New("a deployment is prepared, and its settings must change together with its views; run lanternist apply first, " +
+			"or without a leader, start this node with: lanternist run --adopt")
+	}
 	tables, err := recordedTables(ctx, open)
 	if err != nil {
 		return err

@@ -1,0 +1,68 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/views"
+)
+
+// A migration can give a field other values while its file stays the same: another column or table takes the name, or
+// the type changes. Rules cannot notice that, because they compare definitions. So such a change waits for the apply that
+// ends a preparation, and claims change after the documents that they are compared with.
+
+// claimsPoll is how often waiting claims look whether the documents are complete. A repair ends without a new state.
+const claimsPoll = 100 * time.Millisecond
+
+// isReplaced reports whether a migration has changed the columns or tables of some fields of a served view. next is the
+// definition that follows it, or nil if that is not known yet.
+func isReplaced(served, next *views.View, paths []string, tables tableSet) bool {
+	if len(paths) == 0 {
+		return false
+	}
+	was := served.Reduced(paths)
+	return len(was.Stale(tables.latest)) > 0 && (next == nil || !next.Reduced(paths).Renews(was))
+}
+
+// checkDuringPreparation returns an error if a view that was compiled again must wait for the next apply.
+func checkDuringPreparation(now *state, access *callers.Control, served, next *views.View) error {
+	if now.preparation == nil || access == nil {
+		return nil
+	}
+	name := served.Name()
+	paths := slices.Concat(callers.ComparedFields(served.Declared()), access.ClaimedFields()[name], events.FilteredFields(now.config, name))
+	for _, path := range paths {
+		if next.DroppedColumn(path) == "" && isReplaced(served, next, []string{path}, now.tables) {
+			return fmt.Errorf("a migration has changed the column of the field %s, which a rule, a claim or a filter reads; "+
+				"the view continues with the `lanternist apply` that ends the preparation", path)
+		}
+	}
+	return nil
+}
+
+// claimsWait reports whether a definition changes claims, while another view still has documents with the values of a
+// replaced column that its rules compare.
+func claimsWait(now *state, p *runner, def *views.View) bool {
+	if p.access == nil {
+		return false
+	}
+	claimed := p.access.ClaimedFields()
+	isBehind := func(other *runner) bool {
+		served := other.view()
+		v, compared := now.view(served.Name()), callers.ComparedFields(served.Declared())
+		if len(compared) == 0 || len(claimed[v.name]) > 0 {
+			return false
+		}
+		continues := v.switching != nil || now.tables.follows && v.refusal == nil
+		if continues && len(other.Paused()) > 0 && isReplaced(served, nil, compared, now.tables) {
+			return true
+		}
+		stale := other.Stale() // after the pause, which ends when the repair has begun
+		return slices.ContainsFunc(stale.Branches, func(tenant string) bool { return stale.Paused[tenant] == "" })
+	}
+	fields := claimed[def.Name()]
+	return len(fields) > 0 && slices.ContainsFunc(now.projectors(), isBehind) && !def.Reduced(fields).Renews(p.view().Reduced(fields))
+}
