@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
@@ -37,8 +38,25 @@ func TestExamplesOfOtherPages(t *testing.T) {
 	runExamples(t, false)
 }
 
+// TestCorePathInOneDatabase follows the core path as a reader does, with the database of the tutorial.
+func TestCorePathInOneDatabase(t *testing.T) {
+	testplan.Subject(t, "manual")
+	t.Parallel()
+	const between = "lanternist remove --yes; rm -rf views lanternist.yaml"
+	if text, err := os.ReadFile("start/sample-database.md"); err != nil || !strings.Contains(string(text), between) {
+		t.Fatalf("the page of the sample database lacks the command %q: %v", between, err)
+	}
+	err := pagetest.Run(t, "start/tutorial.md", pagetest.Options{Binary: harness.Binary(t), Between: between, Patience: 20 * time.Second, Then: []string{
+		"start/sample-database.md", "views/views.md", "guides/shop-search.md", "reading/tokens.md", "access/rules.md",
+		"views/changing-views.md", "guides/schema-changes.md", "operation/sizing.md", "operation/monitoring.md",
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func runExamples(t *testing.T, core bool) {
-	opts := pagetest.Options{Binary: harness.Binary(t), Update: *update}
+	opts := pagetest.Options{Binary: harness.Binary(t), Update: *update, Warnings: true}
 	running := make(chan struct{}, pagesAtOnce)
 	eachPage(t, func(t *testing.T, page *pagetest.Page) {
 		if !page.Example || slices.Contains(corePages, strings.TrimPrefix(page.Path, "../")) != core {

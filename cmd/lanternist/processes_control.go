@@ -23,7 +23,7 @@ type instanceRequest struct {
 	Key  string `arg:"" optional:"" help:"The key of the instance."`
 	Why  string `required:"" help:"The reason, which the history keeps." placeholder:"TEXT"`
 	By   string `help:"Who asks. Default: $USER." placeholder:"NAME"`
-	All  bool   `help:"In place of a key: all instances that --state, --status, --reason and --older select."`
+	All  bool   `help:"Act on many instances, and give no key. Narrow them with --state, --status, --reason and --older."`
 }
 
 type (

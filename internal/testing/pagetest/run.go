@@ -23,6 +23,12 @@ type Options struct {
 	Update bool
 	// Patience is how long an output is awaited in retry and background blocks. Default: 1m, with Update 15s.
 	Patience time.Duration
+	// Warnings makes it an error if the files that a page leaves get a warning from check which it does not show.
+	Warnings bool
+	// Then has pages that follow in the same directory and database, without their own earlier pages. After each page,
+	// its daemon is stopped and the command Between runs.
+	Then    []string
+	Between string
 }
 
 // commandTimeout is how long one command may take.
@@ -67,7 +73,31 @@ func Run(t testing.TB, path string, opts Options) (err error) {
 			return fmt.Errorf("%w%s", err, r.tails())
 		}
 	}
+	for _, next := range opts.Then {
+		if err := r.continueWith(next, opts.Between); err != nil {
+			return fmt.Errorf("%w%s", err, r.tails())
+		}
+	}
+	if opts.Warnings {
+		return r.checkWarnings()
+	}
 	return nil
+}
+
+// continueWith stops the commands in the background, and runs a command and then a page.
+func (r *run) continueWith(path, between string) (err error) {
+	for _, t := range r.terminals {
+		if !t.ended() {
+			err = errors.Join(err, t.interrupt(), t.wait(r.patience))
+		}
+	}
+	if text, status, failure := r.shell.run(between, commandTimeout); err != nil || failure != nil || status != 0 {
+		return errors.Join(err, failure, fmt.Errorf("after %s: exit status %d%s", r.page.Path, status, section("output", r.shown(text), -1)))
+	}
+	if r.page, err = Read(path); err != nil {
+		return err
+	}
+	return r.runPage()
 }
 
 // withEarlier returns a page after those that must run before it. later has the pages that led to it.
