@@ -106,7 +106,7 @@ func (e *environment) exporter(c *Config, endpoint string) {
 	_, certFile := e.option("CLIENT_CERTIFICATE")
 	_, keyFile := e.option("CLIENT_KEY")
 	var err error
-	if c.TLS, err = (outgoing.TLS{CAFile: caFile, CertFile: certFile, KeyFile: keyFile}).Config(); err != nil {
+	if c.TLS, err = (outgoing.TLS{CAFile: caFile, CertFile: certFile, KeyFile: keyFile}).Trust(); err != nil {
 		e.errs = append(e.errs, fmt.Errorf("the certificates of OTEL_EXPORTER_OTLP_* are ignored: %w", err))
 	}
 }

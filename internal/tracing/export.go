@@ -34,7 +34,8 @@ const (
 // newClient returns a client that follows no redirect, because the headers are credentials for one host.
 func newClient(cfg Config) *http.Client {
 	timeout := cmp.Or(cfg.Timeout, requestTimeout)
-	return outgoing.Options{Timeout: timeout, ConnectTimeout: timeout, IdleTimeout: time.Minute, TLS: cfg.TLS, NoHTTP2: cfg.TLS != nil}.Client()
+	options := outgoing.Options{Timeout: timeout, ConnectTimeout: timeout, IdleTimeout: time.Minute, NoHTTP2: cfg.TLS != nil}
+	return options.ClientOver(options.TransportTrusting(cmp.Or(cfg.TLS, new(outgoing.Trust))))
 }
 
 // Run sends spans until ctx ends. Then it sends the queued ones, for at most two seconds. It logs its errors.

@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"crypto/sha256"
-	"crypto/tls"
 	"encoding/hex"
 	"fmt"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // MaxQueued is how many spans wait for the collector at most.
@@ -38,7 +38,7 @@ type Config struct {
 	// Gzip compresses requests. Default false.
 	Gzip bool
 	// TLS has the authorities and the client certificate. Default: the system's authorities.
-	TLS *tls.Config
+	TLS *outgoing.Trust
 	// Journal is the journal's identity. It separates the spans of deployments that read the same database.
 	Journal string
 }

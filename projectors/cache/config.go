@@ -1,8 +1,6 @@
 package cache
 
 import (
-	"cmp"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/url"
@@ -13,7 +11,6 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -120,7 +117,7 @@ func dialSingle(c *Config, rawURL string) (redis.UniversalClient, error) {
 	if err != nil {
 		return nil, fmt.Errorf("redis url: %w", err)
 	}
-	if o.TLSConfig, err = c.TLS.apply(o.TLSConfig); err != nil {
+	if o.Dialer, err = c.nodeDialer(o.TLSConfig); err != nil {
 		return nil, err
 	}
 	o.ReadTimeout, o.WriteTimeout, o.DialTimeout = c.Timeout, c.Timeout, c.Timeout
@@ -141,7 +138,7 @@ func dialCluster(c *Config, rawURL string) (redis.UniversalClient, error) {
 	if err != nil {
 		return nil, fmt.Errorf("redis url: %w", err)
 	}
-	if o.TLSConfig, err = c.TLS.apply(o.TLSConfig); err != nil {
+	if o.Dialer, err = c.nodeDialer(o.TLSConfig); err != nil {
 		return nil, err
 	}
 	o.ReadTimeout, o.WriteTimeout, o.DialTimeout = c.Timeout, c.Timeout, c.Timeout
@@ -152,7 +149,6 @@ func dialCluster(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.PoolSize = c.poolSize(o.PoolSize)
 	l := newLogin(c, credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
-	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewClusterClient(o)
 	client.AddHook(slotWatch{client})
 	client.OnNewNode(func(node *redis.Client) { node.AddHook(l) })
@@ -167,7 +163,7 @@ func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	if o.MasterName == "" {
 		return nil, errors.New("redis url: redis+sentinel needs ?master_name=…")
 	}
-	if o.TLSConfig, err = c.TLS.apply(o.TLSConfig); err != nil {
+	if o.Dialer, err = c.nodeDialer(o.TLSConfig); err != nil {
 		return nil, err
 	}
 	o.ReadTimeout, o.WriteTimeout, o.DialTimeout = c.Timeout, c.Timeout, c.Timeout
@@ -180,7 +176,6 @@ func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	}
 	l := newLogin(c, credentials{o.Username, o.Password}, inQuery)
 	o.CredentialsProvider = l.get
-	o.Dialer = c.nodeDialer(o.TLSConfig)
 	client := redis.NewFailoverClient(o)
 	client.AddHook(l)
 	return client, nil
@@ -192,22 +187,4 @@ func (c *Config) poolSize(fromURL int) int {
 		return c.PoolSize
 	}
 	return fromURL
-}
-
-// apply completes the TLS configuration that the URL asked for; nil is plain TCP.
-func (t *TLS) apply(conf *tls.Config) (*tls.Config, error) {
-	if conf == nil {
-		if *t != (TLS{}) {
-			return nil, errors.New("redis tls: the url must begin with rediss")
-		}
-		return nil, nil
-	}
-	conf, err := outgoing.TLS{
-		CAFile: t.CAFile, CertFile: t.CertFile, KeyFile: t.KeyFile,
-		ServerName: cmp.Or(t.ServerName, conf.ServerName), Insecure: conf.InsecureSkipVerify,
-	}.Config()
-	if err != nil {
-		return nil, fmt.Errorf("redis tls: %w", err)
-	}
-	return conf, nil
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
-	"net/http"
 	"net/url"
 	"strings"
 	"sync"
@@ -24,7 +23,7 @@ import (
 type Client struct {
 	cfg       Config
 	nodes     *nodes
-	http      *http.Transport
+	http      outgoing.Transport
 	size      *projectors.WriteSize
 	pushbacks atomic.Uint64 // times that the cluster had no room
 	outsizes  outsizes
@@ -114,21 +113,19 @@ func NewClient(cfg Config) (*Client, error) {
 func (c *Client) WriteBytes() int { return c.size.Bytes() }
 
 // transport returns the pool of connections to the nodes.
-func (c Config) transport() (*http.Transport, error) {
+func (c Config) transport() (outgoing.Transport, error) {
 	fingerprint, err := hex.DecodeString(c.fingerprint())
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: fingerprint: %w", err)
 	}
-	conf, err := outgoing.TLS{CAFile: c.CAFile, Fingerprint: fingerprint, Insecure: c.Insecure}.Config()
+	trust, err := outgoing.TLS{CAFile: c.CAFile, Fingerprint: fingerprint, Insecure: c.Insecure}.Trust()
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
-	t := outgoing.Options{
-		TLS: conf, Dial: (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
-		IdleConnections: 64, NoHTTP2: true, NoCompression: !c.Compress,
-	}.Transport()
-	t.WriteBufferSize, t.ReadBufferSize = 64<<10, 64<<10
-	return t, nil
+	return outgoing.Options{
+		Dial:            (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
+		IdleConnections: 64, NoHTTP2: true, NoCompression: !c.Compress, BufferBytes: 64 << 10,
+	}.TransportTrusting(trust), nil
 }
 
 // Store returns the store of one view in the cluster. It derives the mapping and sends nothing.

@@ -1,6 +1,7 @@
 package natsconn
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
@@ -50,15 +51,16 @@ func (f *Files) read(query, scheme string, hasUser bool) (unknown, problems []st
 	return unknown, problems
 }
 
-// Options checks the files, and returns the options of a connection. The credentials and the client certificate are
-// read again for each connection.
+// Options checks the files, and returns the options of a connection. They are read again for each connection.
 func (f *Files) Options() (options []nats.Option, err error) {
 	if f.ca+f.cert+f.key != "" {
-		conf, err := outgoing.TLS{CAFile: f.ca, CertFile: f.cert, KeyFile: f.key}.Config()
+		trust, err := outgoing.TLS{CAFile: f.ca, CertFile: f.cert, KeyFile: f.key}.Trust()
 		if err != nil {
 			return nil, err
 		}
-		options = append(options, nats.Secure(conf))
+		conf, _ := trust.Current() // while a file is invalid, connections use the former authorities
+		authorities := func() (*x509.CertPool, error) { renewed, _ := trust.Current(); return renewed.RootCAs, nil }
+		options = append(options, nats.Secure(conf), func(o *nats.Options) error { o.RootCAsCB = authorities; return nil })
 	}
 	if f.creds != "" {
 		text, err := os.ReadFile(f.creds)

@@ -23,7 +23,7 @@ type Options struct {
 	// Redirect is a client's http.Client.CheckRedirect. Default: the redirect is returned as the answer.
 	Redirect func(next *http.Request, earlier []*http.Request) error
 
-	// TLS is the result of TLS.Config. Default: the system's authorities are trusted.
+	// TLS is fixed; for a CA file, use TransportTrusting. Default: the system's authorities are trusted.
 	TLS *tls.Config
 	// ConnectTimeout limits opening a connection, and then its TLS handshake. Default: 30s and 10s.
 	ConnectTimeout time.Duration
@@ -35,6 +35,8 @@ type Options struct {
 	IdleTimeout time.Duration
 	// MaxHeaderBytes limits the header of an answer. Default: 10 MiB.
 	MaxHeaderBytes int64
+	// BufferBytes is the size of a connection's buffer in each direction. Default: 4 KiB.
+	BufferBytes int
 	// NoKeepAlive closes each connection after its request. Default: false.
 	NoKeepAlive bool
 	// NoProxy ignores HTTP_PROXY and HTTPS_PROXY. Default: false.
@@ -62,6 +64,7 @@ func (o Options) Transport() *http.Transport {
 	t := defaultTransport()
 	t.MaxIdleConns, t.MaxIdleConnsPerHost = 0, o.IdleConnections
 	t.MaxResponseHeaderBytes = o.MaxHeaderBytes
+	t.WriteBufferSize, t.ReadBufferSize = o.BufferBytes, o.BufferBytes
 	t.IdleConnTimeout = cmp.Or(o.IdleTimeout, 90*time.Second)
 	t.TLSHandshakeTimeout = cmp.Or(o.ConnectTimeout, 10*time.Second)
 	t.DisableKeepAlives, t.DisableCompression, t.ForceAttemptHTTP2 = o.NoKeepAlive, o.NoCompression, !o.NoHTTP2

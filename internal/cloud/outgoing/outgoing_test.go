@@ -66,7 +66,7 @@ func TestClientFollowsCAFile(t *testing.T) {
 	check(os.Rename(a.CAFile, file), a, b, "unknown authority")
 	check(os.Truncate(file, 0), a, b, "ca_file: no certificate")
 	check(os.Rename(b.CAFile, file), b, a, "unknown authority")
-	check(os.Remove(file), b, a, "ca_file: stat")
+	check(os.Remove(file), b, a, "ca_file: open")
 }
 
 func TestRenewedURLChangesOnlyTheLogin(t *testing.T) {

@@ -32,7 +32,8 @@ type TLS struct {
 	Insecure bool
 }
 
-// Config reads the files, and returns a new configuration. An error begins with the setting, such as "ca_file: ".
+// Config reads the files, and returns a new configuration. An error begins with the setting, such as "ca_file: ". Its
+// authorities never change, so the daemon connects through a Trust.
 func (t TLS) Config() (*tls.Config, error) {
 	conf := defaultTLS()
 	conf.ServerName, conf.InsecureSkipVerify = t.ServerName, t.Insecure

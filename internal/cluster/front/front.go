@@ -100,7 +100,7 @@ var _ httpapi.Node = (*Front)(nil)
 
 // Listen takes the port, and answers until Close is called. Config.Epoch is not needed.
 func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger) (*Front, error) {
-	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile, log)
+	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile)
 	if err != nil {
 		return nil, err
 	}

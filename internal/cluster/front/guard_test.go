@@ -108,7 +108,7 @@ func TestTLS(t *testing.T) {
 		c.front.peers.transport.CloseIdleConnections()
 		c.send("GET /v1/views").want(t, 200, "orders")
 	}
-	if _, err := newPeers(cluster.Node{}, token, key, quiet); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
+	if _, err := newPeers(cluster.Node{}, token, key); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
 		t.Errorf("a file without a certificate: %v", err)
 	}
 }

@@ -3,13 +3,10 @@ package front
 import (
 	"context"
 	"crypto/subtle"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
-	"net"
 	"net/http"
 	"time"
 
@@ -33,10 +30,10 @@ type peers struct {
 	client                *http.Client
 }
 
-func newPeers(self cluster.Node, token, caFile string, log *slog.Logger) (*peers, error) {
-	trusted := &authorities{file: caFile, log: log}
-	if err := trusted.load(); err != nil {
-		return nil, err
+func newPeers(self cluster.Node, token, caFile string) (*peers, error) {
+	trust, err := outgoing.TLS{CAFile: caFile}.Trust()
+	if err != nil {
+		return nil, fmt.Errorf("cluster.%w", err)
 	}
 	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
 	options := outgoing.Options{
@@ -44,10 +41,7 @@ func newPeers(self cluster.Node, token, caFile string, log *slog.Logger) (*peers
 		NoProxy: true, NoHTTP2: true, NoCompression: true,
 	}
 	p := &peers{self: self.Name, instance: self.Instance, token: token, transport: options.Transport()}
-	p.transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		secure := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: trusted.current()}
-		return secure.DialContext(ctx, network, address)
-	}
+	p.transport.DialTLSContext = trust.Dialer(connectTimeout)
 	p.client = options.ClientOver(p)
 	return p, nil
 }

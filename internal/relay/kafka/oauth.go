@@ -117,15 +117,14 @@ type tokenEndpoint struct {
 
 // newTokenEndpoint trusts the system's authorities and that of ca_file: the endpoint may be public or private.
 func (a *address) newTokenEndpoint() (*tokenEndpoint, error) {
-	conf, err := outgoing.TLS{CAFile: a.caFile, SystemToo: true}.Config()
+	trust, err := outgoing.TLS{CAFile: a.caFile, SystemToo: true}.Trust()
 	if err != nil {
 		return nil, err
 	}
+	options := outgoing.Options{Timeout: tokenTimeout, ConnectTimeout: tokenTimeout, NoKeepAlive: true, NoHTTP2: a.caFile != ""}
 	e := &tokenEndpoint{
 		config: clientcredentials.Config{ClientID: a.user, ClientSecret: a.password, TokenURL: a.oauth.tokenURL, Scopes: strings.Fields(a.oauth.scope)},
-		client: outgoing.Options{
-			Timeout: tokenTimeout, ConnectTimeout: tokenTimeout, TLS: conf, NoKeepAlive: true, NoHTTP2: a.caFile != "",
-		}.Client(),
+		client: options.ClientOver(options.TransportTrusting(trust)),
 	}
 	if a.oauth.audience != "" {
 		e.config.EndpointParams = url.Values{"audience": {a.oauth.audience}}

@@ -56,11 +56,11 @@ func open(ctx context.Context, given relay.Address) (*Target, error) {
 		kgo.MetadataMaxAge(3 * time.Minute), // Event Hubs closes connections that are idle for 4 minutes
 	}}
 	if a.tls {
-		conf, err := outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}.Config()
+		trust, err := outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}.Trust()
 		if err != nil {
 			return nil, fmt.Errorf("kafka address: %w", err)
 		}
-		t.options = append(t.options, kgo.DialTLSConfig(conf))
+		t.options = append(t.options, kgo.Dialer(trust.Dialer(10*time.Second)))
 	}
 	if t.logins, err = a.logins(ctx); err != nil {
 		return nil, fmt.Errorf("kafka address: %w", err)

@@ -10,6 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -43,7 +44,8 @@ func (t *Target) dial(ctx context.Context) (*link, error) {
 
 func (t *Target) dialOnce(ctx context.Context) (*link, error) {
 	l := &link{}
-	config := amqp.Config{Vhost: t.address.vhost, TLSClientConfig: t.tls.Clone(), Properties: amqp.NewConnectionProperties()}
+	conf, invalid := t.tls.Current()
+	config := amqp.Config{Vhost: t.address.vhost, TLSClientConfig: conf, Properties: amqp.NewConnectionProperties()}
 	config.Properties.SetClientConnectionName("lanternist")
 	config.SASL = []amqp.Authentication{&amqp.PlainAuth{Username: t.address.user, Password: t.address.password}}
 	if t.address.user == "" {
@@ -61,7 +63,7 @@ func (t *Target) dialOnce(ctx context.Context) (*link, error) {
 	defer func() { stop() }()
 	var err error
 	if l.connection, err = amqp.DialConfig(t.address.scheme+"://"+t.address.host, config); err != nil {
-		return nil, err
+		return nil, outgoing.Mention(err, invalid)
 	}
 	if err := l.openChannel(); err != nil {
 		l.close()

@@ -2,7 +2,6 @@ package rabbitmq
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"time"
 
@@ -20,7 +19,7 @@ const (
 // Target sends messages to RabbitMQ.
 type Target struct {
 	address  *address
-	tls      *tls.Config // nil without encryption
+	tls      *outgoing.Trust // nil without encryption
 	patience time.Duration
 	link     *link // nil before the first call of Send, and after an error
 	// unfinished has the answers to a call of Send that ended before they arrived.
@@ -38,10 +37,8 @@ func open(given relay.Address) (*Target, error) {
 		return nil, err
 	}
 	t := &Target{address: a, patience: patience}
-	if a.scheme == "amqps" {
-		if t.tls, err = (outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}).Config(); err != nil {
-			return nil, fmt.Errorf("rabbitmq address: %w", err)
-		}
+	if t.tls, err = (outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}).Trust(); err != nil {
+		return nil, fmt.Errorf("rabbitmq address: %w", err)
 	}
 	return t, nil
 }

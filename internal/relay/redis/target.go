@@ -50,12 +50,11 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	s := o.server
 	if s.TLSConfig != nil {
-		conf, err := outgoing.TLS{CAFile: o.caFile, CertFile: o.certFile, KeyFile: o.keyFile}.Config()
+		trust, err := outgoing.TLS{CAFile: o.caFile, CertFile: o.certFile, KeyFile: o.keyFile}.Trust()
 		if err != nil {
 			return nil, fmt.Errorf("redis: %w", err)
 		}
-		conf.ServerName = s.TLSConfig.ServerName
-		s.TLSConfig = conf
+		s.Dialer = trust.Dialer(answerWithin)
 	}
 	s.DialTimeout, s.ReadTimeout, s.WriteTimeout = answerWithin, answerWithin, answerWithin
 	s.ContextTimeoutEnabled, s.DisableIdentity = true, true
