@@ -85,9 +85,14 @@ func NewClient(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	c.life, c.end = context.WithCancel(context.Background())
+	login := &loginTransport{next: sender, cfg: &c.cfg, nodes: urls}
+	pool := &nodePool{login: login, life: c.life, probeTimeout: 2 * time.Second, health: make([]nodeHealth, len(urls)), turn: -1}
 	options := []elastictransport.Option{
 		elastictransport.WithURLs(urls...),
-		elastictransport.WithTransport(&loginTransport{next: sender, cfg: &c.cfg, nodes: urls}),
+		elastictransport.WithTransport(login),
+		elastictransport.WithConnectionPoolFunc(func([]*elastictransport.Connection, elastictransport.Selector) elastictransport.ConnectionPool {
+			return pool
+		}),
 		elastictransport.WithUserAgent("lanternist"),
 	}
 	// A failed request is repeated at once on another node. Repeating it on the same node is left to the caller, which
@@ -95,7 +100,7 @@ func NewClient(cfg Config) (*Client, error) {
 	if len(urls) == 1 {
 		options = append(options, elastictransport.WithDisableRetry())
 	} else {
-		options = append(options, elastictransport.WithMaxRetries(len(urls)-1))
+		options = append(options, elastictransport.WithMaxRetries(len(urls)-1), elastictransport.WithRetryOnError(pool.failed))
 	}
 	if cfg.Compress {
 		options = append(options, elastictransport.WithCompression(gzip.BestSpeed))
@@ -105,7 +110,7 @@ func NewClient(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
-	c.nodes = &nodes{Client: transport, names: strings.Join(names, ", ")}
+	c.nodes = &nodes{Client: transport, pool: pool, names: strings.Join(names, ", ")}
 	return c, nil
 }
 

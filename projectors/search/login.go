@@ -44,7 +44,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 // authorize sets the first login that exists: that of the node's URL, the API key, or the user with the password.
 func (t *loginTransport) authorize(req *http.Request, login *outgoing.Login) {
 	c := t.cfg
-	if u, err := url.Parse(login.NodeURL(t.nodeOf(req.URL), c.RenewableURLs)); err == nil && u.User != nil {
+	if u, err := url.Parse(login.NodeURL(c.URLs[t.nodeOf(req.URL)], c.RenewableURLs)); err == nil && u.User != nil {
 		password, _ := u.User.Password()
 		req.SetBasicAuth(u.User.Username(), password)
 	} else if key := login.Header(c.APIKey, c.RenewableAPIKey); key != "" {
@@ -54,15 +54,15 @@ func (t *loginTransport) authorize(req *http.Request, login *outgoing.Login) {
 	}
 }
 
-// nodeOf returns the configured URL of the node that a request is sent to.
-func (t *loginTransport) nodeOf(to *url.URL) (configured string) {
+// nodeOf returns the index of the node that a request is sent to.
+func (t *loginTransport) nodeOf(to *url.URL) (index int) {
 	longest := -1
 	for i, u := range t.nodes {
 		if u.Scheme == to.Scheme && u.Host == to.Host && len(u.Path) > longest && strings.HasPrefix(to.Path, u.Path+"/") {
-			configured, longest = t.cfg.URLs[i], len(u.Path)
+			index, longest = i, len(u.Path)
 		}
 	}
-	return configured
+	return index
 }
 
 // refusedBody is the body of an answer that refuses a login. It carries the login through the client library.

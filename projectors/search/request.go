@@ -108,6 +108,7 @@ func (t bodyTransport) Perform(req *http.Request) (*http.Response, error) {
 // nodes are the nodes of the cluster. They implement esapi.Transport.
 type nodes struct {
 	*elastictransport.Client
+	pool  *nodePool
 	names string // for messages, without secrets
 }
 

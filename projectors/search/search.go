@@ -170,7 +170,9 @@ func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*Res
 	body["pit"] = object{"id": at.PIT, "keep_alive": duration(c.cfg.CursorTTL)}
 	answer, err := s.search(ctx, body)
 	if err != nil {
-		s.client.release(ctx, at.PIT)
+		if p.Query.Cursor == "" || !errors.Is(err, projectors.ErrUnanswered) { // otherwise the cursor can be used again
+			c.release(ctx, at.PIT)
+		}
 		return nil, err
 	}
 	before := at.PIT

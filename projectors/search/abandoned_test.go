@@ -1,0 +1,72 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+)
+
+// serverOf returns a client of a server that imitates Elasticsearch.
+func serverOf(t *testing.T, answer func(r *http.Request) string) *Client {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(elasticHeader, "Elasticsearch")
+		_, _ = io.Copy(io.Discard, r.Body)
+		_, _ = io.WriteString(w, answer(r))
+	}))
+	t.Cleanup(server.Close)
+	c := clientOf(t, Config{URLs: []string{server.URL}})
+	c.product.Store(elasticsearch)
+	return c
+}
+
+func TestAbandonedPageKeepsItsCursor(t *testing.T) {
+	t.Parallel()
+	for cursorText, want := range map[string]int64{"": 1, "of a later page": 0} {
+		ctx, leave := context.WithCancel(t.Context())
+		defer leave()
+		var closed atomic.Int64
+		c := serverOf(t, func(r *http.Request) string {
+			if r.Method == http.MethodDelete {
+				closed.Add(1)
+			} else {
+				leave()
+				<-r.Context().Done()
+			}
+			return "{}"
+		})
+		s := newStore(c, "orders", orderFields(), nil)
+		p, err := s.plan(Query{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Query.Cursor = cursorText
+		if _, err := s.page(ctx, p, object{}, cursor{PIT: "pit"}); !errors.Is(err, context.Canceled) || closed.Load() != want {
+			t.Errorf("cursor %q: got %v, and closed %d points in time; want %d", cursorText, err, closed.Load(), want)
+		}
+	}
+}
+
+func TestSharedGetOutlivesItsFirstCaller(t *testing.T) {
+	t.Parallel()
+	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
+	left := make(chan struct{})
+	c := serverOf(t, func(*http.Request) string {
+		leave()
+		<-left
+		return `{"docs": [{"_id": "1"}, {"_id": "2"}]}`
+	})
+	other := &joined[getKey, getResult]{item: getKey{"orders", "1"}, done: make(chan struct{})}
+	c.gets.waiting = append(c.gets.waiting, other)
+	if _, err := c.gets.do(ctx, getKey{"orders", "2"}); !errors.Is(err, context.Canceled) {
+		t.Errorf("the caller that left got %v", err)
+	}
+	close(left)
+	if <-other.done; other.err != nil {
+		t.Errorf("the other caller got %v", other.err)
+	}
+}
