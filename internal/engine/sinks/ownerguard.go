@@ -54,9 +54,9 @@ func (g *ownerGuard) admit(ctx context.Context) error {
 		}
 		defer g.renewing.Store(false)
 	}
-	ctx, cancel := context.WithTimeout(ctx, ownerAskLimit)
+	limited, cancel := context.WithTimeout(ctx, ownerAskLimit)
 	defer cancel()
-	if err := g.ask(ctx); errors.Is(err, projectors.ErrForeign) {
+	if err := g.ask(limited); errors.Is(err, projectors.ErrForeign) || ctx.Err() != nil { // a reader that left learned nothing
 		return err
 	}
 	// A sink that cannot list generations may still answer reads, and nothing can be promoted in it.

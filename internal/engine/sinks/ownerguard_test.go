@@ -31,6 +31,7 @@ func TestOwnerGuard(t *testing.T) {
 		name, deployment string
 		err, want        error
 		expired, asks    bool
+		left             bool
 	}{
 		{name: "the owner is unknown", err: down, want: down, asks: true},
 		{name: "another deployment", deployment: "theirs", want: projectors.ErrForeign, asks: true},
@@ -38,14 +39,20 @@ func TestOwnerGuard(t *testing.T) {
 		{name: "the answer is remembered", deployment: "ours"},
 		{name: "the renewal fails", err: down, expired: true, asks: true},
 		{name: "the next reader does not repeat it", err: down},
-		{name: "taken back", deployment: "theirs", expired: true, want: projectors.ErrForeign, asks: true},
+		{name: "the renewing reader leaves", err: context.Canceled, expired: true, left: true, want: context.Canceled, asks: true},
+		{name: "taken back", deployment: "theirs", want: projectors.ErrForeign, asks: true},
 		{name: "still theirs", deployment: "theirs", want: projectors.ErrForeign, asks: true},
 	} {
 		store.deployment, store.err, store.asked = step.deployment, step.err, 0
 		if step.expired {
 			guard.confirmed.Store(new(time.Now().Add(-ownerTrusted)))
 		}
-		if err := guard.admit(t.Context()); !errors.Is(err, step.want) || (store.asked > 0) != step.asks {
+		ctx, leave := context.WithCancel(t.Context())
+		defer leave()
+		if step.left {
+			leave()
+		}
+		if err := guard.admit(ctx); !errors.Is(err, step.want) || (store.asked > 0) != step.asks {
 			t.Errorf("%s: %v after %d questions, want %v", step.name, err, store.asked, step.want)
 		}
 	}
