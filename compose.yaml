@@ -20,9 +20,10 @@ services:
       interval: 2s
       timeout: 3s
       retries: 60
+    restart: unless-stopped
 
   elasticsearch:
-    image: docker.elastic.co/elasticsearch/elasticsearch:8.19.7
+    image: docker.elastic.co/elasticsearch/elasticsearch:8.19.20
     environment:
       discovery.type: single-node
       xpack.security.enabled: "false"
@@ -34,6 +35,7 @@ services:
       interval: 3s
       timeout: 5s
       retries: 60
+    restart: unless-stopped
 
   redis:
     image: redis:7
@@ -45,9 +47,11 @@ services:
       interval: 2s
       timeout: 3s
       retries: 60
+    restart: unless-stopped
 
   lanternist:
     build: .
+    pull_policy: build # otherwise `up` keeps the old image after `git pull`
     depends_on:
       postgres: {condition: service_healthy}
       elasticsearch: {condition: service_healthy}

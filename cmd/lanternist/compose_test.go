@@ -40,6 +40,12 @@ func TestComposeFile(t *testing.T) {
 		if s.Image == "" && s.Build == nil {
 			t.Errorf("%s has neither image nor build", name)
 		}
+		if s.Restart != "unless-stopped" {
+			t.Errorf("%s does not start after a reboot", name)
+		}
+		if s.Build != nil && s.PullPolicy != "build" {
+			t.Errorf("%s keeps an outdated image", name)
+		}
 		if name != "lanternist" && len(s.Volumes) == 0 {
 			t.Errorf("%s keeps nothing", name)
 		}
