@@ -87,6 +87,17 @@ func TestUpdatesKeepOnePodServing(t *testing.T) {
 	}
 }
 
+// Kubernetes 1.26 has the field only behind a feature gate.
+func TestPodsThatAreNotReadyBlockNoDrain(t *testing.T) {
+	c := newChart(t, "--set=image.tag=test")
+	for version, want := range map[string]bool{"1.26.15": false, "1.27.0-gke.1": true} {
+		manifest := c.run(c.args("template", shapes["cluster"], "--kube-version="+version)...)
+		if got := strings.Contains(manifest, "unhealthyPodEvictionPolicy: AlwaysAllow"); got != want {
+			t.Errorf("%s: evicts pods that are not ready: %t", version, got)
+		}
+	}
+}
+
 // Helm reads YAML 1.1, and all numbers as floats.
 func TestSettingsKeepTheirValues(t *testing.T) {
 	const section = `access: {on: [NO,y, "no", 9007199254740993, 1.0, -2, "007", 1.5s, 2030-06-30, "a\nb, no 1", {}, null]}`
