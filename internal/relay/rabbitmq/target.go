@@ -19,7 +19,7 @@ const (
 // Target sends messages to RabbitMQ.
 type Target struct {
 	address  *address
-	tls      *outgoing.Trust // nil without encryption
+	tls      *outgoing.Trust
 	patience time.Duration
 	link     *link // nil before the first call of Send, and after an error
 	// unfinished has the answers to a call of Send that ended before they arrived.
