@@ -335,3 +335,19 @@ func TestColumnsOfClaimsAreReplaced(t *testing.T) {
 		})
 	})
 }
+
+// With another type, no document would match the filter that is in force.
+func TestTypeOfAFilteredFieldChangesDuringPreparation(t *testing.T) {
+	testplan.Subject(t, "deployments")
+	t.Parallel()
+	in, d := startCrews(t, newSailor())
+	d.stop()
+	in.edit("access:\n", "events: {consumers: {work: {view: chore, when: \"data.document.title == 'public'\", queue: {}}}}\naccess:\n")
+	in.start().ready()
+	in.edit("title == 'public'", "title == 1")
+	in.want(t, 0, "", "apply", "--prepare", "--wait")
+	in.database.Exec("ALTER TABLE chores ALTER title DROP DEFAULT, ALTER title TYPE int USING 1")
+	in.awaitOutput("status", "changed the column of the field title")
+	in.want(t, 0, "", "apply", "--wait")
+	check(t, in.viewAnswers(in.credential, http.StatusOK, `"title":1`, chorePaths...))
+}

@@ -62,7 +62,7 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		}
 		served := v.projectors[0].view()
 		if err == nil && !asked {
-			err = checkDuringPreparation(now, r.runners.access, served, compiled)
+			err = checkDuringPreparation(r, now, served, compiled)
 		}
 		if err != nil {
 			r.state.setChecked(served, now.tables, follow.Refusal(err, r.pauses.shorten))

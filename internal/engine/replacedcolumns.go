@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -28,12 +29,13 @@ func isReplaced(served, next *views.View, paths []string, tables tableSet) bool 
 }
 
 // checkDuringPreparation returns an error if a view that was compiled again must wait for the next apply.
-func checkDuringPreparation(now *state, access *callers.Control, served, next *views.View) error {
+func checkDuringPreparation(r *reconciler, now *state, served, next *views.View) error {
+	access := r.runners.access
 	if now.preparation == nil || access == nil {
 		return nil
 	}
 	name := served.Name()
-	paths := slices.Concat(callers.ComparedFields(served.Declared()), access.ClaimedFields()[name], events.FilteredFields(now.config, name))
+	paths := slices.Concat(callers.ComparedFields(served.Declared()), access.ClaimedFields()[name], events.FilteredFields(cmp.Or(now.config, r.cfg), name))
 	for _, path := range paths {
 		if next.DroppedColumn(path) == "" && isReplaced(served, next, []string{path}, now.tables) {
 			return fmt.Errorf("a migration has changed the column of the field %s, which a rule, a claim or a filter reads; "+

@@ -188,11 +188,8 @@ func droppedColumn(v *views.View, fields []views.Field, path, text string) (colu
 	return column
 }
 
-// FilteredFields returns the paths that the filters of a view's consumers read. cfg may be nil.
+// FilteredFields returns the paths that the filters of a view's consumers read.
 func FilteredFields(cfg *config.Config, view string) (paths []string) {
-	if cfg == nil {
-		return nil
-	}
 	for _, c := range cfg.Events.Consumers {
 		if c.View == view {
 			paths = append(paths, consumerRules(&c).DocumentPaths()...)
