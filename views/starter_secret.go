@@ -11,25 +11,30 @@ import (
 
 // secretWord matches a word of a name that stands for a credential. Long words also match inside a word, as in
 // "passwordhash" and "accesstoken"; "salt" must be the whole word, because "basalt" is a stone.
-var secretWord = regexp.MustCompile(`^(pass|pwd|pw|passe|salt|salts|jwt|otp|totp|hotp|cvv|cvc|credentials?|dsn|senha|kennwort)$|` +
+var secretWord = regexp.MustCompile(`^(pass|pwd|pw|passe|salt|salts|jwt|otp|totp|hotp|cvv|cvc|credentials?|dsn|senha|kennwort|encrypted|ciphertext)$|` +
 	`password|passwd|passphrase|passcode|passwort|wachtwoord|contrase[nñ]a|` +
 	`secret([^a]|$)|` + // not secretary
 	`token([^io]|$)|` + // not tokenized, tokenomics
-	`^(api|private|secret|access|auth|encryption|signing|session|pass|pw|otp)(key|hash|salt|digest|code)s?$|` +
+	`^(api|private|secret|access|auth|encryption|signing|session|pass|pw|otp|hashed)(key|hash|salt|digest|code)s?$|` +
 	`^(licen[sc]ekey|connectionstring|(database|webhook)ur[il])s?$`)
 
 // secretPair matches two neighbouring words of a name, separated by a blank, that only together stand for a credential.
-var secretPair = regexp.MustCompile(`\b(api|private|access|auth|encryption|signing|session|master|shared|licen[sc]e|activation) keys?\b|` +
-	`\b(backup|recovery|verification|one time|reset|login) codes?\b|` +
+var secretPair = regexp.MustCompile(`\b(api|private|access|auth|encryption|signing|session|master|shared|licen[sc]e|activation|hashed) keys?\b|` +
+	`\b(backup|recovery|verification|one time|reset|login|access|invite|invitation|hashed) codes?\b|` +
+	`^pin$|\b(access|security|login|user|card|hashed) pin$|^(pin|key) hash$|\bauth config$|\b(auth|request|extra|custom) headers$|` +
 	`\b(database|db|connection|jdbc|postgres|postgresql|mysql|mongo|mongodb|redis|amqp|broker|smtp|webhook|web hook) ur[il]s?\b|` +
 	`\b(connection|conn) (strings?|str)\b|` +
 	`\bcard number$|\w digest$`)
+
+// aboutSecret matches the last words of a name that only refers to a credential or describes it, as in api_key_id and
+// token_type. A secret_id can be a credential itself.
+var aboutSecret = regexp.MustCompile(`\b(ids?|uuid|type|method|scopes?|name|prefix|algorithm|status|public key)$`)
 
 // cardTable matches the name of a table of payment cards, without separators.
 var cardTable = regexp.MustCompile(`(bank|credit|debit|payment)cards?$`)
 
 // contentWords name columns whose meaning is that of their table: "key" of the table "api_keys".
-var contentWords = []string{"key", "value", "hash", "digest", "code", "data"}
+var contentWords = []string{"key", "value", "hash", "sha256", "digest", "code", "data"}
 
 // isSecret reports whether the name of a column indicates that it holds a credential, such as a password, a token or a
 // private key. Columns that are only about one, such as password_changed_at and token_count, do not hold any.
@@ -39,17 +44,21 @@ func isSecret(s *row.Schema, c row.Column) bool {
 		return false
 	}
 	if isSecretName(words) {
-		return true
+		name := strings.Join(words, " ")
+		return name == "secret id" || !aboutSecret.MatchString(name)
 	}
 	switch joinedWords(c.Name) {
 	case "key": // of a row that belongs to a person, it usually opens a link without a login
 		if hasColumn(s, "email", "userid", "ownerid") && !hasColumn(s, "value") {
 			return true
 		}
+	case "url":
+		return strings.Contains(joinedWords(s.Name), "webhook")
 	case "number":
 		return cardTable.MatchString(joinedWords(s.Name))
 	}
-	return len(words) == 1 && slices.Contains(contentWords, words[0]) && isSecretName(nameWords(s.Name))
+	isContent := len(words) == 1 && slices.Contains(contentWords, words[0]) || words[len(words)-1] == "hash"
+	return isContent && isSecretName(nameWords(s.Name))
 }
 
 // canHoldSecret reports whether a column of the class can hold a credential. A number can only be one itself, as in

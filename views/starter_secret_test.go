@@ -20,6 +20,7 @@ func TestIsSecret(t *testing.T) {
 		"Kennwort", "passwort", "contraseña", "cvv",
 		"license_key", "licenceKey", "licensekey", "database_url", "DATABASE_URL", "db_uri", "redis_url", "dsn", "sentry_dsn", "connection_string",
 		"ConnectionString", "conn_str", "webhook_url", "slackWebhookURL", "webhookurl",
+		"pin", "security_pin", "pinHash", "hashedKey", "key_hash", "access_code", "encryptedPayload", "auth_config", "request_headers", "secret_id",
 	} {
 		if !column("users", name, "text") {
 			t.Errorf("%s is not taken for a secret", name)
@@ -31,6 +32,8 @@ func TestIsSecret(t *testing.T) {
 		"digest", "digestive", "option", "stop", "laptop", "hash_tag", "code", "country_code", "postal_code", "status_code", "apiary", "private", "private_note",
 		"access", "session", "author", "id", "名前", "_", "",
 		"license", "license_plate", "database_name", "url", "avatar_url", "connection_type", "webhook_name",
+		"apiKeyId", "created_by_api_key_id", "tokenIds", "token_type", "token_prefix", "credentialPublicKey", "signing_key_algorithm",
+		"pinned", "map_pin", "pin_code", "content_hash", "column_headers",
 	} {
 		if column("users", name, "text") {
 			t.Errorf("%s is taken for a secret", name)
@@ -53,6 +56,12 @@ func TestIsSecret(t *testing.T) {
 		{"api_keys", "key", "text", true},
 		{"ApiKeys", "hash", "text", true},
 		{"secrets", "value", "bytea", true},
+		{"ApiKey", "lookupHash", "text", true},
+		{"access_tokens", "sha256", "text", true},
+		{"encrypted_settings", "value", "text", true},
+		{"webhooks", "url", "text", true},
+		{"files", "sha256", "text", false},
+		{"grants", "apiKeyId", "uuid", false},
 		{"api_keys", "name", "text", false},
 		{"settings", "value", "text", false},
 	} {
