@@ -88,7 +88,7 @@ func TestAliasesDoNotGrow(t *testing.T) {
 		n := string(rune('0' + i))
 		text.WriteString("b" + n + ": &a" + string(rune('1'+i)) + " [" + strings.TrimSuffix(strings.Repeat("*a"+n+", ", 10), ", ") + "]\n")
 	}
-	if _, err := Parse("l.yaml", []byte(text.String()), lookup(nil)); err == nil || !strings.Contains(err.Error(), `unknown setting "a"`) {
+	if _, err := Parse("l.yaml", []byte(text.String()), lookup(nil)); err == nil || !strings.Contains(err.Error(), "aliases stand for more than") {
 		t.Fatal(err)
 	}
 }

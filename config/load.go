@@ -104,7 +104,7 @@ func (p *parser) decode(root *yaml.Node, c *Config) {
 
 // document returns the file's only document, a mapping, or nil if the file is anything else.
 func (p *parser) document(data []byte) *yaml.Node {
-	roots, mistakes := yamlfile.Read(data)
+	roots, mistakes := yamlfile.ReadBounded(data)
 	for _, m := range mistakes {
 		p.add(m.Line, "%s", m.Text)
 	}

@@ -2,8 +2,8 @@ package yamlfile
 
 import "go.yaml.in/yaml/v3"
 
-// maxAliased is how many nodes the aliases of a file may stand for.
-const maxAliased = 100_000
+// maxAliased is how many nodes the aliases of a file may stand for. Each nodeBytes of a text count as one more.
+const maxAliased, nodeBytes = 100_000, 64
 
 // ReadBounded is Read for parsers that follow aliases without a limit of their own. It returns no documents if that
 // would take too long, or never end.
@@ -37,7 +37,8 @@ func resolvedCopy(n *yaml.Node) *yaml.Node {
 }
 
 func tooManyValues(alias *yaml.Node) Error {
-	return mistake(alias.Line, "the alias *%s contains itself, or aliases stand for more than %d values; write the values out", alias.Value, maxAliased)
+	return mistake(alias.Line, "the alias *%s contains itself, or aliases stand for more than %d values; write the values out. "+
+		"Each %d bytes of a text count as a value", alias.Value, maxAliased, nodeBytes)
 }
 
 // excessiveAlias subtracts the nodes that aliases stand for from left. It returns the alias at which none is left, or
@@ -56,7 +57,7 @@ func excessiveAlias(n *yaml.Node, left *int) *yaml.Node {
 
 // fits subtracts a node and all below it from left, and reports whether that stays positive.
 func fits(n *yaml.Node, left *int) bool {
-	if *left--; *left < 0 {
+	if *left -= 1 + len(Resolve(n).Value)/nodeBytes; *left < 0 {
 		return false
 	}
 	if n.Kind == yaml.AliasNode {

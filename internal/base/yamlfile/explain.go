@@ -1,6 +1,8 @@
 package yamlfile
 
 import (
+	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"unicode"
@@ -31,9 +33,16 @@ func explain(text []byte, err error) Error {
 		e.Line = 1 + sort.Search(len(lines)-1, func(last int) bool {
 			return firstError(strings.Join(lines[:last+1], "\n")+"\n").Error() == err.Error()
 		})
+		at := slices.IndexFunc(lines[e.Line-1:], func(line string) bool { return bracedPart.MatchString(quotedText.ReplaceAllString(line, " ")) })
+		if at >= 0 && firstError(bracedPart.ReplaceAllString(string(text), "x")).Error() != err.Error() {
+			return mistake(e.Line+at, `inside {…} or […], a value with braces needs quotes, as in {token: "${NAME}"}`)
+		}
 	}
 	return e
 }
+
+// bracedPart matches a reference or a placeholder in a value, such as "${file:x}" or "/{id}".
+var bracedPart, quotedText = regexp.MustCompile(`[^\s\[{,]\{[^{}\s]*\}`), regexp.MustCompile(`"[^"]*"|'[^']*'`)
 
 // firstError returns the syntax error of a text, or io.EOF if it has none.
 func firstError(text string) (err error) {

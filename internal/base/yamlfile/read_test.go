@@ -3,6 +3,7 @@ package yamlfile
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 	"testing"
 	"unicode/utf16"
 
@@ -64,6 +65,30 @@ func TestReadNamesTheCause(t *testing.T) {
 	} {
 		if _, got := Read([]byte(c.text)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAliasesOfALongText(t *testing.T) {
+	for aliases, want := range map[int]int{200: 0, 2000: 1} {
+		text := "a: &a " + strings.Repeat("x", 20_000) + "\nb: [" + strings.Repeat("*a, ", aliases) + "]"
+		if roots, mistakes := ReadBounded([]byte(text)); len(mistakes) != want || len(roots) == want {
+			t.Errorf("%d aliases: %v", aliases, mistakes)
+		}
+	}
+}
+
+func TestBracesWithoutQuotes(t *testing.T) {
+	for text, line := range map[string]int{
+		"a: ${A}\nb: {token: ${file:x}}\nc: ${C}": 2,
+		"a: [x, ${A}]":                      1,
+		"a: {b: \"${B}\",\n  url: /x/{id}}": 2,
+		"a: {b: \"${B}\" c}":                0,
+		"a: [b}\nc: ${C}":                   0,
+	} {
+		_, mistakes := Read([]byte(text))
+		if len(mistakes) != 1 || strings.Contains(mistakes[0].Text, "needs quotes") != (line > 0) || line > 0 && mistakes[0].Line != line {
+			t.Errorf("%q: got %v, want the advice in line %d", text, mistakes, line)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestPairs(t *testing.T) {
 		{"name: &size a\n*size : b\n[x]: c", "name=a", "f:2: a key must be a word\nf:3: a key must be a word"},
 		{"name:\nsize: [1]", "name= size=", "f:1: name is empty, or not a text\nf:2: size is empty, or not a text"},
 		{"[name]", "", "f:1: a thing must be a mapping of name, size"},
-		{"&a {name: *a}", "", "f:1: YAML: the alias *a contains itself, or aliases stand for more than 100000 values; write the values out"},
+		{"&a {name: *a}", "", "f:1: YAML: the alias *a contains itself, or aliases stand for more than 100000 values; write the values out. Each 64 bytes of a text count as a value"},
 	} {
 		w := &Walker{File: "f"}
 		var visited []string
