@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -51,8 +52,11 @@ func sampling(ctx context.Context, source cdc.Config, tables map[uint32]*table, 
 }
 
 // Read sets Rows from random pages. It also sets Count, if that is unknown or outdated, or the table is small.
-func (s *Sample) Read(ctx context.Context, source cdc.Config) error {
-	t := newTable(s.Schema, func(uint32, int16) bool { return true })
+// Besides the key, it reads only the columns that isRead accepts. The others are null.
+func (s *Sample) Read(ctx context.Context, source cdc.Config, isRead func(column string) bool) error {
+	t := newTable(s.Schema, func(_ uint32, number int16) bool {
+		return slices.ContainsFunc(s.Schema.Columns, func(c row.Column) bool { return c.Number == number && isRead(c.Name) })
+	})
 	pages := func(share float64) string {
 		sql := fmt.Sprintf("%s TABLESAMPLE SYSTEM (%g)", t.selectSQL, 100*share)
 		if s.Schema.Partitioned { // one seed would select the same pages of each partition

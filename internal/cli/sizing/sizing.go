@@ -27,7 +27,7 @@ type Request struct {
 	Views   []*views.View
 	SinksOf func(*views.View) []string
 	IsUsed  func(table *row.Schema, column string) bool
-	// OnlyUsed reports that only used columns are stored. Estimate.All is then nil.
+	// OnlyUsed reports that only used columns are stored, and read. Estimate.All is then nil.
 	OnlyUsed bool
 }
 

@@ -156,3 +156,14 @@ func TestOutdatedStatisticsAreNotBelieved(t *testing.T) {
 		`INSERT INTO notes SELECT n, repeat('x', 200) FROM generate_series(1, 20000) n`, `ANALYZE notes`, `DELETE FROM notes WHERE id % 10 > 0`)
 	wantAbout(t, "rows", estimate(t, request(t, db, nil)).Rows, 2000)
 }
+
+func TestUnusedColumnsAreNotRead(t *testing.T) {
+	db := database(t, `CREATE TABLE notes (id int PRIMARY KEY, title text, unused text); INSERT INTO notes VALUES (1, 'shown', 'private')`)
+	e := &estimator{Request: request(t, db, nil), tables: map[uint32]*table{}}
+	e.OnlyUsed = true
+	_, err := e.run(t.Context())
+	must(t, err)
+	if read := string(e.bySize[0].Rows[0]); strings.Contains(read, "private") || !strings.Contains(read, "shown") {
+		t.Errorf("the sample is %q", read)
+	}
+}

@@ -112,7 +112,8 @@ func (e *estimator) sample(ctx context.Context, oid uint32) (*preview.Sample, er
 	t := e.tables[oid]
 	if !t.sampled && t.Pages > 0 {
 		read := t.Sample
-		if err := read.Read(ctx, e.Source); err != nil {
+		isRead := func(column string) bool { return !e.OnlyUsed || e.IsUsed(t.Schema, column) }
+		if err := read.Read(ctx, e.Source, isRead); err != nil {
 			return nil, fmt.Errorf("sample %s: %w", t.Schema.QualifiedName(), err)
 		}
 		t.Sample, t.sampled = read, true
