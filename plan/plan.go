@@ -182,8 +182,8 @@ func (p *Plan) indexes(deployed, wanted *Deployment) {
 	}
 	for _, ix := range have {
 		if !contains(want, ix) {
-			t := deployed.named(ix.OID)
-			p.Indexes = append(p.Indexes, IndexChange{Index: ix, Table: t.Name, Action: Remove, Rows: -1})
+			name := cmp.Or(deployed.named(ix.OID).Name, fmt.Sprintf("former table %d", ix.OID)) // a dropped table is not captured
+			p.Indexes = append(p.Indexes, IndexChange{Index: ix, Table: name, Action: Remove, Rows: -1})
 		}
 	}
 }

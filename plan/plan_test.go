@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/row"
@@ -170,5 +171,13 @@ func TestDeploymentAsJSON(t *testing.T) {
 	}
 	if p := New(&back, d, Options{}); !p.Empty() || !reflect.DeepEqual(back.Tables, d.Tables) {
 		t.Errorf("what was stored differs:\n%s", p.Text())
+	}
+}
+
+func TestIndexOfADroppedTable(t *testing.T) {
+	deployed := deployment(t, []*row.Schema{orders, customers}, summary)
+	deployed.Tables = deployed.Tables[1:]
+	if text := New(deployed, &Deployment{}, Options{}).Text(); !strings.Contains(text, "former table 1 (customer_id)") {
+		t.Error(text)
 	}
 }
