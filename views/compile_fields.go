@@ -58,7 +58,7 @@ func (c *compiler) fields(o *object, defs []*fieldDef) {
 		o.fields = append(o.fields, f)
 	}
 	if shown == 0 && len(defs) > 0 && len(o.fields) == len(defs) && !c.isHidden(o) {
-		c.failf(defs[0].name.line, "every field here is hidden: the object would be empty")
+		c.failf(defs[0].name.line, "every field here is hidden: the object would be empty; show a field, or hide the join that has them")
 	}
 }
 
@@ -117,7 +117,7 @@ func (c *compiler) isHidden(o *object) bool {
 	}
 	for _, j := range o.owner().joins {
 		if j.target == o {
-			return j.hidden
+			return j.hidden || c.isHidden(o.owner())
 		}
 	}
 	return false

@@ -265,3 +265,12 @@ func TestNamesOfAReturningTenant(t *testing.T) {
 		t.Errorf("columns: %v", c)
 	}
 }
+
+func TestJoinInsideAHiddenJoinNeedsNoShownField(t *testing.T) {
+	m := newMigrations(t)
+	m.set(1, "public.t", "id parent")
+	const inner = "{b: {many: t, on: {parent: id}, fields: {id: {hidden: true}}}}"
+	if _, err := m.compile("from: t\nfields: {n: {count: a.b}, a: {many: t, on: {parent: id}, hidden: true, fields: "+inner+"}}", nil); err != nil {
+		t.Error(err)
+	}
+}

@@ -81,7 +81,7 @@ func (p *parser) checkJoin(what string, n *yaml.Node, j *joinDef, keys map[strin
 		p.fail(n, "%s has both fields and value", what)
 	}
 	if lacks("fields") && lacks("value") && !j.hidden && !intended(n, "hidden", joinKeys) {
-		p.fail(n, "%s has neither fields nor value; a join only for aggregates and merges is hidden: true", what)
+		p.fail(n, "%s has neither fields nor value; add one of them, or add hidden: true, also inside a hidden join", what)
 	}
 	if keys["limit"] != nil && !j.many {
 		p.fail(n, "%s has a limit, but is a one join", what)
