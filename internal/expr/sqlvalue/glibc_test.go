@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,8 +19,8 @@ var commonLocales = map[string]string{
 	"nb_NO": "æøåé", "tr_TR": "çğıİöşü", "ru_RU": "абвеёжийья", "uk_UA": "агґеєиіїйь", "ja_JP": "あかがアカ日本語", "zh_CN": "北京上海中文", "ko_KR": "가나다한국",
 }
 
-// punctuatedDigit matches a text whose place the manual lists as different in every locale.
-var punctuatedDigit = regexp.MustCompile(`\d[ .'-]|[ .'-]\d`)
+// skippedDigit matches a text in which strcoll skips a digit when it compares accents. The manual lists that difference.
+var skippedDigit = regexp.MustCompile(`\d\PL\pL`)
 
 // Postgres calls strcoll, as sort does. Either the orders agree, or check warns of the locale.
 func TestOrdersOfCommonLocales(t *testing.T) {
@@ -35,7 +36,7 @@ func TestOrdersOfCommonLocales(t *testing.T) {
 			var misplaced [][]string
 			sorted := sortedByGlibc(t, name, wordsOf(letters))
 			for i := 1; i < len(sorted); i++ {
-				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 && !punctuatedDigit.MatchString(sorted[i-1]+"\n"+sorted[i]) {
+				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 && !slices.ContainsFunc(sorted[i-1:i+1], skippedDigit.MatchString) {
 					misplaced = append(misplaced, sorted[i-1:i+1])
 				}
 			}
