@@ -3,12 +3,16 @@ package asof
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
@@ -97,4 +101,38 @@ func momentsAround(d mirror.Doubt) string {
 		return "instead of this moment, use " + after
 	}
 	return fmt.Sprintf("use a moment up to %s, or %s", d.Right, after)
+}
+
+// DropCheck returns a function that returns ErrUnavailable for the moments before the last drop of a column that a view
+// shows. Only the tables of part count, which is the view or some of its tenants.
+func (s *Service) DropCheck(ctx context.Context, v, part *views.View) (func(Moment) error, error) {
+	const droppedNumber = math.MaxInt16 // as in package views
+	last, column := Moment{}, ""
+	for _, table := range v.Aliases() {
+		for _, c := range table.Columns {
+			if c.Number != droppedNumber || !part.UsesColumn(table.OID, droppedNumber) {
+				continue
+			}
+			var drop struct {
+				LSN  pglogrepl.LSN `json:"lsn"`
+				Time time.Time     `json:"time"`
+			}
+			text, found, err := s.Control.Get(ctx, ingest.DropKey(table.OID, c.Last))
+			if found {
+				err = json.Unmarshal(text, &drop)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("read when column %s of %s was dropped: %w", c.Last, table.Last, err)
+			}
+			if drop.LSN > last.LSN {
+				last, column = Moment{LSN: drop.LSN, Time: drop.Time}, table.Last+"."+c.Last
+			}
+		}
+	}
+	return func(at Moment) error {
+		if at.LSN >= last.LSN || at.LSN == 0 && !at.Time.Before(last.Time) {
+			return nil
+		}
+		return fmt.Errorf("%w: view %s shows column %s, which was dropped; use a moment from %s on, or remove its field", ErrUnavailable, v.Name(), column, last.LSN)
+	}, nil
 }

@@ -3,6 +3,7 @@ package asof
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
@@ -115,4 +117,25 @@ func TestAroundAChangedType(t *testing.T) {
 	if opened, err := v.compile(catalog); err != nil || opened.Hash() != v.Definition.Hash() {
 		t.Errorf("the record gives another view: %v", err)
 	}
+}
+
+func TestBeforeADroppedColumn(t *testing.T) {
+	w := newWorld(t, journal.Retention{})
+	w.load(billsA)
+	w.copyEarly()
+	before := w.moments(insert(billsA, "1", "2026-01-01 12:00:00"))
+	after := w.moments(insert(stray, "1"))
+	stored := fmt.Appendf(nil, `{"time": %q, "lsn": %d}`, w.clock.Format(time.RFC3339), uint64(w.lsn))
+	check(t, w.Control.Put(t.Context(), ingest.DropKey(billsA.OID, "old"), stored))
+	defs, err := views.Parse("bills.yaml", []byte("{view: bills, search: {}, from: t_a.bills, fields: [old]}"))
+	check(t, err)
+	old := map[string]views.NamedColumn{"old": {Number: 9, Last: "old", Type: billsA.Columns[0].Type}}
+	defs[0] = defs[0].After(views.Precedent{Names: views.Names{"t_a.bills": {OID: billsA.OID, Last: "t_a.bills", Columns: old}}})
+	list, err := views.Compile(defs, []*row.Schema{billsA})
+	check(t, err)
+	w.view = list[0]
+	for _, at := range before {
+		w.refused(at, ErrUnavailable, "t_a.bills.old, which was dropped", "from "+after[0].String())
+	}
+	w.wantAt(after, map[string]string{"1": `{"old":null}`})
 }

@@ -1,6 +1,7 @@
 package asof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,7 +71,11 @@ func (s *Service) Plan(ctx context.Context, view *views.View, moment Moment, nam
 	if err := s.leaveOutLaterTenants(ctx, p, list); err != nil {
 		return nil, err
 	}
-	if err := s.choose(ctx, p, list); err != nil {
+	checkDrops, err := s.DropCheck(ctx, view, p.View)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(checkDrops(moment), s.choose(ctx, p, list)); err != nil {
 		return nil, err
 	}
 	if err := CheckDoubts(ctx, s.Mirror, s.Journal, p.View, moment, p.Offset); err != nil {

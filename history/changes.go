@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,6 +69,9 @@ func (s *Service) Changes(ctx context.Context, v *views.View, id string, r Range
 	}
 	page = &Page{}
 	err = w.changes(ctx, after, from, r.Limit, page)
+	if page.Next == 0 && (err == nil || errors.Is(err, io.EOF)) { // a drop has no event at which the walk would end
+		err = cmp.Or(w.checkDrops(*cmp.Or(r.From, &asof.Moment{})), err)
+	}
 	page.EndSummary = summarize(err)
 	page.End, err = w.end(err)
 	return page, err
@@ -116,6 +120,9 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 		known := w.past.Unknown()
 		tx, err := w.back(ctx)
 		if err != nil {
+			return err
+		}
+		if err := w.checkDrops(asof.Moment{LSN: tx.CommitLSN}); err != nil {
 			return err
 		}
 		if len(tx.types) == 0 && w.past.Unknown() == known {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -67,7 +68,7 @@ const clockSlack = time.Minute
 // document goes back to a place and returns the document there.
 func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 	if p.offset != present {
-		if err := asof.CheckDoubts(ctx, w.mirror, w.journal, w.tenant(), p.Moment, p.offset); err != nil {
+		if err := cmp.Or(w.checkDrops(p.Moment), asof.CheckDoubts(ctx, w.mirror, w.journal, w.tenant(), p.Moment, p.offset)); err != nil {
 			return nil, err
 		}
 	}

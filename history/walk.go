@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/trust"
@@ -19,15 +21,16 @@ import (
 // walk undoes transactions one by one, the newest first, to compose one document as it was. It is used by one
 // goroutine.
 type walk struct {
-	cfg      *Config
-	journal  *journal.Journal
-	mirror   *mirror.Mirror
-	view     *views.View
-	key      []byte
-	past     *mirror.Past
-	composer *views.Composer
-	reads    *views.Reads             // of the document that was composed last
-	admit    func(body []byte) []byte // nil unless the service is restricted
+	cfg        *Config
+	journal    *journal.Journal
+	mirror     *mirror.Mirror
+	view       *views.View
+	key        []byte
+	past       *mirror.Past
+	composer   *views.Composer
+	reads      *views.Reads             // of the document that was composed last
+	admit      func(body []byte) []byte // nil unless the service is restricted
+	checkDrops func(asof.Moment) error  // see asof.Service.DropCheck
 
 	sequence uint64         // of the oldest batch that was read
 	parts    []journal.Part // that are undone next, the last one first
@@ -77,7 +80,11 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 	}
 	w.composer.Note(w.reads)
 	w.composer.SetContext(ctx)
-	if err := w.checkPresent(); err != nil {
+	w.checkDrops = func(asof.Moment) error { return nil }
+	if moments, ok := s.moments.(*asof.Service); ok { // Moments is released, and cannot get a method
+		w.checkDrops, err = moments.DropCheck(ctx, v, w.tenant())
+	}
+	if err = cmp.Or(err, w.checkPresent()); err != nil {
 		return nil, errors.Join(err, snapshot.Close())
 	}
 	return w, nil

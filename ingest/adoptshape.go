@@ -3,6 +3,7 @@ package ingest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -22,6 +23,9 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 	}
 	switched := false
 	if was != nil {
+		if err := w.recordDrops(ctx, was.Definition, now.Definition); err != nil {
+			return fmt.Errorf("record the dropped columns of %s: %w", table.QualifiedName(), err)
+		}
 		task.Moved = movedNames(was.Definition, now.Definition)
 		task = task.withReusedNames(w.registry.Versions(table.OID), was.Definition, now.Definition)
 		task, switched = task.withSwitched(was.Definition, now.Definition)
@@ -59,6 +63,23 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 	}
 	w.loader.Add(table) // has an effect only if it was dropped, or its load was ended
 	return w.pump.unseen.settle(ctx, w.pump.control, now, w.streamed[table.OID], moment.Flushed)
+}
+
+// DropKey returns the key in the control store of the moment by which a column of that last name was dropped.
+func DropKey(table uint32, column string) string { return fmt.Sprintf("dropped/%d/%s", table, column) }
+
+// recordDrops stores the source's present position and time, as JSON, for each column that a table has lost.
+func (w *watcher) recordDrops(ctx context.Context, was, now *row.Schema) (err error) {
+	for _, c := range was.Columns {
+		if _, presence := now.Place(&c); presence != row.Present && err == nil {
+			var moment []byte
+			if err = w.conn.QueryRow(ctx, `SELECT json_build_object('time', clock_timestamp(), 'lsn',
+				CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END - '0/0')`).Scan(&moment); err == nil {
+				err = w.pump.control.Put(ctx, DropKey(now.OID, c.Name), moment)
+			}
+		}
+	}
+	return err
 }
 
 // losesName reports whether a column was dropped or renamed.
