@@ -42,10 +42,25 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 		unique:   link == nil && !d.ancestors && on.findsOneRow(target),
 		ownOrder: link == nil && target.down.several && len(d.orderBy) == 0 || d.ancestors,
 	}
+	target.takesAny = !j.unique && !d.many && !d.hidden && link == nil && len(d.orderBy) == 0 && d.where == nil
 	o.joins = append(o.joins, j)
 	c.joinContent(j, d)
 	c.joinOrder(j, d)
 	return &field{name: def.name.text, kind: joinField, join: j}
+}
+
+// EachJoin visits the joins on plain columns, each as a key of the joined table. at has its place and name. takesAny
+// reports that it shows one of possibly several rows, without a rule for which.
+func (v *View) EachJoin(visit func(on ForeignKey, at Problem, takesAny bool)) {
+	for _, o := range v.objects {
+		if o.parent != nil && o.parent.group == nil && o.tree == nil && !o.down.converts {
+			on := ForeignKey{Table: o.schema.QualifiedName(), Columns: o.down.index.Columns, RefTable: o.parent.schema.QualifiedName()}
+			for _, slot := range o.down.source {
+				on.RefColumns = append(on.RefColumns, o.parent.slots[slot].name)
+			}
+			visit(on, Problem{File: v.file, Line: o.line, Text: "join " + o.path + " of view " + v.name}, o.takesAny)
+		}
+	}
 }
 
 // joinContent compiles what a join gives: an object of fields, or one value; and its filters.

@@ -41,6 +41,7 @@ type object struct {
 	group *group // set for the virtual root of a view with group_by
 
 	tracksTypes bool // the view must be compiled again when a column gets other labels or another collation
+	takesAny    bool // of a shown one join that has neither order_by nor where to choose among several rows
 	guardsFold  bool // the last slot is the error of a fold's row
 
 	layouts atomic.Pointer[[]layout]

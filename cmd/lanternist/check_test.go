@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,17 +48,33 @@ func TestCheckPrintsEachNoteOnce(t *testing.T) {
 	db, dir := devstack.Postgres(t), t.TempDir()
 	t.Setenv("DATABASE_URL", db.URL())
 	for i := range 12 {
-		db.Exec(fmt.Sprintf("CREATE TABLE t%d (id int PRIMARY KEY, price numeric)", i))
+		db.Exec(fmt.Sprintf("CREATE TABLE t%d (id int PRIMARY KEY, wait interval)", i))
 	}
 	runInit(t, dir)
 	args := []string{"check", "--schema-only", "--config", filepath.Join(dir, "lanternist.yaml")}
 	code, text, _ := lanternist(args...)
-	for _, want := range []string{"can differ from SQL", "this matters only", "view t0: NaN", "and 2 more", "Found no problem, but 1 note.\n"} {
+	for _, want := range []string{"can differ from SQL", "this matters only", "view t0: facets", "and 2 more", "Found no problem, but 1 note.\n"} {
 		if code != exitOK || strings.Count(text, want) != 1 {
 			t.Errorf("exit code %d; want %q once:\n%s", code, want, text)
 		}
 	}
 	if _, text, _ = lanternist(append(args, "--json")...); strings.Count(text, "can differ from SQL") != 12 {
 		t.Errorf("want a note for each view:\n%s", text)
+	}
+}
+
+func TestCheckNotesSuspectJoins(t *testing.T) {
+	db, dir := devstack.Postgres(t), t.TempDir()
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE shops (id int PRIMARY KEY); CREATE TABLE items (id int PRIMARY KEY, shop int REFERENCES shops);
+		CREATE TABLE signs (id int PRIMARY KEY, shop int UNIQUE REFERENCES shops)`)
+	runInit(t, dir)
+	const view = "view: joined\nfrom: shops\npostgres: {}\nfields:\n  a: {one: items, on: {shop: id}, value: id}\n  b: {one: signs, on: {shop: id}, value: id}\n"
+	if err := os.WriteFile(filepath.Join(dir, "views", "joined.yaml"), []byte(view), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, text, _ := lanternist("check", "--schema-only", "--config", filepath.Join(dir, "lanternist.yaml"))
+	if code != exitOK || strings.Count(text, "can find several rows") != 1 || !strings.Contains(text, "joined.yaml:5: join a") {
+		t.Errorf("exit code %d:\n%s", code, text)
 	}
 }

@@ -81,7 +81,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 			viewWarnings(f.compiled),
 			viewDifferences(f.compiled, f.usable),
 			inheritanceWarnings(f.compiled, report))
-		f.notes = slices.Concat(scanNotes(f.compiled), inexactNotes(f.compiled, cfg.Elasticsearch != nil))
+		f.notes = slices.Concat(scanNotes(f.compiled), joinNotes(ctx, cfg, f.compiled), inexactNotes(f.compiled, cfg.Elasticsearch != nil))
 	}
 	return f
 }

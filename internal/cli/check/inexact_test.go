@@ -19,11 +19,12 @@ func TestOneNoteNamesTheInexactLinesOfAView(t *testing.T) {
 	}}
 	const all = "fields:\n  price:\n  amount:\n  at:\n  name:\n"
 	for lines, want := range map[string]string{
-		all + "values: sql\nsearch: {}": "NaN (lines 4, 5), infinity (lines 5, 6), numbers of over 15 digits (line 5), " +
+		all + "values: sql\nsearch: {}": "infinity (lines 5, 6), numbers of over 15 digits (line 5), " +
 			"fractions of a millisecond (line 6), long texts (line 7), facets of equal values in several spellings (line 7)",
-		all + "values: sql\npostgres: {}": "NaN (lines 4, 5), long texts (line 7), facets of equal values in several spellings (line 7)",
-		all + "values: sql\ncache: {}":    "",
-		all + "search: {}":                "",
+		all + "values: sql\npostgres: {}":          "long texts (line 7), facets of equal values in several spellings (line 7)",
+		"fields: [price]\nvalues: sql\nsearch: {}": "",
+		all + "values: sql\ncache: {}":             "",
+		all + "search: {}":                         "",
 		"fields: {at: {as: date_nanos}, amount: {as: keyword}, name: {as: text}}\nvalues: sql\nsearch: {}": "infinity (line 3)",
 		`fields: {open: {cel: "string(row.ends) == 'infinity'"}}` + "\nvalues: sql\nsearch: {}":            "",
 	} {
