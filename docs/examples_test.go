@@ -42,7 +42,7 @@ func TestExamplesOfOtherPages(t *testing.T) {
 func TestCorePathInOneDatabase(t *testing.T) {
 	testplan.Subject(t, "manual")
 	t.Parallel()
-	const between = "lanternist remove --yes; rm -rf views lanternist.yaml"
+	const between = "lanternist remove --yes\nrm -rf views lanternist.yaml"
 	if text, err := os.ReadFile("start/sample-database.md"); err != nil || !strings.Contains(string(text), between) {
 		t.Fatalf("the page of the sample database lacks the command %q: %v", between, err)
 	}

@@ -54,6 +54,7 @@ func otherLimits() []limitRow {
 		testedBy("Edges of events graph", "500", "internal/cli/causes.TestTooManyEdges"),
 		testedBy("How far back events graph", "About 500,000 events", "internal/cli/causes.TestOldCausesAreForgotten"),
 		testedBy("The wait of apply", "5 minutes", "cmd/lanternist.TestApplyWithADaemonThatIsSlowOrReopens"),
+		testedBy("An end user's wait for a switch", "Its wait, or else 5 seconds", "httpapi.TestSwitchThatOutlastsTheWait"),
 		testedBy("The wait of dev --pause", "1 minute", "internal/cli/dev.TestPauseGivesUp"),
 		testedBy("The start of consumers and processes in dev", "15 seconds", "internal/cli/dev.TestRemovalGivesUp"),
 	}

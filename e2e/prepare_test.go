@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
@@ -349,5 +350,18 @@ func TestTypeOfAFilteredFieldChangesDuringPreparation(t *testing.T) {
 	in.database.Exec("ALTER TABLE chores ALTER title DROP DEFAULT, ALTER title TYPE int USING 1")
 	in.awaitOutput("status", "changed the column of the field title")
 	in.want(t, 0, "", "apply", "--wait")
-	check(t, in.viewAnswers(in.credential, http.StatusOK, `"title":1`, chorePaths...))
+	in.database.Exec("UPDATE chores SET kind = 'last' WHERE id = 2")
+	queue, err := lanternist.New(lanternist.Config{URL: in.base, Token: in.credential})
+	check(t, err)
+	devstack.Eventually(t, reachWithin, func() error {
+		messages, err := queue.Queue("work").Pull(t.Context(), lanternist.PullOptions{Limit: 100, Wait: time.Second})
+		for _, m := range messages {
+			if strings.HasSuffix(m.Event.Type, "removed") {
+				t.Fatalf("the consumer gets the removal %s", m.Event.Data)
+			} else if strings.Contains(string(m.Event.Data), `"kind":"last","title":1`) {
+				return nil
+			}
+		}
+		return errors.Join(err, queue.Queue("work").Ack(t.Context(), messages...), errors.New("the last change has not arrived"))
+	})
 }

@@ -171,7 +171,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedu
 		},
 		Run: func(ctx context.Context) error {
 			defer r.pauses.update(p)
-			for claimsWait(r.state.get(), p, to) {
+			for !r.state.get().group.holds(to) && claimsWait(r.state.get(), p, to) { // a group needs it built
 				if err := delay.For(ctx, claimsPoll); err != nil {
 					return err
 				}

@@ -2,10 +2,10 @@ package engine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/views"
@@ -38,8 +38,10 @@ func checkDuringPreparation(r *reconciler, now *state, served, next *views.View)
 	paths := slices.Concat(callers.ComparedFields(served.Declared()), access.ClaimedFields()[name], events.FilteredFields(cmp.Or(now.config, r.cfg), name))
 	for _, path := range paths {
 		if next.DroppedColumn(path) == "" && isReplaced(served, next, []string{path}, now.tables) {
-			return fmt.Errorf("a migration has changed the column of the field %s, which a rule, a claim or a filter reads; "+
-				"the view continues with the `lanternist apply` that ends the preparation", path)
+			var l diag.List
+			l.Causef(diag.Cause{Kind: diag.NeedsApply}, served.Declared().File, served.Declared().Line, "a migration has changed the column of the field %s, "+
+				"which a rule, a claim or a filter reads; the view continues with the `lanternist apply` that ends the preparation", path)
+			return diag.Err[views.Problems](l)
 		}
 	}
 	return nil

@@ -109,8 +109,10 @@ func (r *viewReader) check(generation projectors.Info) error {
 	// An apply that changes only the view does not replace the consumer.
 	if next := r.host.State().ObjectStatus(r.own.Name).Target; next != nil && next.Same(&r.own.Object) {
 		r.own = next
+	} else if next != nil && len(r.rules.DocumentPaths()) > 0 { // the view may have switched already
+		return fmt.Errorf("%w: the consumer is being changed", documents.ErrUnfit)
 	}
-	now := viewVersions{hash: generation.Hash, stored: generation.Definition}
+	now := viewVersions{hash: generation.Hash, stored: generation.Definition, paused: len(r.status().Paused) > 0}
 	now.file, _ = r.own.Value.(*views.Definition)
 	if now.wanted, now.served = r.compiled(); now != r.checked {
 		r.checked, r.unfit = now, nil
@@ -130,6 +132,7 @@ type viewVersions struct {
 	file           *views.Definition // that the filter was applied with
 	hash, stored   string            // of the generation
 	wanted, served *views.View
+	paused         bool
 }
 
 // misfit returns why rules would misread the documents of the generation, or "".
@@ -155,6 +158,10 @@ func (v viewVersions) misfit(rules relay.Rules) string {
 		if v.file != nil && !v.file.SameValue(live, path, text) {
 			return "the field " + cmp.Or(path, "data.document") + " is missing or defined differently"
 		}
+	}
+	// A migration may have changed the type of a field that both files define alike.
+	if v.file != nil && v.file.Source() != live.Source() && (v.paused || v.served != nil && v.served.Hash() != v.hash) {
+		return "the fields are those of another file, from before a migration"
 	}
 	for _, c := range compiled {
 		if slices.ContainsFunc(paths, func(path string) bool { return !c.Declared().SameValue(live, path, text) }) {
