@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/sqlrights"
 )
 
 type contextKey struct{}
 
 // contextQuery omits the context if the role lacks the right for it, which appends do not need otherwise.
-const contextQuery = "SELECT lanternist.context($1::text::jsonb) WHERE " + sqlrights.MayEmit
+const contextQuery = `SELECT lanternist.context($1::text::jsonb) FROM pg_catalog.pg_proc WHERE proname = 'pg_logical_emit_message'
+	AND proargtypes[2] = 'pg_catalog.text'::regtype AND pg_catalog.has_function_privilege(oid, 'EXECUTE')`
 
 // WithContext returns a copy of ctx with which appends, also those of commands, give their transaction the context c.
 // Events get the ids and the members of metadata that they lack. A repeated append may have another context.

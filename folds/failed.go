@@ -34,14 +34,13 @@ func (s *Set) findFailed(ctx context.Context, t *table, between Turns) error {
 	if t.searched.Load() || !t.built.Load() {
 		return nil
 	}
-	var snapshot *mirror.Snapshot
-	err := between(ctx, func(ctx context.Context) (err error) { // so that the mirror has the changes that were noted
-		snapshot, err = s.mirror.Snapshot(ctx)
-		t.searched.Store(err == nil)
+	// The snapshot then has all changes that were noted. It must be taken outside, because it waits for a large transaction.
+	if err := between(ctx, func(context.Context) error { t.searched.Store(true); return nil }); err != nil {
 		return err
-	})
+	}
+	snapshot, err := s.mirror.Snapshot(ctx)
 	if err != nil {
-		return err
+		return err // ctx has ended
 	}
 	var stream *string
 	errFound := errors.New("found")

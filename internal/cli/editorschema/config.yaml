@@ -228,7 +228,7 @@ properties:
         description: 'The URL at which the other nodes reach this node''s API. If the daemon listens on all addresses, the default has the host name. If journal.url names another machine, a loopback address must be written out. Default: from http.listen.'
       ca_file:
         $ref: '#/definitions/string'
-        description: 'PEM file with the CA that signed the other nodes'' certificates. A changed file takes effect with the next connection. To change the CA, first put both into this file on all nodes. Default: the system''s CAs.'
+        description: 'PEM file with the CA that signed the other nodes'' certificates. To change the CA, first put both into this file on all nodes. Default: the system''s CAs.'
       node:
         $ref: '#/definitions/string'
         description: 'This node''s name, which no other node may have. At most 63 letters, digits, dots, hyphens and underscores. Default: the host name.'
@@ -313,7 +313,7 @@ properties:
         description: 'Text before the name of each index and alias. Deployments that share a cluster need different ones. Default: none.'
       url:
         $ref: '#/definitions/string'
-        description: Secret. URL of Elasticsearch or OpenSearch. Several URLs, separated by commas, are tried in turn. Required.
+        description: Secret. URL of Elasticsearch or OpenSearch. Several URLs, separated by commas, take turns. Required.
       username:
         $ref: '#/definitions/string'
         description: 'User for basic authentication. Default: none.'

@@ -15,11 +15,11 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/sqlrights"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/process/executor"
 )
 
 // NewStore returns the client with which the API appends events, or nil if the configuration has no connection for
@@ -137,7 +137,7 @@ func CheckStore(ctx context.Context, cfg *config.Config) []kind.Problem {
 		}
 	}
 	var mayEmit bool
-	if err := pool.QueryRow(ctx, "SELECT "+sqlrights.MayEmit).Scan(&mayEmit); err != nil {
+	if err := pool.QueryRow(ctx, "SELECT "+executor.MayEmit).Scan(&mayEmit); err != nil {
 		return wrong(err, "see that the database runs")
 	} else if !mayEmit {
 		types = append(types, kind.Problem{

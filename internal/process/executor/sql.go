@@ -16,7 +16,6 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/base/sqlrights"
 	"github.com/lanternist/lanternist/internal/process"
 )
 
@@ -27,10 +26,15 @@ const (
 	sqlTimeout = 10 * time.Second
 )
 
+// MayEmit is a condition in SQL: the role may write messages to the log, as lanternist.context does. It finds the function
+// by its name, because the parameters depend on the version of Postgres.
+const MayEmit = `EXISTS (SELECT FROM pg_catalog.pg_proc WHERE proname = 'pg_logical_emit_message'
+	AND proargtypes[2] = 'pg_catalog.text'::regtype AND pg_catalog.has_function_privilege(oid, 'EXECUTE'))`
+
 const (
 	stepSettings = `SELECT set_config('lanternist.instance', $1, true), set_config('statement_timeout', $2, true),
 		CASE WHEN $3 THEN set_config('synchronous_commit', 'off', true) END,
-		CASE WHEN $4::text IS NOT NULL AND ` + sqlrights.MayEmit + ` THEN lanternist.context($4::text::jsonb) END`
+		CASE WHEN $4::text IS NOT NULL AND ` + MayEmit + ` THEN lanternist.context($4::text::jsonb) END`
 	finishQuery = "SELECT lanternist.finish_step($1, $2, $3, $4, $5, $6)"
 )
 
