@@ -80,7 +80,7 @@ func (s *servedViews) awaitView(ctx context.Context, name string, f Freshness) e
 	confirmer, ok := s.wait.confirmer.(expecter)
 	wait, err := s.cfg.waitTime(f.Wait)
 	if !ok || err != nil {
-		return nil //nolint:nilerr // the read reports a missing view first
+		return nil // the read reports a missing view first
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(wait, confirmGrace))
 	defer cancel()

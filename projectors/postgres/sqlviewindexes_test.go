@@ -33,11 +33,15 @@ func (v *changingView) wantIndexed(query, column string, want bool) {
 	}
 }
 
+func copyOfStore(s *Store) *Store {
+	return &Store{client: s.client, view: s.view, layout: s.layout, hash: s.hash, sourceTypes: s.sourceTypes, section: s.section, shared: s.shared}
+}
+
 // asRelease makes the next generation of the store what release 0.5.0 has built.
 func (v *changingView) asRelease(body string) {
 	v.t.Helper()
 	current := v.store
-	v.store = new(*current)
+	v.store = copyOfStore(current)
 	v.store.layout.Columns, v.store.layout.Unindexed = nil, nil
 	for _, c := range current.layout.Columns {
 		c.Collated, c.UUID = false, false
@@ -122,7 +126,7 @@ func TestTypesOfSQLInAs(t *testing.T) {
 		t.Errorf("omissions: %v", got)
 	}
 	current := v.client.Store(view)
-	v.store = new(*current)
+	v.store = copyOfStore(current)
 	v.store.layout.Columns, v.store.layout.Unindexed = nil, []string{"price", "ref", "id"}
 	v.build(`{"price":0.10}`)
 	v.store = current
