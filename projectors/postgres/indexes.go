@@ -87,7 +87,9 @@ func (l *layout) indexes() []string {
 	}
 	for _, x := range l.fieldIndexes() {
 		if l.needsCopy(x) {
-			list = append(list, l.defineIndex(x, (*column).inCopy))
+			forSQL := x
+			forSQL.withID = false // only searches need the order of a page
+			list = append(list, l.defineIndex(forSQL, (*column).inCopy))
 		}
 		list = append(list, l.defineIndex(x, func(c *column) string { return quote(c.Name) }))
 	}
