@@ -68,7 +68,7 @@ steps:
 	place(d, 4, "second:2:crm")
 }
 
-// The lower case of a citext has changed in the locale C, so both views are rebuilt. One has a dead letter, which keeps its
+// The lower case of a citext has changed in the locale C, so all views are rebuilt. One has a dead letter, which keeps its
 // new generation from being promoted.
 func upgradeRebuildsSlowly(t *testing.T, binary string) {
 	s := installSagas(t, devstack.Postgres(t))
@@ -79,12 +79,17 @@ func upgradeRebuildsSlowly(t *testing.T, binary string) {
 	s.replace("tables: [", "schema_change: follow, on_gap: recover, tables: [public.people, public.tasks, ")
 	const view = "view: %s\nvalues: sql\nfrom: tasks\npostgres:\n%s\nfields: {share: {cel: '%s'}, person: {one: people, on: {mail: owner}, fields: [name]}}\n"
 	s.put("slow", fmt.Sprintf(view, "slow", "", "row.parts"))
+	s.Exec("CREATE DOMAIN address AS citext; ALTER TABLE tasks ADD sender address DEFAULT 'Bo@example.com'")
+	s.put("sender", "view: sender\nfrom: tasks\ngroup_by: [sender]\npostgres:\nfields: {sender: , parts: {max: rows.parts}}\n")
 	s.put("faulty", fmt.Sprintf(view, "faulty", "where: row.id < 4", "6 / row.parts"))
 	d := s.startBinary(binary)
 	d.ready()
 	s.Exec("UPDATE tasks SET parts = 0 WHERE id = 1")
 	s.wantDocument("faulty/1", http.StatusServiceUnavailable, "document_failed")
 	d.stop()
+	reader := s.database.Conn(t.Context()) // keeps the group's next generation from being promoted
+	_, err := reader.Exec(t.Context(), "BEGIN; LOCK lanternist_views.sender IN ACCESS SHARE MODE")
+	check(t, err)
 
 	s.replace("projectors: {", "projectors: {overrides: {slow.postgres: {rebuild_rate: 1}}, ")
 	for round := range 2 {
@@ -97,6 +102,8 @@ func upgradeRebuildsSlowly(t *testing.T, binary string) {
 		s.Exec("UPDATE people SET name = $1", name)
 		s.wantDocument("slow/2", http.StatusOK, name)
 		s.wantDocument("faulty/2", http.StatusOK, name)
+		s.Exec("UPDATE tasks SET parts = $1 WHERE id = 9", 7000+round)
+		s.wantDocument("sender/bo@example.com", http.StatusOK, fmt.Sprint(7000+round))
 		check(t, s.get("/readyz", nil))
 		check(t, s.shows("/v1/views/slow/generations", `"number":2`))
 		if live := s.status().generations()["slow.postgres"]; live != 1 {
@@ -104,6 +111,7 @@ func upgradeRebuildsSlowly(t *testing.T, binary string) {
 		}
 		d.stop()
 	}
+	check(t, reader.Close(t.Context()))
 	s.replace("rebuild_rate: 1", "rebuild_rate: 100000")
 	d = s.start()
 	devstack.Eventually(t, reachWithin, func() error {

@@ -141,7 +141,7 @@ func (c *compiler) spellKey(o *object, f *field) {
 		return
 	}
 	k, rows := o.group.keys[f.slot], o.joins[0]
-	if k.form != k.by || k.by.Rules() == "" {
+	if k.form != k.by || k.by.Rules() == "" || c.def.precedent.OfRelease4 {
 		return
 	}
 	f.kind, f.spellsKey = aggregateField, true

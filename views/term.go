@@ -68,7 +68,9 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if form = form.For(&o.schema.Columns[column].Type); form.Trim {
 		c.dependsOn("forms without padding")
 	}
-	if form.Casing != sqlvalue.SimpleCasing {
+	if c.def.precedent.OfRelease4 {
+		form.Casing = sqlvalue.SimpleCasing
+	} else if form.Casing != sqlvalue.SimpleCasing {
 		c.dependsOn(w.text + " with casing " + string(form.Casing))
 	}
 	return term{column: column, form: form, typ: typ}, true

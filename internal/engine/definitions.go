@@ -70,6 +70,14 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 			return was, nil
 		}
 	}
+	if now := d.state.get(); len(defs) == 1 && built.Binding != "" {
+		v := now.view(defs[0].Name)
+		earlier := []*views.Definition{defs[0].After(views.Precedent{Names: v.startNames, OfRelease4: true})}
+		found := follow.Reproduce(built.Hash, built.Binding, earlier, now.tables.usable(), follow.Definitions(v.accepted.Tables, d.stores.Registry))
+		if found != nil && now.tables.fit(found) && v.wanted != nil && !views.SameRules(found.Binding(), v.wanted.Binding()) {
+			return found, nil
+		}
+	}
 	list, err := views.Compile(defs, d.state.get().tables.usable())
 	if err != nil {
 		return nil, err

@@ -167,7 +167,7 @@ func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, h
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
 		return follow.Pauses{{Kind: diag.Passing, Text: "its migration has run; the view continues when its new generation is built"}}, ""
-	case deployed.lacksCorrection(v) && (healing.Of(ps.cfg).PausesUncorrected || slices.ContainsFunc(deployed.wanted.Schemas(), hasShiftedMoney)):
+	case deployed.lacksCorrection(v) && healing.Of(ps.cfg).PausesUncorrected:
 		return follow.Pauses{{Kind: diag.NeedsApply, Text: "its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}}, ""
 	}
@@ -204,12 +204,6 @@ func (ps *pauser) describe(t *httpapi.TableSchema) {
 	} else if helps {
 		t.Ack = "helps"
 	}
-}
-
-// hasShiftedMoney reports whether a table has money without two decimals. Releases showed all such values wrongly, so
-// its views do not continue in any edition.
-func hasShiftedMoney(s *row.Schema) bool {
-	return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Type.Element().Shift != 0 })
 }
 
 // onDefinition is called with each new definition before a row of it is stored. Views that do not fit it are then
