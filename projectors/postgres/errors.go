@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -117,6 +118,15 @@ func classify(err error) error {
 		return projectors.Unanswered(err)
 	}
 	return err
+}
+
+// classifyWrite is classify for a write to an open generation. Its role had the rights, so their loss is transient: tools
+// revoke all rights before they grant them again.
+func classifyWrite(err error) error {
+	if code(err) == codeDenied {
+		return fmt.Errorf("%w; lanternist check prints the statement that returns the right", err)
+	}
+	return classify(err)
 }
 
 // isUnanswered reports whether the server could not be reached or did not answer in time.

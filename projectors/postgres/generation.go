@@ -218,12 +218,12 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classify(g.refusal(ctx)))
 	}
 	if err != nil {
-		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classify(err))
+		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classifyWrite(err))
 	}
 	g.caughtUp(cp.Offset)
 	g.tombstones.reach(cp.Offset, time.Now(), g.store.client.cfg.Tombstones)
 	if err := g.forget(ctx); err != nil {
-		return fmt.Errorf("remove old deletions of %s: %w", g.store.view, classify(err))
+		return fmt.Errorf("remove old deletions of %s: %w", g.store.view, classifyWrite(err))
 	}
 	return nil
 }

@@ -124,6 +124,27 @@ func TestLedgerNamesMissingRights(t *testing.T) {
 	}
 }
 
+func TestWriteWithoutARightIsRepeated(t *testing.T) {
+	v := newFollowedView(t)
+	for _, sql := range []string{
+		"REVOKE ALL ON $ledger FROM $role", "REVOKE UPDATE ON $live FROM $role", "ALTER TABLE $ledger ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY",
+	} {
+		v.exec(sql)
+		failed, err := v.generation.Write(t.Context(), v.offset+1, []views.Document{{ID: "1", Body: []byte(`{}`)}})
+		if code(err) != codeDenied || projectors.Class(err) != projectors.Transient || len(failed) > 0 {
+			t.Errorf("after %s: %v, and the %s error %v", sql, failed, projectors.Class(err), err)
+		}
+		problems, err := v.store.CheckObjects(t.Context())
+		if err != nil || len(problems) != 1 {
+			t.Fatalf("after %s: %q, %v", sql, problems, err)
+		}
+		_, fix, _ := strings.Cut(problems[0], "; run: ")
+		v.exec(fix)
+		v.write("1")
+		v.wantEqual("after " + sql)
+	}
+}
+
 // The transaction has the locks of pg_dump.
 func TestLedgerDuringDump(t *testing.T) {
 	v := newFollowedView(t)

@@ -38,13 +38,14 @@ const (
       JOIN pg_class t ON t.oid = d.refobjid AND t.relkind = 'r'`
 )
 
-// CheckObjects returns the changes of the view's tables and SQL view that harm it. It reads only the catalog.
+// CheckObjects returns the changes of the view's tables, ledger and SQL view that harm it. It reads only the catalog.
 func (s *Store) CheckObjects(ctx context.Context) ([]string, error) {
 	relations, err := s.relations(ctx, s.client.pool)
 	if err != nil {
 		return nil, classify(err)
 	}
 	common := []string{generationsTable, writersTable, termsTable}
+	relations = append(relations, LedgerName(s.view))
 	problems, err := statements(ctx, s.client.pool, harmfulChanges, s.client.cfg.Schema, slices.Concat(relations, common), common)
 	return problems, classify(err)
 }

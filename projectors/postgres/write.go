@@ -78,7 +78,7 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 	defer func() { g.store.client.writers <- slot }()
 	b := batch{slot: slot, version: version, docs: docs}
 	if err := g.write(ctx, &b, order); err != nil {
-		return nil, fmt.Errorf("write %d documents of %s: %w", len(order), g.store.view, classify(err))
+		return nil, fmt.Errorf("write %d documents of %s: %w", len(order), g.store.view, classifyWrite(err))
 	}
 	g.changed.Add(int64(len(order)))
 	g.uncounted.Store(true)
