@@ -69,6 +69,8 @@ func (l *Ledger) Follow(ctx context.Context) (oid uint32, err error) {
 	equal := ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.version}
 	switch {
 	case err != nil:
+	case !facts.permitted && facts.fired && facts.mark == ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.file}:
+		return facts.oid, nil // as version 0.5.0 has left it; its triggers work, and only the owner could replace them
 	case !facts.permitted:
 		err = errors.New("the role in postgres.url does not own the ledger and its function, or may not write it")
 	case !facts.attached || facts.mark.Generation != live.identity:
@@ -96,6 +98,8 @@ type ledgerFacts struct {
 	mark      ledgerMark
 	attached  bool   // the function and all triggers are as attach has left them
 	version   uint32 // changes with TRUNCATE, and with any change of the function or a trigger, even if it was undone
+	file      uint32 // changes with TRUNCATE; version 0.5.0 has it in the mark
+	fired     bool   // this session's writes of the generation fire its two triggers
 	role      string
 	permitted bool // the role has all rights to what exists
 }
@@ -106,11 +110,14 @@ func (l *Ledger) inspect(ctx context.Context, r *record) (f ledgerFacts, err err
 	err = l.store.client.pool.QueryRow(ctx, `SELECT coalesce(c.oid, 0), obj_description(c.oid, 'pg_class'),
   t.enabled = 3 AND p.prosrc IS NOT DISTINCT FROM $3, concat_ws(' ', c.relfilenode, p.xmin, t.versions), current_user::text,
   (pg_has_role(c.relowner, 'USAGE') AND pg_has_role(p.proowner, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE') AND
-    (SELECT bool_and(has_table_privilege(c.oid, name)) FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRIGGER}'::text[]) AS name)) IS NOT FALSE
+    (SELECT bool_and(has_table_privilege(c.oid, name)) FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRIGGER}'::text[]) AS name)) IS NOT FALSE,
+  coalesce(c.relfilenode, 0), t.fired = 2
 FROM (SELECT) AS one LEFT JOIN pg_class c ON c.oid = to_regclass($1) LEFT JOIN pg_proc p ON p.oid = to_regprocedure($1 || '()'),
-  LATERAL (SELECT count(*) FILTER (WHERE tgenabled = 'A') AS enabled, string_agg(xmin::text, ' ' ORDER BY oid) AS versions
+  LATERAL (SELECT count(*) FILTER (WHERE tgenabled = 'A') AS enabled, string_agg(xmin::text, ' ' ORDER BY oid) AS versions,
+    count(*) FILTER (WHERE tgrelid <> c.oid AND (tgenabled = 'A' OR tgenabled = 'O' AND current_setting('session_replication_role') <> 'replica')) AS fired
     FROM pg_trigger WHERE tgrelid IN (c.oid, to_regclass($2)) AND tgfoid = p.oid AND tgname LIKE 'ledger%') AS t`,
-		l.table, l.store.client.table(r.table), l.functionBody()).Scan(&f.oid, &comment, &f.attached, &version, &f.role, &f.permitted)
+		l.table, l.store.client.table(r.table), l.functionBody()).
+		Scan(&f.oid, &comment, &f.attached, &version, &f.role, &f.permitted, &f.file, &f.fired)
 	f.version = max(crc32.ChecksumIEEE(version), 1)
 	if unread := jsonrecord.Decode(comment, ledgerFormat, &f.mark); errors.Is(unread, jsonrecord.ErrNewer) {
 		return f, unread

@@ -124,6 +124,24 @@ func TestLedgerNamesMissingRights(t *testing.T) {
 	}
 }
 
+// The ledger gets the mark and the triggers of version 0.5.0.
+func TestEarlierLedgerOfAnotherOwner(t *testing.T) {
+	v := newFollowedView(t)
+	live := v.live.Load()
+	facts, err := v.inspect(t.Context(), live)
+	succeeds(t, err)
+	v.exec(`DROP TRIGGER ledger_edited ON $ledger; ALTER TABLE $live ENABLE TRIGGER ALL; ALTER FUNCTION $ledger OWNER TO CURRENT_USER;
+		ALTER TABLE $ledger OWNER TO CURRENT_USER; GRANT ALL ON $ledger TO $role;` +
+		v.markSQL(ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.file}))
+	v.follow()
+	v.write("1", "2")
+	v.wantEqual("after a write")
+	v.exec("ALTER TABLE $live DISABLE TRIGGER ledger_update")
+	if _, err := v.Follow(t.Context()); !strings.Contains(fmt.Sprint(err), "OWNER TO") {
+		t.Errorf("with a disabled trigger: %v", err)
+	}
+}
+
 func TestWriteWithoutARightIsRepeated(t *testing.T) {
 	v := newFollowedView(t)
 	for _, sql := range []string{
