@@ -69,12 +69,15 @@ func (l *Ledger) Follow(ctx context.Context) (oid uint32, err error) {
 	equal := ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.version}
 	switch {
 	case err != nil:
-	case !facts.permitted && facts.fired && facts.mark == ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.file}:
+	case !facts.permitted && facts.fired && !facts.keyless &&
+		facts.mark == ledgerMark{Format: ledgerFormat, Generation: live.identity, Compared: facts.file}:
 		return facts.oid, nil // as version 0.5.0 has left it; its triggers work, and only the owner could replace them
 	case !facts.permitted:
 		err = errors.New("the role in postgres.url does not own the ledger and its function, or may not write it")
 	case !facts.attached || facts.mark.Generation != live.identity:
 		l.comparing, err = ledgerMark{}, l.attach(ctx, live)
+	case facts.keyless:
+		err = l.restoreIdentity(ctx)
 	case facts.mark == equal:
 		l.comparing = ledgerMark{}
 		return facts.oid, nil
@@ -100,6 +103,7 @@ type ledgerFacts struct {
 	version   uint32 // changes with TRUNCATE, and with any change of the function or a trigger, even if it was undone
 	file      uint32 // changes with TRUNCATE; version 0.5.0 has it in the mark
 	fired     bool   // this session's writes of the generation fire its two triggers
+	keyless   bool   // it has REPLICA IDENTITY NOTHING
 	role      string
 	permitted bool // the role has all rights to what exists
 }
@@ -111,13 +115,13 @@ func (l *Ledger) inspect(ctx context.Context, r *record) (f ledgerFacts, err err
   t.enabled = 3 AND p.prosrc IS NOT DISTINCT FROM $3, concat_ws(' ', c.relfilenode, p.xmin, t.versions), current_user::text,
   (pg_has_role(c.relowner, 'USAGE') AND pg_has_role(p.proowner, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE') AND
     (SELECT bool_and(has_table_privilege(c.oid, name)) FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRIGGER}'::text[]) AS name)) IS NOT FALSE,
-  coalesce(c.relfilenode, 0), t.fired = 2
+  coalesce(c.relfilenode, 0), t.fired = 2, c.relreplident IS NOT DISTINCT FROM 'n'
 FROM (SELECT) AS one LEFT JOIN pg_class c ON c.oid = to_regclass($1) LEFT JOIN pg_proc p ON p.oid = to_regprocedure($1 || '()'),
   LATERAL (SELECT count(*) FILTER (WHERE tgenabled = 'A') AS enabled, string_agg(xmin::text, ' ' ORDER BY oid) AS versions,
     count(*) FILTER (WHERE tgrelid <> c.oid AND (tgenabled = 'A' OR tgenabled = 'O' AND current_setting('session_replication_role') <> 'replica')) AS fired
     FROM pg_trigger WHERE tgrelid IN (c.oid, to_regclass($2)) AND tgfoid = p.oid AND tgname LIKE 'ledger%') AS t`,
 		l.table, l.store.client.table(r.table), l.functionBody()).
-		Scan(&f.oid, &comment, &f.attached, &version, &f.role, &f.permitted, &f.file, &f.fired)
+		Scan(&f.oid, &comment, &f.attached, &version, &f.role, &f.permitted, &f.file, &f.fired, &f.keyless)
 	f.version = max(crc32.ChecksumIEEE(version), 1)
 	if unread := jsonrecord.Decode(comment, ledgerFormat, &f.mark); errors.Is(unread, jsonrecord.ErrNewer) {
 		return f, unread
@@ -204,6 +208,14 @@ WHEN (current_setting('enable_seqscan')::boolean) EXECUTE FUNCTION %[1]s();
 ALTER TABLE %[1]s ENABLE ALWAYS TRIGGER ledger_edited;`, l.table)
 	return l.store.locking(ctx, dropWait, []string{r.table, LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
 		_, err := tx.Exec(ctx, sql+l.markSQL(ledgerMark{Format: ledgerFormat, Generation: r.identity}))
+		return err
+	})
+}
+
+// restoreIdentity makes the ledger fit for the publication again. Only writers of the view wait for its lock.
+func (l *Ledger) restoreIdentity(ctx context.Context) error {
+	return l.store.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
+		_, err := tx.Exec(ctx, `ALTER TABLE `+l.table+` REPLICA IDENTITY DEFAULT`)
 		return err
 	})
 }

@@ -99,6 +99,14 @@ func TestLedgerHealsAfterAdministration(t *testing.T) {
 	}
 }
 
+func TestLedgerGetsItsReplicaIdentityBack(t *testing.T) {
+	v := newFollowedView(t)
+	v.exec("CREATE PUBLICATION changes FOR TABLE $ledger; ALTER TABLE $ledger REPLICA IDENTITY NOTHING")
+	v.follow()
+	v.write("1") // Postgres refuses to update a published table without an identity
+	v.wantEqual("after a write")
+}
+
 func TestLedgerIsWrittenInTheRoleOfAReplica(t *testing.T) {
 	v := newFollowedView(t, "session_replication_role = replica")
 	v.write("1", "2")
