@@ -19,7 +19,11 @@ type originalColumn struct {
 	Collation    string // "" if the type has none
 	IsJSON       bool   // a json or jsonb, or a domain over one
 	IsArray      bool
+	AllowsNUL    bool // a json or an array of them; no other type can hold U+0000
 }
+
+// documentWithoutNUL has U+FFFD for each U+0000, because the functions for json refuse a whole document that has one.
+const documentWithoutNUL = `regexp_replace(t.document::text, $$(?<!\\)((?:\\\\)*)\\u0000$$, $$\1\\ufffd$$, 'g')::json`
 
 // ReplacementSQL returns a CREATE VIEW that shows a view with the name, the columns and the types of another relation
 // in the same database. original is its name in SQL, with its schema.
@@ -55,7 +59,8 @@ func readOriginal(ctx context.Context, tx *pgx.Conn, original string) (name stri
 		return "", nil, badinput.Mark(fmt.Errorf("find %q in the database of postgres.url: %w; name it with its schema, as in --like public.sales", original, err))
 	}
 	rows, err := tx.Query(ctx, `SELECT attname::text, quote_ident(attname), format_type(atttypid, atttypmod), format_type(atttypid, -1),
-  CASE attcollation WHEN 0 THEN '' ELSE attcollation::regcollation::text END, typoutput::text IN ('json_out', 'jsonb_out'), typcategory = 'A'
+  CASE attcollation WHEN 0 THEN '' ELSE attcollation::regcollation::text END, typoutput::text IN ('json_out', 'jsonb_out'), typcategory = 'A',
+  typoutput::text = 'json_out' OR typelem = 'json'::regtype
 FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, name)
 	if err != nil {
 		return "", nil, err
@@ -68,8 +73,12 @@ FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = $1::text::
 func (s *Store) replacementLines(ctx context.Context, tx *pgx.Conn, r *record, present []sqlColumn, wanted []originalColumn) (lines string, err error) {
 	var missing []error
 	fields := s.shownFields(r)
+	document := "t.document"
+	if slices.ContainsFunc(wanted, func(o originalColumn) bool { return o.AllowsNUL }) {
+		document = documentWithoutNUL
+	}
 	for i, o := range wanted {
-		value, note := o.valueIn(r, fields, present)
+		value, note := o.valueIn(r, fields, present, document)
 		if value == "" {
 			missing = append(missing, fmt.Errorf("view %s has no field for the column %q; add one with this name", s.view, o.Name))
 			continue
@@ -92,7 +101,7 @@ func (s *Store) replacementLines(ctx context.Context, tx *pgx.Conn, r *record, p
 }
 
 // valueIn returns the expression of the column over the SQL view t, and a comment. Without a field, it returns "".
-func (o *originalColumn) valueIn(r *record, fields shownFields, present []sqlColumn) (value, note string) {
+func (o *originalColumn) valueIn(r *record, fields shownFields, present []sqlColumn, document string) (value, note string) {
 	path := o.Name
 	isField := func(other string) bool { return other == path || isBelow(other, path) }
 	if !slices.ContainsFunc(r.Unindexed, isField) && !slices.ContainsFunc(r.Columns, func(c column) bool { return isField(c.Path) }) {
@@ -112,7 +121,7 @@ func (o *originalColumn) valueIn(r *record, fields shownFields, present []sqlCol
 	}
 	// The array of the SQL view lacks the order, the repetitions and the nulls of a list.
 	if shown == nil || path == o.Name && (shown.typ.list || o.IsJSON || o.IsArray) {
-		return o.collated(fmt.Sprintf("(SELECT %s FROM json_to_record(t.document) AS d (%[1]s %s))", o.Quoted, o.Type), collationDefault), note
+		return o.collated(fmt.Sprintf("(SELECT %s FROM json_to_record(%[3]s) AS d (%[1]s %[2]s))", o.Quoted, o.Type, document), collationDefault), note
 	}
 	plain := "t." + quote(shown.Name)
 	if shown.Name == o.Name {

@@ -181,3 +181,17 @@ FROM "lanternist_views"."t" AS t;
 		}
 	}
 }
+
+func TestReplacementWithNULInJSON(t *testing.T) {
+	db := devstack.Postgres(t)
+	v := &changingView{t: t, db: db, client: testClient(t, func(cfg *Config) { cfg.URL = db.URL() })}
+	v.define("{j: , tags: }", "j json", "tags text[]")
+	v.build(`{"j":["\u0000\u0000","\\u0000","\\\u0000"],"tags":["b","a"]}`)
+	db.Exec("CREATE VIEW original AS SELECT NULL::json AS j, NULL::text[] AS tags")
+	sql, err := v.client.ReplacementSQL(t.Context(), "t", "public.original")
+	succeeds(t, err)
+	db.Exec("DROP VIEW original", sql)
+	if got, want := ask(t, v.client.pool, "SELECT j::text, tags::text FROM public.original"), `["\ufffd\ufffd","\\u0000","\\\ufffd"]|{b,a}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
