@@ -119,10 +119,12 @@ func TestFilterWaitsForItsDefinition(t *testing.T) {
 		hook.await(nil, want)
 	}
 	// wait changes the document 1, and checks that only the consumer other gets it.
+	owner := 70 // another one each time, because the view may skip the state between two equal ones
 	wait := func(why string) {
 		t.Helper()
-		in.database.Exec("UPDATE jobs SET owner = 7 WHERE id = 1")
-		for got := ""; !strings.Contains(got, `"owner":7`); {
+		owner++
+		in.database.Exec(fmt.Sprintf("UPDATE jobs SET owner = %d WHERE id = 1", owner))
+		for got := ""; !strings.Contains(got, fmt.Sprint(`"owner":`, owner)); {
 			for _, e := range takeEvents(t, c.Queue("other"), 1) {
 				got += string(e.Data)
 			}
