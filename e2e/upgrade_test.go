@@ -47,6 +47,7 @@ steps:
 		s.Exec(fmt.Sprintf(`SELECT lanternist.append('orders', -1, '[{"type": "order.placed", "data": {"id": %d, "total": 10}, "metadata": {"origin": "crm"}}]')`, id))
 		s.returns(d, want, fmt.Sprintf("SELECT concat_ws(':', split_part(stream, '-', 3), type_version, metadata ->> 'origin') FROM lanternist.events WHERE stream ~ '^bill-%d'", id))
 	}
+	s.Exec(`SELECT lanternist.append('early', -1, '[{"type": "order.billed", "data": {}}]')`) // the journal never has it
 	d := s.startBinary(binary)
 	d.ready()
 	place(d, 1, "first:1")
@@ -54,12 +55,16 @@ steps:
 	check(t, s.get("/v1/views/weeks/search?after="+s.position(), nil))
 	d.stop()
 
+	s.replace("consumers: {", "consumers: {bills: {types: [order.billed], from: beginning, queue: {}}, ")
 	for id := 2; id <= 3; id++ { // the second start no longer finds the state of the release
 		d = s.start()
 		d.ready()
 		place(d, id, "first:1")
 		s.Exec(fmt.Sprintf("INSERT INTO alarms VALUES (%d0, 'low'), (%d, 'critical')", id, id+1))
 		pullJobAtLast(t, s.api().Queue("work"), id)
+		if first := takeEvents(t, s.api().Queue("bills"), 1)[0]; first.Subject == "early" {
+			t.Error("a new queue gets an event from before the journal")
+		}
 		d.stop()
 	}
 	s.write("lanternist.yaml", []byte("edition: 2027\n"+s.configuration()))
