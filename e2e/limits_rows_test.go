@@ -178,7 +178,7 @@ func accessLimits() []limitRow {
 	byBody := ruled("{rule: r, rows: {body: user.bodies}, fields: [id, parent]}")
 	claims := func(p limitProbe, statements limitInput) limitProbe {
 		p.setup, p.within, p.beyond = ruled("{rule: r, rows: {id: user.id}, fields: [id]}"), "^200 ", "^503 "
-		p.try = reads(statements, withNumber("claims: {n: '§'}, claims_from: {view: v, id: user.n, claims: [id]}"), "/§")
+		p.try = reads(statements, withNumber("claims: {n: '§'}, claims_from: {view: v, id: user.n, claims: [id, body, parts]}"), "/§")
 		return p
 	}
 	const costly = "size(lists.range(int(user.n))) > 0"

@@ -137,7 +137,7 @@ function Results({ view, params }) {
   const at = path`/v1/views/${view.name}/search` + query({ ...search, size, single_page: true });
   const result = useResource(at, { every: 10000, keep: true });
   useEffect(() => {
-    if (!kept.facets.length && !listsRefused && result.error?.status === 400) setRefused(params.toString());
+    if (!kept.facets.length && !listsRefused && result.error?.status === 422) setRefused(params.toString());
   }, [result.error]);
   const href = (changes) => link(["search", view.name], { ...asked, ...kept, ...changes });
   const toggle = (pick) =>
