@@ -86,7 +86,8 @@ function* statusProblems(status) {
   yield* unprepared.map(preparationProblem);
   for (const p of projectors) {
     const waits = p.state === "retrying" && down.some(({ sink }) => sink === p.sink);
-    yield* projectorProblems(p).map((problem, i) => ({ ...problem, at: placeOf(p), secondary: waits && i === 0 }));
+    const own = unprepared.some((v) => v.view === p.view) ? { ...p, warnings: [] } : p; // its warning repeats the failure
+    yield* projectorProblems(own).map((problem, i) => ({ ...problem, at: placeOf(p), secondary: waits && i === 0 }));
   }
   if (journal.archive?.error) yield { what: "The journal is not archived", why: journal.archive.error, command: check };
   if (source.slot?.holder?.seconds > 60)
