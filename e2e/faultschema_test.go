@@ -222,6 +222,8 @@ func (s *schemaRun) change(d *daemon, end func()) {
 	<-done
 	end()
 	s.write(conn, 10)
+	// The sinks may be right already, so nothing else waits for the new daemon.
+	devstack.Eventually(t, readyWithin, func() error { return s.in.get("/v1/status", nil) })
 }
 
 func (s *schemaRun) write(conn *pgx.Conn, n int) {
