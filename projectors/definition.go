@@ -95,7 +95,7 @@ type definitions struct {
 
 type compilation struct {
 	def     *definition
-	refusal error // why there is none
+	refusal error // the reason, if def is nil
 }
 
 func (c *compiled) get(info Info) compilation {
@@ -137,8 +137,8 @@ func (r *Runner) Definition() Definition { return r.generations.served.Load().De
 // Configured returns the definition of the next generation.
 func (r *Runner) Configured() Definition { return r.generations.wanted.Load().Definition }
 
-// definitionOf returns the definition that a generation was built by, compiled from the text that it stores. The error
-// says why there is none.
+// definitionOf returns the definition that a generation was built by, compiled from the text that it stores. It
+// returns an error if it cannot reproduce that definition.
 func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition, error) {
 	for _, def := range []*definition{d.wanted.Load(), d.served.Load()} {
 		if def.built(info) {

@@ -1,5 +1,5 @@
 // Package configtexts keeps the files that a configuration names, as they were when a start or an apply read them. A
-// daemon continues with these texts whenever it opens its stores again, so an edit that nobody has applied has no effect.
+// daemon continues with these texts whenever it opens its stores again, so an edit takes effect only at the next start or apply.
 //
 // Invariant: a List or a Contracts is immutable, so copies of a configuration share it. Files of secrets and
 // certificates are not kept.

@@ -15,7 +15,8 @@ import (
 // the type changes. Rules cannot notice that, because they compare definitions. So such a change waits for the apply that
 // ends a preparation, and claims change after the documents that they are compared with.
 
-// claimsPoll is how often waiting claims look whether the documents are complete. A repair ends without a new state.
+// claimsPoll is the interval between checks that the documents of waiting claims are complete.
+// A repair ends without a new state.
 const claimsPoll = 100 * time.Millisecond
 
 // isReplaced reports whether a migration has changed the columns or tables of some fields of a served view. next is the

@@ -9,7 +9,8 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// plainView returns a built view whose daemon is no superuser, its role, and another role of which that is a member.
+// plainView returns a built view, the daemon's role and a second role. The daemon's role is a member of the second
+// role and is not a superuser.
 func plainView(t *testing.T) (v *changingView, daemon, other string) {
 	db := devstack.Postgres(t)
 	daemon, other = db.Name()+"_daemon", db.Name()+"_other"

@@ -18,7 +18,7 @@ type Problem struct {
 	cause Cause // unexported, because views.Problem is this type
 }
 
-// Kind tells code what a problem or a pause is. The text is only for people.
+// Kind classifies a problem or a pause, so that callers need not parse its message.
 type Kind uint8
 
 // The kinds. A problem has its own only if code must recognize it.
@@ -26,9 +26,9 @@ const (
 	Other      Kind = iota
 	NoTable         // no captured table has the name
 	NoColumn        // a table lacks a column that a migration could add
-	NeedsAck        // `lanternist schemas ack` ends it, as its text says
-	NeedsApply      // its text says what to apply
-	Passing         // it ends without a person
+	NeedsAck        // the user must run `lanternist schemas ack`
+	NeedsApply      // the user must apply the change that the message describes
+	Passing         // the user need not act
 )
 
 // Cause is the kind of a problem, with its details.
