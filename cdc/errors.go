@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -44,6 +45,13 @@ var (
 type fatal struct{ error }
 
 func (f fatal) Unwrap() error { return f.error }
+
+// MetMigration reports whether a concurrent migration can explain an error, so that the work should be repeated.
+func MetMigration(err error) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	// An unknown table, column or schema, a deadlock, and "cache lookup failed" of the functions that read the catalog.
+	return errors.Is(err, errYielded) || ok && slices.Contains([]string{"42P01", "42703", "3F000", "40P01", "XX000"}, refusal.Code)
+}
 
 // Retryable reports whether an error of the source may be temporary: a network error, a restart of the server, or a
 // connection that was ended. An error that does not come from the source counts as temporary.

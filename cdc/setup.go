@@ -11,6 +11,8 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
 // Source is the database that a slot belongs to. SystemID and Timeline are the epoch: positions of another
@@ -262,6 +264,7 @@ func setupPublication(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 	if err != nil {
 		return err
 	}
+	faultpoint.Hit("start", "selected")
 	tables, err := withoutRefused(ctx, conn, cfg.Publication, selected.tables)
 	if err != nil {
 		return err

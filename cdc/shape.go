@@ -70,12 +70,20 @@ func LoadCapturedShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []
 	cfg = cfg.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
-	err = pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(pgx.Tx) (err error) {
-		shapes, err = loadShapes(ctx, conn, cfg, oids)
-		return err
-	})
-	return shapes, err
+	for attempt := 1; ; attempt++ {
+		err = pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(pgx.Tx) (err error) {
+			shapes, err = loadShapes(ctx, conn, cfg, oids)
+			return err
+		})
+		if attempt == shapeAttempts || !MetMigration(err) {
+			return shapes, err
+		}
+	}
 }
+
+// shapeAttempts limits the reads of shapes. The server's functions ignore the snapshot, and can fail on a table that
+// was dropped after it.
+const shapeAttempts = 5
 
 func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) (map[uint32]*Shape, error) {
 	definitions, err := capturedDefinitions(ctx, conn, cfg, oids)

@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/engine/used"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
@@ -50,34 +51,55 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 }
 
 // openDeploymentOn is OpenDeployment on disks that another goroutine watches. cfg has its texts already.
+//
+// A start reads the catalog many times, and a migration between two reads can make it fail. It is then repeated, as
+// after a crash.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on stores.Disks, o Options) (*Deployment, error) {
+	for attempt := 1; ; attempt++ {
+		d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
+		err := d.open(ctx)
+		if err == nil {
+			return d, nil
+		}
+		if attempt == startAttempts || errors.Is(err, capture.ErrResumable) || !capture.MetMigration(ctx, d.source, err) {
+			return nil, err
+		}
+		log.Info("starting again", "why", "a migration ran during the start", "error", err)
+	}
+}
+
+// startAttempts limits the repetitions, so that a source whose tables change all the time cannot hide another error.
+const startAttempts = 10
+
+// open is one attempt of openDeploymentOn.
+func (d *Deployment) open(ctx context.Context) error {
+	cfg, log, o := d.cfg, d.log, &d.options
 	var defs []*views.Definition
 	var err error
 	if o.access == nil {
 		if o.access, err = callers.NewControl(cfg, log); err != nil {
-			return nil, badinput.Mark(err)
+			return badinput.Mark(err)
 		}
 	}
-	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
 	d.state.update(func(next *state) { next.keepData = o.keepData })
 	if cfg.Cluster == nil {
 		if defs, err = ParseViews(cfg); err != nil {
-			return nil, badinput.Mark(err)
+			return badinput.Mark(err)
 		}
 	}
 	if o.embedders == nil {
-		d.options.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
+		o.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
 	}
 	if d.contracts, err = events.LoadContracts(cfg); err != nil {
-		return nil, badinput.Mark(err)
+		return badinput.Mark(err)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
-	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log, LockWait: o.lockWait}
+	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: d.disks, Log: log, LockWait: o.lockWait}
 	if l := o.leader; l != nil {
 		open.Backend, open.Fence = l.Backend, l.Lease.Duty
 	}
 	if d.Stores, err = stores.Open(ctx, cfg, open); err != nil {
-		return nil, err
+		return err
 	}
 	if cfg.Cluster == nil {
 		err = d.becomeWriter(ctx, defs)
@@ -85,9 +107,9 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		err = d.becomeClusterWriter(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(d.resumable(ctx, capture.Interrupted(ctx, d.source, err)), d.Close())
+		return errors.Join(d.resumable(ctx, capture.Interrupted(ctx, d.source, err)), d.Close())
 	}
-	return d, nil
+	return nil
 }
 
 // becomeWriter runs the steps of a start that write. Each looks at what is stored, so after a crash the next start
@@ -161,9 +183,11 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		r.placer, r.runners.dutyOf = l.Placer, l.Placer.Duty
 		l.Placer.Attach(&LeaderViews{Stores: d.Stores, Steps: r.steps, reconciler: r})
 	}
+	faultpoint.Hit("start", "published")
 	if err := r.loadCatalog(ctx); err != nil {
 		return err
 	}
+	faultpoint.Hit("start", "described")
 	if err := d.openFolds(ctx); err != nil {
 		return err
 	}

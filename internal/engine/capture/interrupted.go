@@ -33,6 +33,35 @@ func Resume(ctx context.Context, err error) error {
 	return errors.Join(fmt.Errorf("%w after: %s", ErrResumable, err.Error()), delay.For(ctx, reopenPause))
 }
 
+// MetMigration reports whether a migration during a start can have caused its error. It pauses before it reports true.
+// s may be nil.
+func MetMigration(ctx context.Context, s *Source, err error) bool {
+	if s == nil || s.tablesDigest == "" {
+		return false
+	}
+	if !cdc.MetMigration(err) {
+		// If the source does not answer, the error of the start stands.
+		if now, failed := s.digestTables(ctx); failed != nil || now == s.tablesDigest {
+			return false
+		}
+	}
+	return delay.For(ctx, reopenPause) == nil
+}
+
+// digestTables returns a text that changes with each migration of a table, a column or a schema. A start causes none.
+func (s *Source) digestTables(ctx context.Context) (digest string, err error) {
+	conn, err := cdc.Connect(ctx, SourceConfig(s.cfg))
+	if err != nil {
+		return "", err
+	}
+	defer CloseQuietly(conn)
+	err = conn.QueryRow(ctx, `
+		SELECT coalesce(sum(hashtext(concat_ws(' ', n.xmin, c.oid, c.xmin, a.xmin))), 0)::text
+		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
+		 WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't'`).Scan(&digest)
+	return digest, wrapError("read the catalog", err)
+}
+
 func isConnectionError(err error) bool {
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return strings.HasPrefix(refusal.Code, "57P") // the server stops or starts

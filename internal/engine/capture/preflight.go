@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -49,6 +50,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	var losses catalogLosses
 	unexamined := s.lookAtIdleSource(ctx, facts) // the report may explain it better
 	if unexamined == nil {
+		s.tablesDigest, unexamined = s.digestTables(ctx)
+	}
+	if unexamined == nil {
 		losses, unexamined = (catalogCheck{s}).findLosses(ctx, facts)
 	}
 	names, err := s.namesInSource(ctx, s.cfg.Source.Tables, losses.tables)
@@ -60,6 +64,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 		return err
 	}
 	o.OnNames(follow.Union(names, ledgers))
+	faultpoint.Hit("start", "named")
 	source := s.Config()
 	report, err := cdc.Preflight(ctx, source, o.UsedTables...)
 	if err != nil {

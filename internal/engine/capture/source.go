@@ -57,6 +57,8 @@ type Source struct {
 	identityMu sync.Mutex // held while the record is changed or written
 	findings   identity.Findings
 
+	tablesDigest string // from before SetUp has read the catalog; "" if it has not
+
 	waits  bool                           // the daemon keeps running during an outage
 	facts  *identity.Facts                // with which AllowOutage has found no outage, or nil
 	stored []*row.Schema                  // the captured tables of a detached start, or none
