@@ -245,13 +245,14 @@ func (r *migrationRun) settled(v migrationgen.View, probes []migrationProbe) err
 	if err != nil || errors.Is(readErr, faultWrongRead) {
 		return errors.Join(readErr, err)
 	}
-	running, paused := readErr == nil, true
+	running, paused, waits := readErr == nil, true, true
 	for _, p := range projectors {
-		running = running && p.State == "running" && p.Parked == 0
+		running = running && (p.State == "running" && p.Parked == 0 || p.awaitsTenants(v))
 		paused = paused && p.State == "paused" && strings.Contains(p.Error+p.Hint, "`lanternist apply") &&
 			slices.ContainsFunc(v.Causes, func(name string) bool { return strings.Contains(p.Error, name) })
+		waits = waits && p.awaitsTenants(v)
 	}
-	if paused {
+	if paused || waits {
 		r.counts.pauses.Add(1)
 	} else if !running {
 		return errors.Join(readErr, fmt.Errorf("it may pause for %v; its status is %v", v.Causes, projectors))
@@ -265,6 +266,14 @@ type viewProjector struct {
 	Parked, Generation                  int
 	Paused, Warnings                    []string
 	Build                               *struct{}
+}
+
+// awaitsTenants reports whether the first generation waits because no tenant can be compiled, and names each of them.
+func (p viewProjector) awaitsTenants(v migrationgen.View) bool {
+	warnings := strings.Join(p.Warnings, "\n")
+	return v.NoneReady && p.State == "waiting" && p.Generation == 0 && !slices.ContainsFunc(v.Unready, func(tenant string) bool {
+		return !strings.Contains(warnings, "tenant "+tenant+" is paused: ")
+	})
 }
 
 // projectorsOf returns the projectors of a view. It fails if the daemon lists none.

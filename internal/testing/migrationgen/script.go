@@ -64,6 +64,8 @@ type View struct {
 	Causes []string
 	// Unready has the tenants whose branch cannot be compiled. SQL leaves them out.
 	Unready []string
+	// NoneReady reports that Unready has all tenants. A view without a generation then waits.
+	NoneReady bool
 	// Restricted reports that an end user reads only the documents whose field region is the claim of that name.
 	Restricted bool
 }

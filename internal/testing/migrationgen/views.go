@@ -88,7 +88,7 @@ func (m *model) expectedView(d *definition) View {
 		}
 	}
 	if v.SQL = strings.Join(queries, "\nUNION ALL\n"); compiles && v.SQL == "" {
-		v.SQL = "SELECT '', '{}'::jsonb WHERE false"
+		v.SQL, v.NoneReady = "SELECT '', '{}'::jsonb WHERE false", len(v.Unready) > 0
 	}
 	return v
 }
