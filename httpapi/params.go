@@ -41,6 +41,7 @@ type textFormat struct {
 // textFormats are the formats by their names in a schema. Spaces around a value of any of them are removed.
 var textFormats = map[string]textFormat{
 	"name":      {},
+	"keys":      {join: ","},
 	"cursor":    {},
 	"token":     {check: func(text string) error { _, err := ParseToken(text); return err }},
 	"wait":      {check: func(text string) error { _, err := parseWait(text); return err }},

@@ -91,7 +91,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	if q.After != 0 {
 		sink.recordShown(shown)
 	}
-	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result, q.Near)}
+	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result, q)}
 	entry := func(i int) *DocumentEntry { return &out.Body.Documents[i].DocumentEntry }
 	letters, notes, err := r.markOutdated(ctx, sink.Projector, len(result.Hits), entry)
 	if err != nil {

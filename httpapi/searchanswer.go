@@ -2,7 +2,9 @@ package httpapi
 
 import (
 	"encoding/json"
-	"math"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
@@ -19,6 +21,9 @@ type searchBody struct {
 	Facets      []facet       `json:"facets,omitempty"`
 	Stats       []fieldStats  `json:"stats,omitempty"`
 	Ranges      []fieldRanges `json:"ranges,omitempty"`
+	Groups      []group       `json:"groups,omitzero" doc:"With group_by."`
+	MoreGroups  bool          `json:"more_groups,omitempty" doc:"There are more groups than group_size."`
+	Approximate bool          `json:"approximate_groups,omitempty" doc:"A group may be missing or lack documents: a shard has returned only its best groups, or a value of a key is not indexed. Never in Postgres."`
 	Cursor      string        `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
 	DeadLetters int           `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer may have their older versions, or lack them. Callers with claims do not get it."`
 	Notes       []string      `json:"notes,omitempty" doc:"Parts of the request that may be mistakes, with the likely correction, and warnings about the answer."`
@@ -44,13 +49,42 @@ type bucket struct {
 	Count int64           `json:"count"`
 }
 
+type group struct {
+	Key   map[string]json.RawMessage `json:"key" doc:"The value of each key, by its field. A period is given by its beginning."`
+	Count int64                      `json:"count" doc:"How many documents the group has."`
+	Stats []fieldStats               `json:"stats,omitempty"`
+}
+
 type fieldStats struct {
-	Field string   `json:"field"`
-	Count int64    `json:"count" doc:"How many documents have a finite value."`
-	Min   *float64 `json:"min,omitempty" doc:"Absent if count is 0, as are max and avg."`
-	Max   *float64 `json:"max,omitempty"`
-	Sum   *float64 `json:"sum,omitempty" doc:"Absent if it is too large for a double, as is avg."`
-	Avg   *float64 `json:"avg,omitempty"`
+	Field   string    `json:"field"`
+	Count   int64     `json:"count" doc:"How many documents, or elements of a nested list, have a finite value."`
+	Min     statistic `json:"min,omitzero" doc:"Absent if count is 0, as are max and avg."`
+	Max     statistic `json:"max,omitzero"`
+	Sum     statistic `json:"sum,omitzero" doc:"Absent if it is too large for a double, as is avg."`
+	Avg     statistic `json:"avg,omitzero"`
+	Rounded bool      `json:"rounded,omitempty" doc:"The numbers were computed as doubles, so their last digits may be wrong. Otherwise min, max and sum are exact."`
+}
+
+// statistic is a JSON number, which may have more digits than a double.
+type statistic struct{ json.RawMessage }
+
+// Schema implements huma.SchemaProvider.
+func (statistic) Schema(huma.Registry) *huma.Schema {
+	return &huma.Schema{Type: huma.TypeNumber, Format: "double"}
+}
+
+// statisticOf returns the zero value for a number that is not finite. digits may be "".
+func statisticOf(n float64, digits string) statistic {
+	text, err := json.Marshal(n)
+	switch {
+	case err != nil:
+		return statistic{}
+	case strings.Contains(digits, "."):
+		text = []byte(strings.TrimSuffix(strings.TrimRight(digits, "0"), "."))
+	case digits != "":
+		text = []byte(digits)
+	}
+	return statistic{text}
 }
 
 type fieldRanges struct {
@@ -64,8 +98,8 @@ type rangeCount struct {
 	Count int64  `json:"count"`
 }
 
-// searchAnswer returns the body of an answer. near may be nil.
-func searchAnswer(a *searchbox.Answer, near *query.Near) searchBody {
+// searchAnswer returns the body of the answer to a query.
+func searchAnswer(a *searchbox.Answer, q *query.Query) searchBody {
 	body := searchBody{
 		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), RankingCut: a.RankingCut, Pending: a.Pending,
 		Corrected: a.Corrected, Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
@@ -74,8 +108,8 @@ func searchAnswer(a *searchbox.Answer, near *query.Near) searchBody {
 		body.Documents[i] = searchHit{
 			DocumentEntry: DocumentEntry{ID: h.ID, Version: h.Version, Document: h.Source}, Score: h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
 		}
-		if near != nil {
-			body.Documents[i].Distance = searchbox.Distance(near, h.Source)
+		if q.Near != nil {
+			body.Documents[i].Distance = searchbox.Distance(q.Near, h.Source)
 		}
 	}
 	for _, f := range a.Facets {
@@ -91,19 +125,33 @@ func searchAnswer(a *searchbox.Answer, near *query.Near) searchBody {
 	for _, r := range a.Ranges {
 		body.Ranges = append(body.Ranges, rangesOf(r))
 	}
+	if a.Grouped != nil {
+		body.Groups, body.MoreGroups, body.Approximate = groupsOf(a.Grouped.Groups, q.Grouping.Keys), a.Grouped.More, a.Grouped.Approximate
+	}
 	return body
 }
 
-func statsOf(s query.Stats) fieldStats {
-	finite := func(n float64) *float64 {
-		if math.IsInf(n, 0) || math.IsNaN(n) {
-			return nil
+func groupsOf(rows []query.GroupRow, keys []query.GroupKey) []group {
+	groups := make([]group, len(rows))
+	for i, row := range rows {
+		groups[i] = group{Key: map[string]json.RawMessage{}, Count: row.Count}
+		for j, key := range keys {
+			groups[i].Key[key.Field] = row.Key[j]
 		}
-		return &n
+		for _, s := range row.Stats {
+			groups[i].Stats = append(groups[i].Stats, statsOf(s))
+		}
 	}
-	stats := fieldStats{Field: s.Field, Count: s.Count, Sum: finite(s.Sum)}
+	return groups
+}
+
+func statsOf(s query.Stats) fieldStats {
+	stats := fieldStats{Field: s.Field, Count: s.Count, Sum: statisticOf(s.Sum, s.Digits.Sum), Rounded: s.Rounded}
 	if s.Count > 0 {
-		stats.Min, stats.Max, stats.Avg = finite(s.Min), finite(s.Max), finite(s.Sum/float64(s.Count))
+		stats.Min, stats.Max = statisticOf(s.Min, s.Digits.Min), statisticOf(s.Max, s.Digits.Max)
+	}
+	if s.Count > 0 && stats.Sum.RawMessage != nil {
+		stats.Avg = statisticOf(s.Avg(), "")
 	}
 	return stats
 }

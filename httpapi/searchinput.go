@@ -25,7 +25,10 @@ type searchInput struct {
 	Sort       string   `query:"sort" format:"sort" doc:"Fields, separated by commas, - before one for descending order; _score is relevance, _distance the distance from near." example:"-placed_at,id"`
 	Facets     []string `query:"facets" format:"name" doc:"Fields whose most frequent values are counted, separated by commas." example:"status,customer.country"`
 	FacetSize  int      `query:"facet_size" minimum:"0" doc:"How many values are returned for each field in facets. 0 or none: 10."`
-	Stats      []string `query:"stats" format:"name" doc:"Numbers whose count, minimum, maximum, sum and average are returned, separated by commas." example:"total"`
+	Stats      []string `query:"stats" format:"name" doc:"Numbers whose count, minimum, maximum, sum and average are returned, separated by commas. With group_by, they are returned for each group." example:"total"`
+	GroupBy    string   `query:"group_by" format:"keys" doc:"Up to 4 keys by which the matches are counted, separated by commas: fields, or the hour, day, week, month, quarter or year of a time." example:"country,month(placed_at,Europe/Berlin)"`
+	GroupSort  string   `query:"group_sort" format:"name" doc:"The order of the groups: key, count, or the sum, avg, min or max of a field, - before it for descending order. None: key." example:"-sum(total)"`
+	GroupSize  int      `query:"group_size" minimum:"0" doc:"How many groups are returned. 0 or none: 1,000."`
 	Ranges     []string `query:"ranges,explode" format:"name" doc:"A number or a date, and ascending bounds between which documents are counted, as in total:0,50,200. May be repeated."`
 	IgnoreOwn  []string `query:"ignore_own_filter" format:"name" doc:"Fields of facets, stats or ranges that are counted without the filters on the same field, separated by commas."`
 	Size       int      `query:"size" minimum:"0" default:"20" doc:"How many documents a page has. 0: only the total and the facets."`
@@ -63,6 +66,11 @@ func (in *searchInput) request() (searchbox.Request, error) {
 	add(err)
 	r.Near, err = query.ParseNear(in.Near, in.Within)
 	add(err)
+	if in.GroupBy != "" {
+		r.Grouping, err = query.ParseGrouping(in.GroupBy, in.GroupSort, in.Stats, in.GroupSize)
+		r.Stats = nil
+		add(err)
+	}
 	for _, text := range in.Ranges {
 		ranges, err := query.ParseRanges(text)
 		r.Ranges = append(r.Ranges, ranges)
@@ -78,6 +86,9 @@ func (in *searchInput) request() (searchbox.Request, error) {
 func (in *searchInput) conflicts() (problems []string) {
 	if onlyQ := strings.TrimSpace(in.Text) != "" && strings.TrimSpace(in.Typed) == ""; onlyQ && (in.Prefix || in.Meaning > 0) {
 		problems = append(problems, "prefix and meaning apply to text, and not to q: write text= in place of q=")
+	}
+	if in.GroupBy == "" && (in.GroupSort != "" || in.GroupSize != 0) {
+		problems = append(problems, "group_sort and group_size need group_by")
 	}
 	if in.Vectors != "" && (in.After == "" || in.Meaning == 0) {
 		problems = append(problems, "vectors=wait needs a token in after, and meaning above 0")

@@ -43,11 +43,17 @@ func randomSearch(random *rand.Rand) url.Values {
 		{"boost", oneOf(random, "revision", "revision", "_none", field())},
 		{"sort", oneOf(random, "", "-") + oneOf(random, field(), field(), "_score")},
 		{"facets", field()},
+		{"stats", oneOf(random, "revision", "revision", field())},
+		{"group_by", oneOf(random, field(), "status,"+field(), "day("+field()+")")},
 		{"after", oneOf(random, "0/10", "0/10", "0/10", "0/20")},
 	} {
 		if random.IntN(2) == 0 {
 			query.Set(parameter[0], parameter[1])
 		}
+	}
+	if query.Has("group_by") {
+		query.Set("group_sort", oneOf(random, "key", "-count", "-sum(revision)", "max(revision)", "avg("+field()+")"))
+		query.Set("group_size", oneOf(random, "1", "2", "100"))
 	}
 	return query
 }

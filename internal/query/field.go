@@ -40,6 +40,8 @@ type Field struct {
 	SQL *fieldvalue.Spec
 	// Rounded reports that the index has doubles or milliseconds, and that a filter with a finer value is refused.
 	Rounded bool
+	// DateOnly reports that the values of a KindDate have no time.
+	DateOnly bool
 
 	bits int // of a KindInteger
 }

@@ -20,6 +20,7 @@ type Plan struct {
 	Sorts   []PlannedSort
 	// Facets, Stats and Ranges are in the order of the lists of Query.
 	Facets, Stats, Ranges []*Field
+	Grouping              *PlannedGrouping // may be nil
 
 	Place *Field   // of Query.Near
 	Boost *Field   // multiplies the scores of this request; may be nil

@@ -45,6 +45,8 @@ type Query struct {
 	Stats []string
 	// Ranges count the matching documents between bounds. They count as facets.
 	Ranges []Ranges
+	// Grouping asks for the totals of groups of the matching documents. Default: nil, none.
+	Grouping *Grouping
 	// Near is the place for DistanceField and for a greatest distance. Default: nil, none.
 	Near *Near
 	// Numbered asks for the page that begins after Offset hits, which must end within WindowMax. Like SinglePage it has

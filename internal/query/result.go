@@ -48,6 +48,8 @@ type Result struct {
 
 	Stats  []Stats       // in the order of Query.Stats
 	Ranges []RangeCounts // in the order of Query.Ranges
+	// Grouped is nil without Query.Grouping.
+	Grouped *Grouped
 	// RankingCut is always false, because every engine returns the best of all matches.
 	RankingCut bool
 

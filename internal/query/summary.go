@@ -41,17 +41,12 @@ type RangeCounts struct {
 	Counts []int64 // one more than there are bounds
 }
 
-// Stats describes the finite values of a number in all matching documents.
-type Stats struct {
-	Field         string
-	Count         int64
-	Min, Max, Sum float64 // 0 if Count is 0; Sum may be infinite
+// HasSummaries reports whether the query has facets, statistics, ranges or groups.
+func (q *Query) HasSummaries() bool {
+	return len(q.Facets)+len(q.Stats)+len(q.Ranges) > 0 || q.Grouping != nil
 }
 
-// HasSummaries reports whether the query has facets, statistics or ranges.
-func (q *Query) HasSummaries() bool { return len(q.Facets)+len(q.Stats)+len(q.Ranges) > 0 }
-
-// planSummaries finds the fields of statistics and ranges, and returns their problems.
+// planSummaries finds the fields of statistics, ranges and groups, and returns their problems.
 func (p *Plan) planSummaries() (problems []string) {
 	q := &p.Query
 	if n := len(q.Facets) + len(q.Stats) + len(q.Ranges); n > facetsMax {
@@ -73,6 +68,9 @@ func (p *Plan) planSummaries() (problems []string) {
 			problems = append(problems, "ranges: "+err.Error())
 		}
 		p.Ranges = append(p.Ranges, f)
+	}
+	if q.Grouping != nil {
+		problems = append(problems, p.planGrouping()...)
 	}
 	return problems
 }

@@ -51,7 +51,7 @@ func (l *layout) catalog(unindexed []string) *query.Catalog {
 	}
 	fields := query.CatalogOf(types)
 	for _, f := range fields.Fields {
-		f.Nest = l.Columns[f.Origin].Nest
+		f.Nest, f.DateOnly = l.Columns[f.Origin].Nest, l.Columns[f.Origin].Type == sqlDate
 	}
 	fields.Text, fields.Embedding = l.Text, l.Embedding
 	return fields
@@ -116,7 +116,7 @@ func needsRebuild(asked *query.Query, live, rebuilt *query.Catalog) error {
 
 // namedPaths returns the paths in a query as the reader wrote them.
 func namedPaths(asked *query.Query) []string {
-	named := slices.Concat(asked.Facets, asked.Stats)
+	named := slices.Concat(asked.Facets, asked.Stats, asked.Grouping.Paths())
 	for _, ranges := range asked.Ranges {
 		named = append(named, ranges.Field)
 	}

@@ -38,16 +38,3 @@ func sqlTime(t time.Time) string {
 	}
 	return fmt.Sprintf("%04d-%s", t.Year(), t.Format("01-02 15:04:05.999999+00"))
 }
-
-// facetTime writes a time as Elasticsearch does in a facet: in UTC, with at least milliseconds, and with a sign before
-// a year that is negative or has more than four digits.
-func facetTime(t time.Time) string {
-	year := fmt.Sprintf("%04d", t.Year())
-	if t.Year() < 0 || t.Year() > 9999 {
-		year = fmt.Sprintf("%+05d", t.Year())
-	}
-	if t.Nanosecond()%int(time.Millisecond) == 0 {
-		return year + t.Format("-01-02T15:04:05.000Z")
-	}
-	return year + t.Format("-01-02T15:04:05.999999Z")
-}

@@ -26,7 +26,7 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 	}
 	q := &request{
 		query: p.Normalized(), notes: p.Notes, now: now,
-		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges),
+		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), grouping: r.groupingOf(p),
 	}
 	if p.Boost != nil {
 		q.boost = r.columnOf(p.Boost)

@@ -69,15 +69,15 @@ func inputText(value any) string {
 	return fmt.Sprint(value)
 }
 
-// facetValue returns a value of sendable as JSON, in the form that Elasticsearch gives it.
-func facetValue(text, typ string) (json.RawMessage, error) {
+// facetValue returns a value of sendable as JSON, in the form that Elasticsearch gives it. timeValue encodes a time.
+func facetValue(text, typ string, timeValue func(time.Time) []byte) (json.RawMessage, error) {
 	value, err := receive(text, typ)
 	if err != nil {
 		return nil, err
 	}
 	switch v := value.(type) {
 	case time.Time:
-		return json.Marshal(facetTime(v))
+		return timeValue(v), nil
 	case float64:
 		if !math.IsInf(v, 0) {
 			return json.Marshal(v)

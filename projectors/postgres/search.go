@@ -121,9 +121,10 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 const allowWorkers = `SET LOCAL max_parallel_workers_per_gather TO DEFAULT; SET LOCAL enable_parallel_append = off`
 
 // run runs the statement of a search. One that reads the whole table for its summaries may do so in parallel. Its page is
-// ordered by one sort, so workers cannot mix it.
+// ordered by one sort, so workers cannot mix it. Groups without a page may be computed in parallel, too.
 func (q *request) run(ctx context.Context, c *Client, sql string, args []any) (answer []searchRow, err error) {
-	if q.sample == nil || !q.sample.dense || !q.query.HasSummaries() {
+	dense := q.sample != nil && q.sample.dense && q.query.HasSummaries()
+	if !dense && (q.grouping == nil || !q.query.NoHits) {
 		return readSearchRows(ctx, c.pool, sql, args)
 	}
 	err = c.pool.transact(ctx, func(tx *pgx.Conn) (err error) {
@@ -140,8 +141,14 @@ func readSearchRows(ctx context.Context, from querier, sql string, args []any) (
 	if err != nil {
 		return nil, err
 	}
+	groupBytes := 0
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
-		err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
+		if err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values); one.part == partGroups {
+			groupBytes += len(row.RawValues()[5])
+		}
+		if groupBytes > groupBytesMax {
+			return one, query.ErrTooManyGroups
+		}
 		return one, err
 	})
 }
@@ -153,6 +160,7 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 		result.Total, result.Exact = q.from.Total, q.from.Exact
 	}
 	var last []*string
+	var groups []query.GroupRow
 	more := false
 	for i := range rows {
 		row := &rows[i]
@@ -176,19 +184,29 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 			if !q.query.ExactTotal && row.n > totalMax {
 				result.Total, result.Exact = totalMax, false
 			}
+		case partGroups:
+			group, err := q.grouping.read(row)
+			if err != nil {
+				return nil, err
+			}
+			groups = append(groups, group)
 		default:
 			if err := q.addSummary(result, row); err != nil {
 				return nil, err
 			}
 		}
 	}
+	var err error
+	if q.grouping != nil {
+		if result.Grouped, err = q.grouping.Collect(groups, q.grouping.NeedsAll()); err != nil {
+			return nil, err
+		}
+	}
 	if more && last != nil && !q.query.SinglePage {
 		next := cursor{After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Orders: q.orderings(), Statistics: q.usedStatistics()}
-		var err error
 		result.Cursor, err = next.encode()
-		return result, err
 	}
-	return result, nil
+	return result, err
 }
 
 // hit reads a document of the page, and its sort values as a cursor has them.

@@ -20,13 +20,14 @@ type request struct {
 	facets     []*column
 	stats      []*column
 	ranges     []*column
-	place      *column  // of query.Near
-	boost      *column  // may be nil
-	sample     *sample  // nil if all matches are ranked
-	scans      bool     // see scanning
-	marked     []column // texts whose matches are highlighted
-	from       *cursor  // nil on the first page
-	notes      []string // see query.Result.Notes
+	grouping   *grouping // may be nil
+	place      *column   // of query.Near
+	boost      *column   // may be nil
+	sample     *sample   // nil if all matches are ranked
+	scans      bool      // see scanning
+	marked     []column  // texts whose matches are highlighted
+	from       *cursor   // nil on the first page
+	notes      []string  // see query.Result.Notes
 	now        time.Time
 }
 
@@ -38,6 +39,7 @@ const (
 	partLive = iota
 	partPage
 	partTotal
+	partGroups
 	partFacets
 )
 
@@ -172,12 +174,13 @@ func (q *request) used() []string {
 		columns = append(columns, key.column)
 	}
 	for _, c := range columns {
-		if c == nil {
-			continue
-		}
-		if name := c.source(); !slices.Contains(list, name) {
-			list = append(list, name)
+		if c != nil {
+			list = append(list, c.source())
 		}
 	}
-	return list
+	if q.grouping != nil {
+		list = append(list, q.grouping.sources()...)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }

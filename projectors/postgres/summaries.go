@@ -6,11 +6,12 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// summaryParts returns the parts of a search statement for facets, statistics and ranges, in this order.
+// summaryParts returns the parts of a search statement for facets, statistics, ranges and groups, in this order.
 func (q *request) summaryParts(st *statement, base matches) (parts []string, err error) {
 	add := func(count, values, from string) {
 		parts = append(parts, fmt.Sprintf("SELECT %d, %s, NULL, NULL, NULL, ARRAY[%s] FROM %s", partFacets+len(parts), count, values, from))
@@ -30,6 +31,10 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 			return nil, fmt.Errorf("%w: ranges: %w", query.ErrBadQuery, err)
 		}
 		add("0", strings.Join(counts, ", "), rows.sql())
+	}
+	if q.grouping != nil {
+		part, err := q.grouping.sql(st, base, q.now)
+		return append(parts, part), err
 	}
 	return parts, nil
 }
@@ -113,7 +118,8 @@ func (q *request) addSummary(result *query.Result, row *searchRow) error {
 		return addBucket(&result.Facets[i], q.facets[i], row)
 	}
 	if i -= len(q.facets); i < len(q.stats) {
-		return readStats(&result.Stats[i], q.stats[i], row)
+		result.Stats[i].Count = row.n
+		return readStats(&result.Stats[i], q.stats[i], row.values)
 	}
 	counts := &result.Ranges[i-len(q.stats)].Counts
 	for _, text := range row.values {
@@ -128,7 +134,7 @@ func (q *request) addSummary(result *query.Result, row *searchRow) error {
 
 // addBucket reads one value of a facet, and how many values there are in all.
 func addBucket(facet *query.Facet, c *column, row *searchRow) error {
-	value, err := facetValue(*row.values[0], c.Type)
+	value, err := facetValue(*row.values[0], c.Type, func(t time.Time) []byte { return strconv.AppendQuote(nil, query.FormatTime(t)) })
 	if err != nil {
 		return fmt.Errorf("read facet: %w", err)
 	}
@@ -144,12 +150,16 @@ func addBucket(facet *query.Facet, c *column, row *searchRow) error {
 	return nil
 }
 
-func readStats(stats *query.Stats, c *column, row *searchRow) error {
-	if stats.Count = row.n; row.n == 0 {
+// readStats reads the minimum, the maximum and the sum of statistics that have their count.
+func readStats(stats *query.Stats, c *column, values []*string) error {
+	if stats.Count == 0 {
 		return nil
 	}
+	if stats.Rounded = c.Type == sqlFloat; !stats.Rounded {
+		stats.Digits.Min, stats.Digits.Max, stats.Digits.Sum = *values[0], *values[1], *values[2]
+	}
 	for i, into := range []*float64{&stats.Min, &stats.Max, &stats.Sum} {
-		value, err := receive(*row.values[i], []string{c.Type, c.Type, sqlNumeric}[i])
+		value, err := receive(*values[i], []string{c.Type, c.Type, sqlNumeric}[i])
 		if err == nil {
 			*into, err = strconv.ParseFloat(inputText(value), 64)
 		}

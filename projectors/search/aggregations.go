@@ -12,7 +12,7 @@ import (
 func statsName(i int) string  { return "s" + strconv.Itoa(i) }
 func rangesName(i int) string { return "r" + strconv.Itoa(i) }
 
-// addAggregations adds facets, statistics and ranges to a request, each named by its position.
+// addAggregations adds the groups to a request, and facets, statistics and ranges, each named by its position.
 func (p *plan) addAggregations(body object) {
 	if !p.Query.HasSummaries() {
 		return
@@ -22,13 +22,18 @@ func (p *plan) addAggregations(body object) {
 		all[facetName(i)] = p.facetBody(f, object{})
 	}
 	for i, f := range p.Stats {
-		all[statsName(i)] = object{"stats": object{"field": f.Exact}}
+		all[statsName(i)] = statsBody(f)
 	}
 	for i, f := range p.Ranges {
 		all[rangesName(i)] = p.ofSelected(f, object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}})
 	}
+	if p.Grouping != nil {
+		p.grouping().addTo(all)
+	}
 	body["aggs"] = all
 }
+
+func statsBody(f *query.Field) object { return object{"stats": object{"field": f.Exact}} }
 
 // facetBody returns the aggregation of a facet. terms has further options of it.
 func (p *plan) facetBody(f *query.Field, terms object) object {
@@ -61,14 +66,15 @@ func rangeClauses(f *query.Field, bounds []string) []object {
 	return clauses
 }
 
-// readSummaries adds statistics and ranges to a result.
-func (a *searchAnswer) readSummaries(p *plan, r *Result) error {
+// readSummaries adds statistics, ranges and groups to a result.
+func (a *searchAnswer) readSummaries(p *plan, r *Result) (err error) {
 	for i, name := range p.Query.Stats {
 		agg, ok := a.Facets[statsName(i)]
 		if !ok {
 			return fmt.Errorf("search answer has no statistics of %s", name)
 		}
-		r.Stats = append(r.Stats, Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)})
+		stats := Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)}
+		r.Stats = append(r.Stats, rounded(p.Stats[i], stats))
 	}
 	for i, asked := range p.Query.Ranges {
 		counts := a.Facets[rangesName(i)].unwrapped().counts()
@@ -77,7 +83,10 @@ func (a *searchAnswer) readSummaries(p *plan, r *Result) error {
 		}
 		r.Ranges = append(r.Ranges, RangeCounts{Ranges: asked, Counts: counts})
 	}
-	return nil
+	if p.Grouping != nil {
+		r.Grouped, err = p.grouping().read(a.Facets)
+	}
+	return err
 }
 
 // counts returns the number of documents in each bucket.

@@ -21,7 +21,7 @@ type searchAnswer struct {
 		Total *total      `json:"total"`
 		Hits  []answerHit `json:"hits"`
 	} `json:"hits"`
-	Facets map[string]answerFacet `json:"aggregations"`
+	Facets aggregations `json:"aggregations"`
 }
 
 type total struct {
@@ -61,6 +61,9 @@ type answerFacet struct {
 	Min   answerNumber `json:"min"`
 	Max   answerNumber `json:"max"`
 	Sum   answerNumber `json:"sum"`
+
+	Documents int64     `json:"doc_count"` // of a filter
+	tree      groupNode // only of groupsName
 }
 
 func facetName(i int) string { return "f" + strconv.Itoa(i) }

@@ -24,6 +24,7 @@ func markLists(index *query.Index, fields []views.Field, inList bool) {
 		many := inList || described.Many
 		if f := index.Fields[described.Path]; f != nil { // an array of two numbers is one place
 			f.Many = many || described.Type.Class == row.Array && !(f.Point && holdsNumbers(&described.Type))
+			f.DateOnly = f.Kind == query.KindDate && described.Type.Element().Class == row.Date
 		}
 		markLists(index, described.Children, many)
 	}

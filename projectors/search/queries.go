@@ -124,5 +124,8 @@ func (f *Fields) Check(q Query) (Query, error) {
 	if slices.ContainsFunc(slices.Concat(p.Filters, p.Granted), query.PlannedFilter.IsGroup) {
 		return q, fmt.Errorf("%w: filter: the sink of this view has no groups; write conditions that must all hold", ErrBadQuery)
 	}
+	if q.Grouping != nil {
+		return q, fmt.Errorf("%w: group_by: the sink of this view cannot group; use facets", ErrBadQuery)
+	}
 	return p.Normalized(), nil
 }

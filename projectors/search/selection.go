@@ -48,7 +48,7 @@ func (p *plan) bySelected(f *query.Field, order object) object {
 
 // checkNestedKeys refuses a query that needs the keys of single elements of a nested list. Keys belong to the document.
 func (p *plan) checkNestedKeys() error {
-	conditions, read := p.Conditions(), slices.Concat(p.Facets, p.Ranges)
+	conditions, read := p.Conditions(), slices.Concat(p.Facets, p.Ranges, p.Grouping.Fields())
 	for _, s := range p.Sorts {
 		if s.On == nil {
 			continue

@@ -77,7 +77,7 @@ func (s *Store) refuseUnindexed(ctx context.Context, p *plan) error {
 
 // namedFields returns the fields that the query names. Some elements may be nil.
 func (p *plan) namedFields() []*query.Field {
-	named := slices.Concat(p.Facets, p.Stats, p.Ranges, []*query.Field{p.Place, p.Boost})
+	named := slices.Concat(p.Facets, p.Stats, p.Ranges, p.Grouping.Fields(), []*query.Field{p.Place, p.Boost})
 	for _, f := range query.PlannedLeaves(p.Filters...) {
 		named = append(named, f.On)
 	}

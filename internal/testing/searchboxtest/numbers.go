@@ -65,6 +65,7 @@ func (s *shop) summaries(t *testing.T, all []product) {
 			}
 		}
 		answer := s.find(t, filtered(t, searchbox.Request{Query: summarized}, "brand:"+brand))
+		stats.Digits, stats.Rounded = answer.Stats[0].Digits, answer.Stats[0].Rounded // they depend on the engine
 		wantSame(t, "statistics of "+brand, answer.Stats, []query.Stats{stats})
 		for i, got := range answer.Ranges {
 			wantSame(t, "ranges of "+got.Field, got.Counts, counts[i])

@@ -76,7 +76,7 @@ func (s *steps) listedHits(ctx context.Context, q query.Query) ([]query.Hit, err
 	if q.Union == nil || q.NoHits || len(q.Sort) > 0 || q.Offset+q.PageSize() > len(q.List) {
 		return nil, nil
 	}
-	q.Union, q.Facets, q.Stats, q.Ranges = &query.Union{IDs: q.Union.IDs, OnlyListed: true}, nil, nil, nil
+	q.Union, q.Facets, q.Stats, q.Ranges, q.Grouping = &query.Union{IDs: q.Union.IDs, OnlyListed: true}, nil, nil, nil, nil
 	result, err := s.Engine(ctx, q)
 	if err != nil || len(result.Hits) < q.PageSize() || scoreOf(result.Hits[q.PageSize()-1]) < query.UnlistedScoreMax {
 		return nil, err

@@ -15,7 +15,7 @@ func (r Request) summariesOf(field string) Request {
 	r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), other)
 	r.Stats = slices.DeleteFunc(slices.Clone(r.Stats), other)
 	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x query.Ranges) bool { return other(x.Field) })
-	r.Filters = query.WithoutOwn(r.Filters, field)
+	r.Filters, r.Grouping = query.WithoutOwn(r.Filters, field), nil
 	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal = true, "", nil, false, 0, false
 	return r
 }

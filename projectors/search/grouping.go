@@ -1,0 +1,166 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// Groups are a tree of aggregations. Its root is a composite aggregation over the keys of the document, which is exact and
+// needs memory only for the groups that it returns. It cannot read the elements of a nested list together with their
+// document, nor find the best groups. For those, a key is a level of the tree, with one branch for its values and one
+// for null. Each aggregation is named by its role:
+const (
+	groupsName    = "g"  // the root
+	valuesName    = "v"  // and the position of the key
+	nullName      = "n"  // likewise
+	elementsName  = "e"  // the step into the nested list, and the selection in it
+	documentsName = "d"  // the step back to the documents
+	ignoredName   = "gi" // the documents with a value that is not indexed
+)
+
+// bestShardSize is how many of its best groups a shard returns at least.
+const bestShardSize = 2000
+
+// grouping translates the groups of a plan.
+type grouping struct {
+	*query.PlannedGrouping
+	selection         *query.PlannedFilter
+	composite, levels []int // positions of keys
+	best              bool  // the only key is a level that the engine orders by the measure
+	all               bool  // every group is read
+}
+
+func (p *plan) grouping() *grouping {
+	g := &grouping{PlannedGrouping: p.Grouping, selection: p.Selection(p.Grouping.Nest)}
+	order := g.Order
+	// The engine would order a group without values first: its minimum is infinity, and its maximum -infinity.
+	emptyFirst := order.By == query.ByMin && order.Descending || order.By == query.ByMax && !order.Descending
+	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst
+	for i, f := range g.KeyFields {
+		if f.Nest != "" || g.best {
+			g.levels = append(g.levels, i)
+		} else {
+			g.composite = append(g.composite, i)
+		}
+	}
+	g.all = !g.best && (g.NeedsAll() || order.By != query.ByKey || len(g.levels) > 0 && len(g.Keys) > 1)
+	return g
+}
+
+// size returns how many buckets an aggregation returns.
+func (g *grouping) size() int {
+	if g.all {
+		return query.GroupsMax + 1
+	}
+	return g.Size + 1
+}
+
+// addTo adds the aggregations to those of a request.
+func (g *grouping) addTo(aggs object) {
+	root := object{"filter": object{"match_all": object{}}}
+	if len(g.composite) > 0 {
+		var sources []object
+		for _, i := range g.composite {
+			kind, source := g.source(i)
+			source["missing_bucket"], source["missing_order"], source["order"] = true, "last", direction(g.Order.Descending)
+			sources = append(sources, object{strconv.Itoa(i): object{kind: source}})
+		}
+		root = object{"composite": object{"size": g.size(), "sources": sources}}
+	}
+	root["aggs"], aggs[groupsName] = g.tree(g.levels, false), root
+	var indexed []string
+	for _, f := range g.KeyFields {
+		indexed = append(indexed, f.Exact)
+	}
+	aggs[ignoredName] = object{"filter": object{"terms": object{query.IgnoredField: indexed}}}
+}
+
+func direction(descending bool) string {
+	if descending {
+		return "desc"
+	}
+	return "asc"
+}
+
+// source returns the aggregation for the values of a key.
+func (g *grouping) source(i int) (kind string, body object) {
+	body = object{"field": g.KeyFields[i].Exact}
+	if g.Keys[i].Period == "" {
+		return "terms", body
+	}
+	body["calendar_interval"], body["time_zone"] = g.Keys[i].Period, cmp.Or(g.Keys[i].Zone, "UTC")
+	return "date_histogram", body
+}
+
+// tree returns the aggregations below a bucket: those of some keys, and then the statistics. inElements reports that the
+// bucket has elements, and not documents.
+func (g *grouping) tree(levels []int, inElements bool) object {
+	switch {
+	case len(levels) == 0 && inElements:
+		aggs := g.statistics(g.Nest)
+		aggs[documentsName] = object{"reverse_nested": object{}, "aggs": g.statistics("")}
+		return aggs
+	case len(levels) == 0 && g.Nest != "":
+		aggs := g.statistics("")
+		maps.Copy(aggs, g.intoElements(g.statistics(g.Nest)))
+		return aggs
+	case len(levels) == 0:
+		return g.statistics("")
+	case g.KeyFields[levels[0]].Nest != "" && !inElements:
+		return g.intoElements(g.tree(levels, true))
+	}
+	i, below := levels[0], g.tree(levels[1:], inElements)
+	kind, body := g.source(i)
+	body["min_doc_count"] = 1
+	if kind == "terms" {
+		body["size"], body["order"] = g.size(), object{"_key": direction(g.Order.Descending)}
+	}
+	if g.best {
+		body["shard_size"] = max(bestShardSize, 2*g.Size)
+		body["order"] = []object{{g.measure(inElements): direction(g.Order.Descending)}, {"_key": "asc"}}
+	}
+	return object{
+		valuesName + strconv.Itoa(i): object{kind: body, "aggs": below},
+		nullName + strconv.Itoa(i):   object{"missing": object{"field": g.KeyFields[i].Exact}, "aggs": below},
+	}
+}
+
+func (g *grouping) intoElements(aggs object) object {
+	selected := object{"match_all": object{}}
+	if g.selection != nil {
+		selected = groupClause(g.selection, true)
+	}
+	return object{elementsName: object{"nested": object{"path": g.Nest}, "aggs": object{elementsName: object{"filter": selected, "aggs": aggs}}}}
+}
+
+// statistics returns the statistics on the fields of a nested list, or with "" on those of the document.
+func (g *grouping) statistics(nest string) object {
+	aggs := object{}
+	for i, f := range g.StatFields {
+		if f.Nest == nest {
+			aggs[statsName(i)] = statsBody(f)
+		}
+	}
+	return aggs
+}
+
+// measure returns the path from a bucket to the number that orders it.
+func (g *grouping) measure(inElements bool) string {
+	switch {
+	case g.Order.By == query.ByCount && inElements:
+		return documentsName
+	case g.Order.By == query.ByCount:
+		return "_count"
+	}
+	path := statsName(g.Order.Stat) + "." + string(g.Order.By)
+	switch ofElements := g.StatFields[g.Order.Stat].Nest != ""; {
+	case inElements && !ofElements:
+		return documentsName + ">" + path
+	case ofElements && !inElements:
+		return elementsName + ">" + elementsName + ">" + path
+	}
+	return path
+}

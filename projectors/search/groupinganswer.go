@@ -1,0 +1,170 @@
+package search
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// aggregations are those of an answer, by name.
+type aggregations map[string]answerFacet
+
+// UnmarshalJSON implements json.Unmarshaler. The members of the tree of groups have no fixed names.
+func (a *aggregations) UnmarshalJSON(text []byte) error {
+	var all map[string]json.RawMessage
+	err := json.Unmarshal(text, &all)
+	*a = aggregations{}
+	for name, raw := range all {
+		var one answerFacet
+		if name == groupsName {
+			decoder := json.NewDecoder(bytes.NewReader(raw))
+			decoder.UseNumber()
+			err = errors.Join(err, decoder.Decode(&one.tree))
+		} else {
+			err = errors.Join(err, json.Unmarshal(raw, &one))
+		}
+		(*a)[name] = one
+	}
+	return err
+}
+
+// groupNode is an aggregation in the tree of groups, or one of its buckets.
+type groupNode map[string]any
+
+func (n groupNode) child(name string) groupNode {
+	child, _ := n[name].(map[string]any)
+	return child
+}
+
+// elements returns the aggregation that grouping.intoElements has added.
+func (n groupNode) elements() groupNode { return n.child(elementsName).child(elementsName) }
+
+// number returns a member, or 0 if it is null. Elasticsearch writes an infinite number as a string.
+func (n groupNode) number(name string) float64 {
+	value, _ := strconv.ParseFloat(fmt.Sprint(n[name]), 64)
+	return value
+}
+
+// groupReader collects the groups of an answer.
+type groupReader struct {
+	*grouping
+	key         []json.RawMessage // of the bucket that is being read
+	rows        []query.GroupRow
+	approximate bool
+	err         error
+}
+
+// read returns the groups of an answer.
+func (g *grouping) read(answer aggregations) (*query.Grouped, error) {
+	root := answer[groupsName].tree
+	if root == nil {
+		return nil, errors.New("search answer has no groups")
+	}
+	r := groupReader{grouping: g, key: make([]json.RawMessage, len(g.Keys)), approximate: answer[ignoredName].Documents > 0}
+	if len(g.composite) == 0 {
+		r.walk(root, g.levels, false)
+	}
+	for _, bucket := range r.buckets(root) {
+		for _, i := range g.composite {
+			r.setKey(i, bucket.child("key")[strconv.Itoa(i)])
+		}
+		r.walk(bucket, g.levels, false)
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	grouped, err := g.Collect(r.rows, g.all)
+	if err == nil {
+		grouped.Approximate = r.approximate
+	}
+	return grouped, err
+}
+
+func (r *groupReader) buckets(aggregation groupNode) (list []groupNode) {
+	buckets, _ := aggregation["buckets"].([]any)
+	if len(buckets) > query.GroupsMax && r.all {
+		r.err = query.ErrTooManyGroups
+		return nil
+	}
+	r.approximate = r.approximate || r.best && aggregation.number("doc_count_error_upper_bound") != 0
+	for _, bucket := range buckets {
+		node, _ := bucket.(map[string]any)
+		list = append(list, node)
+	}
+	return list
+}
+
+// walk adds the groups in a bucket, whose aggregations grouping.tree has made from the same arguments.
+func (r *groupReader) walk(bucket groupNode, levels []int, inElements bool) {
+	switch {
+	case bucket.number("doc_count") == 0:
+	case len(levels) == 0 && inElements:
+		r.add(bucket.child(documentsName), bucket)
+	case len(levels) == 0:
+		r.add(bucket, bucket.elements())
+	case r.KeyFields[levels[0]].Nest != "" && !inElements:
+		r.walk(bucket.elements(), levels, true)
+	default:
+		i := levels[0]
+		for _, inner := range r.buckets(bucket.child(valuesName + strconv.Itoa(i))) {
+			r.setKey(i, inner["key"])
+			r.walk(inner, levels[1:], inElements)
+		}
+		r.setKey(i, nil)
+		r.walk(bucket.child(nullName+strconv.Itoa(i)), levels[1:], inElements)
+	}
+}
+
+// setKey sets a key from that of a bucket. A time is in milliseconds there, and a boolean may be a number.
+func (r *groupReader) setKey(i int, value any) {
+	var err error
+	switch number, isNumber := value.(json.Number); {
+	case isNumber && r.KeyFields[i].Kind == query.KindDate:
+		var milliseconds int64
+		milliseconds, err = number.Int64()
+		r.key[i] = r.Keys[i].TimeValue(r.KeyFields[i], time.UnixMilli(milliseconds).In(r.Zones[i]))
+	case isNumber && r.KeyFields[i].Kind == query.KindBool:
+		r.key[i], err = json.Marshal(number != "0")
+	default:
+		r.key[i], err = json.Marshal(value)
+	}
+	if err != nil {
+		r.err = fmt.Errorf("read group: %w", err)
+	}
+}
+
+func (r *groupReader) add(documents, elements groupNode) {
+	row := query.GroupRow{Key: slices.Clone(r.key), Count: int64(documents.number("doc_count"))}
+	for i, f := range r.StatFields {
+		n := documents.child(statsName(i))
+		if f.Nest != "" {
+			n = elements.child(statsName(i))
+		}
+		row.Stats = append(row.Stats, rounded(f, Stats{
+			Field: r.Stats[i], Count: int64(n.number("count")), Min: n.number("min"), Max: n.number("max"), Sum: n.number("sum"),
+		}))
+	}
+	r.rows = append(r.rows, row)
+}
+
+// rounded sets Stats.Rounded. The engine adds doubles, which hold integers of up to 53 bits.
+func rounded(f *query.Field, s Stats) Stats {
+	s.Rounded = s.Count > 0 && (f.Kind != query.KindInteger || math.Max(s.Max, -s.Min)*float64(s.Count) >= 1<<53)
+	return s
+}
+
+// hasTooManyBuckets reports whether the engine has refused a search for the number or the memory of its buckets.
+func hasTooManyBuckets(err error) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && slices.ContainsFunc([]string{"too many buckets", "[request] Data too large"}, func(text string) bool {
+		return strings.Contains(status.reason+" "+status.root, text)
+	})
+}
