@@ -62,6 +62,7 @@ var expectations = map[string]expectation{
 	"/v1/events/stream from":               {valid: "0", wrong: "yesterday"},
 	"/v1/streams/{stream} from":            {valid: "3", wrong: "0/20", empty: taken},
 	"/v1/views/{view}/{id}/diff from":      {valid: "0/20", wrong: "yesterday"},
+	"group_by":                             {valid: "status", empty: taken, twice: taken, quote: taken},
 	"highlight":                            {valid: "true", wrong: "all"},
 	"id":                                   {valid: "e-1", quote: taken},
 	"key":                                  {valid: "42", empty: taken, quote: taken},

@@ -3,15 +3,16 @@ package search
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// Groups are a tree of aggregations. Its root is a composite aggregation over the keys of the document, which is exact and
-// needs memory only for the groups that it returns. It cannot read the elements of a nested list together with their
-// document, nor find the best groups. For those, a key is a level of the tree, with one branch for its values and one
-// for null. Each aggregation is named by its role:
+// Groups are a tree of aggregations. Its root is a composite aggregation, which is exact and needs memory only for the
+// groups that it returns. It cannot find the best groups, nor read the elements of a nested list together with their
+// document. In OpenSearch it also counts a number or a time as often as a list has it. Each such key is a level of the
+// tree, with one branch for its values and one for null. The names of the aggregations are:
 const (
 	groupsName    = "g"  // the root
 	valuesName    = "v"  // and the position of the key
@@ -28,7 +29,7 @@ const bestShardSize = 2000
 type grouping struct {
 	*query.PlannedGrouping
 	selection         *query.PlannedFilter
-	composite, levels []int // positions of keys
+	composite, levels []int // positions of keys; those of the nested list are the last levels
 	best              bool  // the only key is a level that the engine orders by the measure
 	all               bool  // every group is read
 }
@@ -40,9 +41,12 @@ func (p *plan) grouping() *grouping {
 	emptyFirst := order.By == query.ByMin && order.Descending || order.By == query.ByMax && !order.Descending
 	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst
 	for i, f := range g.KeyFields {
-		if f.Nest != "" || g.best {
+		switch {
+		case f.Nest != "":
 			g.levels = append(g.levels, i)
-		} else {
+		case g.best || f.Many && f.Kind != query.KindString:
+			g.levels = slices.Insert(g.levels, 0, i)
+		default:
 			g.composite = append(g.composite, i)
 		}
 	}

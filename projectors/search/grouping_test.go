@@ -327,7 +327,7 @@ func TestManyGroups(t *testing.T) {
 	testplan.Subject(t, "search")
 	var docs []idAndBody
 	for i := range query.GroupsMax + 1000 {
-		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"name":"n%[1]d","votes":%[1]d,"paid":true,"sizes":[1,2,3,4],"items":[{"qty":1}]}`, i)})
+		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"name":"n%[1]d","votes":%[1]d,"paid":true,"tags":["a","b","c"],"items":[{"qty":1}]}`, i)})
 	}
 	docs = append(docs, idAndBody{"long", fmt.Appendf(nil, `{"country":%q}`, strings.Repeat("x", 2000))})
 	for name, open := range map[string]func(*testing.T, *views.View) storetest.Engine{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
@@ -336,7 +336,7 @@ func TestManyGroups(t *testing.T) {
 			engine := open(t, view)
 			publish(t, engine, view, docs)
 			for _, c := range []struct{ keys, order, postgres, elasticsearch string }{
-				{"id,sizes", "key", "[0 1] more", "[0 1] more"},
+				{"id,tags", "key", `[0 "a"] more`, `[0 "a"] more`},
 				{"name", "key", "refused", "refused"},
 				{"id", "-sum(votes)", "[20999] more", "[20999] more approximate"},
 				{"id,paid", "-sum(votes)", "[20999 true] more", "refused"},
