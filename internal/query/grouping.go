@@ -20,6 +20,8 @@ type Grouping struct {
 	Stats []string
 	Order GroupOrder
 	Size  int // how many groups are returned. Default: 1,000
+	// ManyValues is set by a sink that has found a key to have many values, and tries again.
+	ManyValues bool
 }
 
 // GroupKey is a field, or a period of a time.
@@ -63,7 +65,7 @@ const (
 )
 
 // ErrTooManyGroups wraps ErrBadQuery.
-var ErrTooManyGroups = fmt.Errorf("%w: group_by: the request makes too many groups; add a filter, or use fewer keys or longer periods", ErrBadQuery)
+var ErrTooManyGroups = fmt.Errorf("%w: group_by: the groups are too many or too large; add a filter, or use fewer keys or longer periods", ErrBadQuery)
 
 // ParseGrouping reads keys such as "country,month(created_at,Europe/Berlin)", and an order such as "-sum(total)", which may
 // be "". A field may be quoted as in a filter. The error wraps ErrBadQuery.

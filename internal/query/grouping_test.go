@@ -35,7 +35,7 @@ func TestGroupingIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := fmt.Sprint(g.Grouping, g.Nest), "{[{country  } {at month Europe/Berlin} {a, b  }] [total items.qty] {avg 1 true} 1000}items"; got != want {
+	if got, want := fmt.Sprint(g.Grouping, g.Nest), "{[{country  } {at month Europe/Berlin} {a, b  }] [total items.qty] {avg 1 true} 1000 false}items"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

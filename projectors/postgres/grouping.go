@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -207,14 +206,14 @@ func (r *groupedRows) aggregates(c *column) [4]string {
 
 func aggregatesOf(c *column, value string) (list [4]string) {
 	finite, summed := "", ""
-	if c.hasNaN() {
-		finite = fmt.Sprintf(" FILTER (WHERE %s BETWEEN -%s AND %[2]s)", value, inputText(math.MaxFloat64))
+	switch c.Type {
+	case sqlNumeric: // NaN and infinity have no scale, which is cheaper to find than two bounds
+		finite = " FILTER (WHERE pg_catalog.scale(" + value + ") IS NOT NULL)"
+	case sqlFloat: // a sum of doubles can overflow
+		finite, summed = " FILTER (WHERE pg_catalog.abs("+value+") < 'Infinity')", "::numeric"
 	}
 	if c.Narrow {
 		value = c.ordered(value)
-	}
-	if c.Type == sqlFloat {
-		summed = "::numeric" // a sum of doubles can overflow
 	}
 	for i, call := range [4]string{"count(" + value, "min(" + value, "max(" + value, "sum(" + value + summed} {
 		list[i] = "pg_catalog." + call + ")" + finite

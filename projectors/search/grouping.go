@@ -2,17 +2,22 @@ package search
 
 import (
 	"cmp"
+	"errors"
 	"maps"
-	"slices"
+	"math"
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// Groups are a tree of aggregations. Its root is a composite aggregation, which is exact and needs memory only for the
-// groups that it returns. It cannot find the best groups, nor read the elements of a nested list together with their
-// document. In OpenSearch it also counts a number or a time as often as a list has it. Each such key is a level of the
-// tree, with one branch for its values and one for null. The names of the aggregations are:
+// Groups are a tree of aggregations. A key is a level of it, with one branch for its values and one for null. Several such
+// levels can need memory for millions of buckets, so they are only tried with few values each.
+//
+// If a key has more, the root becomes a composite aggregation. That is up to five times slower, but needs memory only for
+// the groups that it returns. Two kinds of keys stay levels below it: it cannot read the elements of a nested list together
+// with their document, and in OpenSearch it counts a number or a time as often as a list has it.
+//
+// The names of the aggregations are:
 const (
 	groupsName    = "g"  // the root
 	valuesName    = "v"  // and the position of the key
@@ -25,6 +30,14 @@ const (
 // bestShardSize is how many of its best groups a shard returns at least.
 const bestShardSize = 2000
 
+// fewBuckets is how many buckets the levels with few values may make of the documents of three years.
+const fewBuckets = 50_000
+
+var periodsPerYear = map[string]float64{query.Hour: 8760, "day": 365, "week": 52, "month": 12, "quarter": 4, "year": 1}
+
+// errManyValues means that the search must be repeated with query.Grouping.ManyValues.
+var errManyValues = errors.New("a key of the groups has many values")
+
 // grouping translates the groups of a plan.
 type grouping struct {
 	*query.PlannedGrouping
@@ -32,6 +45,7 @@ type grouping struct {
 	composite, levels []int // positions of keys; those of the nested list are the last levels
 	best              bool  // the only key is a level that the engine orders by the measure
 	all               bool  // every group is read
+	few               int   // if it is not 0, how many values of each key are read
 }
 
 func (p *plan) grouping() *grouping {
@@ -40,23 +54,44 @@ func (p *plan) grouping() *grouping {
 	// The engine would order a group without values first: its minimum is infinity, and its maximum -infinity.
 	emptyFirst := order.By == query.ByMin && order.Descending || order.By == query.ByMax && !order.Descending
 	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst
+	if len(g.Keys) > 1 && !g.ManyValues && p.Query.Cursor == "" { // a failed page ends its cursor
+		g.few = fewValues(g.Keys)
+	}
+	var ofDocuments []int
 	for i, f := range g.KeyFields {
 		switch {
 		case f.Nest != "":
 			g.levels = append(g.levels, i)
-		case g.best || f.Many && f.Kind != query.KindString:
-			g.levels = slices.Insert(g.levels, 0, i)
+		case len(g.Keys) == 1 || g.few > 0 || f.Many && f.Kind != query.KindString:
+			ofDocuments = append(ofDocuments, i)
 		default:
 			g.composite = append(g.composite, i)
 		}
 	}
+	g.levels = append(ofDocuments, g.levels...)
 	g.all = !g.best && (g.NeedsAll() || order.By != query.ByKey || len(g.levels) > 0 && len(g.Keys) > 1)
 	return g
 }
 
+// fewValues returns how many values each key may have within fewBuckets, or 0 if the periods alone make more.
+func fewValues(keys []query.GroupKey) int {
+	room, fields := float64(fewBuckets), 0.0
+	for _, key := range keys {
+		if key.Period == "" {
+			fields++
+		} else {
+			room /= 3 * periodsPerYear[key.Period]
+		}
+	}
+	return int(min(math.Pow(room, 1/max(1, fields)), query.GroupsMax))
+}
+
 // size returns how many buckets an aggregation returns.
 func (g *grouping) size() int {
-	if g.all {
+	switch {
+	case g.few > 0:
+		return g.few
+	case g.all:
 		return query.GroupsMax + 1
 	}
 	return g.Size + 1

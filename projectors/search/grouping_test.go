@@ -77,6 +77,9 @@ search: {settings: {number_of_shards: 3}, mappings: {items: {type: nested}}}
 // groupRequest is a search, and what SQL needs for the same groups of the table s and its items i.
 type groupRequest struct {
 	filter, order string
+	text          string
+	many          bool
+	hits          bool
 	keys, stats   []string
 	size          int
 
@@ -92,6 +95,10 @@ func newGroupRequest(random *rand.Rand) *groupRequest {
 		[3]string{"id<0", "false", "true"}, [3]string{"items.qty>1", "s.id IN (SELECT sale_id FROM items WHERE qty > 1)", "qty > 1"},
 		[3]string{"items{-sku:A}", "s.id IN (SELECT sale_id FROM items WHERE sku IS DISTINCT FROM 'A')", "sku IS DISTINCT FROM 'A'"})
 	r := &groupRequest{filter: filter[0], where: filter[1], ofItems: filter[2], size: choose(random, 1, 3, 10, 10_000)}
+	r.many = random.IntN(2) == 0
+	if r.hits = random.IntN(4) == 0; random.IntN(4) == 0 {
+		r.text, r.where = "zebra | apple", r.where+" AND name IN ('Zebra', 'apple')"
+	}
 	fields := []string{"country", "name", "mail", "priority", "paid", "votes", "total", "host", "sold_at", "seen_at", "due", "visits", "tags", "sizes",
 		"data.score", "items.sku", "items.qty", "items.sent_at"}
 	for _, i := range random.Perm(len(fields))[:choose(random, 1, 1, 1, 2, 2, 3, 4)] {
@@ -295,7 +302,8 @@ func searchGroups(t *testing.T, engine storetest.Engine, r *groupRequest) (*quer
 	if err = errors.Join(err, groupErr); err != nil {
 		t.Fatal(err)
 	}
-	result, err := engine.Searcher.Search(t.Context(), query.Query{Filters: filters, Grouping: grouping, NoHits: true, After: 5})
+	grouping.ManyValues = r.many
+	result, err := engine.Searcher.Search(t.Context(), query.Query{Text: r.text, Filters: filters, Grouping: grouping, NoHits: !r.hits, SinglePage: true, After: 5})
 	if err != nil {
 		return nil, err
 	}
@@ -355,5 +363,28 @@ func TestManyGroups(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestGroupsInPostgresAreExactAndLimited(t *testing.T) {
+	view := salesView(t)
+	engine := inPostgres(t, view)
+	var docs []idAndBody
+	for i, total := range []string{"9007199254740993.01", "0.10", `"NaN"`, `"-Infinity"`, "null"} {
+		docs = append(docs, idAndBody{"total" + strconv.Itoa(i), fmt.Appendf(nil, `{"paid":true,"total":%s}`, total)})
+	}
+	for i := range 70 {
+		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"data":{"text":"%d%s"}}`, i, strings.Repeat("-", 500_000))})
+	}
+	publish(t, engine, view, docs)
+	result, err := searchGroups(t, engine, &groupRequest{keys: []string{"paid"}, order: "-sum(total)", size: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := result.Groups[0].Stats[0]; fmt.Sprint(s.Count, s.Digits, s.Rounded) != "2 {0.10 9007199254740993.01 9007199254740993.11} false" {
+		t.Errorf("the statistics are %+v", s)
+	}
+	if _, err := searchGroups(t, engine, &groupRequest{keys: []string{"data.text"}}); !errors.Is(err, query.ErrTooManyGroups) {
+		t.Errorf("35 MB of keys: %v", err)
 	}
 }

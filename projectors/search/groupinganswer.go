@@ -81,7 +81,7 @@ func (g *grouping) read(answer aggregations) (*query.Grouped, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	grouped, err := g.Collect(r.rows, g.all)
+	grouped, err := g.Collect(r.rows, g.all && g.few == 0)
 	if err == nil {
 		grouped.Approximate = r.approximate
 	}
@@ -90,8 +90,13 @@ func (g *grouping) read(answer aggregations) (*query.Grouped, error) {
 
 func (r *groupReader) buckets(aggregation groupNode) (list []groupNode) {
 	buckets, _ := aggregation["buckets"].([]any)
-	if len(buckets) > query.GroupsMax && r.all {
+	switch {
+	case r.few > 0 && aggregation.number("sum_other_doc_count") > 0:
+		r.err = errManyValues
+	case r.all && len(buckets) > query.GroupsMax:
 		r.err = query.ErrTooManyGroups
+	}
+	if r.err != nil {
 		return nil
 	}
 	r.approximate = r.approximate || r.best && aggregation.number("doc_count_error_upper_bound") != 0

@@ -19,7 +19,11 @@ import (
 // where these apply; others are classified like those of writes, or are a *projectors.OpenError.
 func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error) {
 	err = s.client.cfg.Circuit.Read(ctx, func() error {
-		result, err = s.find(ctx, q)
+		if result, err = s.find(ctx, q); errors.Is(err, errManyValues) {
+			q.Grouping = new(*q.Grouping)
+			q.Grouping.ManyValues = true
+			result, err = s.find(ctx, q)
+		}
 		return err
 	})
 	return result, err
