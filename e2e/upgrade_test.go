@@ -14,7 +14,9 @@ func TestUpgradeFromRelease4(t *testing.T) {
 	testplan.Subject(t, "upgrades")
 	t.Parallel()
 	binary := releaseBinary(t, "5555508")
-	for name, run := range map[string]func(*testing.T, string){"meaning": upgradeKeepsMeaning, "rebuild": upgradeRebuildsSlowly} {
+	for name, run := range map[string]func(*testing.T, string){
+		"meaning": upgradeKeepsMeaning, "rebuild": upgradeRebuildsSlowly, "order": upgradeKeepsOrder,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run(t, binary)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 var errUnknownDefinition = errors.New("it does not hold the text of its definition")
@@ -27,16 +29,17 @@ func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) 
 	return nil
 }
 
-// Outdated reports whether the view's definition changed while the runner did not run. The runner does not replace a
-// generation for this reason: its caller decides that, and calls Redefine with Configured. If the live generation
-// can be followed, Outdated is false after a Rollback from that definition, and after a fatal error of its build. It is
-// always false after a MissingError.
+// Outdated reports whether the view's definition, or its rules of comparison, changed while the runner did not run. The
+// runner does not replace a generation for this reason: its caller decides that, and calls Redefine with Configured. If
+// the live generation can be followed, Outdated is false after a Rollback from that definition, and after a fatal error
+// of its build. It is always false after a MissingError.
 func (r *Runner) Outdated() bool {
 	gs := r.generations
 	if state, _ := r.projector.status.get(); state != StateRunning && state != StatePaused {
 		return state == StatePending && gs.refused.Load() == nil
 	}
-	return gs.served.Load().hash != gs.wanted.Load().hash && gs.failure.Load() == nil && gs.goneBackFrom() == 0
+	served, wanted := gs.served.Load(), gs.wanted.Load()
+	return (served.hash != wanted.hash || !views.SameRules(served.binding, wanted.binding)) && gs.failure.Load() == nil && gs.goneBackFrom() == 0
 }
 
 // settle records the definition of the documents that readers see. It is called after a promotion, and when the sink

@@ -10,7 +10,9 @@ import (
 
 // exprColumns describes the columns of the view to its expressions.
 func (c *compiler) exprColumns() *expr.Columns {
-	return &expr.Columns{Origin: c.env.origin, SQL: c.def.sqlValues, RefuseZeroDivisor: c.def.edition >= edition.Of2027}
+	return &expr.Columns{
+		Origin: c.env.origin, SQL: c.def.sqlValues, RefuseZeroDivisor: c.def.edition >= edition.Of2027, Strxfrm: c.def.precedent.Release != 0,
+	}
 }
 
 // operandColumns describes the operands of a function that merges values of type t. Its result must not depend on their

@@ -47,7 +47,8 @@ func (c *compiler) comparedFields() {
 
 // compareBy makes searches compare a field as spec says.
 func (c *compiler) compareBy(f *Field, spec *fieldvalue.Spec) {
-	f.SQL = spec
+	collation := spec.Type.Collation
+	f.SQL, spec.Strcoll = spec, collation.Locale != "" && !collation.ICU && c.def.precedent.Release == 0
 	if comparer := spec.Comparer(); comparer.HasKeys() {
 		c.dependsOn("keys of " + f.Path + " " + comparer.Rules())
 	}

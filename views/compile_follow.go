@@ -19,9 +19,9 @@ type Precedent struct {
 	Required []string `json:"required,omitempty"`
 	// Earlier may be nil. If one of its tenants cannot be compiled, that keeps its tables from Earlier, and must be paused.
 	Earlier *View `json:"-"`
-	// OfRelease4 gives the key form lower and the keys of groups the results that they had up to 0.4.0. A generation of
-	// those releases can then stay current until it is rebuilt.
-	OfRelease4 bool `json:"-"`
+	// Release is 0, or the minor version whose results the view gives, so that a generation of it stays current until it
+	// is rebuilt. Up to 4, the key form lower and the keys of groups had other results. Up to 5, some collations had.
+	Release int `json:"-"`
 }
 
 // After returns a copy of the definition that is compiled with a precedent.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -141,7 +142,7 @@ func (c *compiler) spellKey(o *object, f *field) {
 		return
 	}
 	k, rows := o.group.keys[f.slot], o.joins[0]
-	if k.form != k.by || k.by.Rules() == "" || c.def.precedent.OfRelease4 {
+	if k.form != k.by || k.by.Rules() == "" || c.def.precedent.Release == edition.OfRelease4 {
 		return
 	}
 	f.kind, f.spellsKey = aggregateField, true

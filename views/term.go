@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
@@ -68,7 +69,7 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if form = form.For(&o.schema.Columns[column].Type); form.Trim {
 		c.dependsOn("forms without padding")
 	}
-	if c.def.precedent.OfRelease4 {
+	if c.def.precedent.Release == edition.OfRelease4 {
 		form.Casing = sqlvalue.SimpleCasing
 	} else if form.Casing != sqlvalue.SimpleCasing {
 		c.dependsOn(w.text + " with casing " + string(form.Casing))

@@ -95,6 +95,9 @@ func (c *compiler) warnOfCollations(v *View) {
 func (c *compiler) orderOf(t *row.Type, line int, what string) (sqlvalue.Order, bool) {
 	place, released := c.nextPlace(), sqlvalue.ByteOrderOf(t)
 	order, err := sqlvalue.OrderOf(t)
+	if c.def.precedent.Release != 0 {
+		order = order.ByStrxfrm()
+	}
 	switch {
 	case err == nil && order == released:
 		return order, true

@@ -70,11 +70,8 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 			return was, nil
 		}
 	}
-	if now := d.state.get(); len(defs) == 1 && built.Binding != "" {
-		v := now.view(defs[0].Name)
-		earlier := []*views.Definition{defs[0].After(views.Precedent{Names: v.startNames, OfRelease4: true})}
-		found := follow.Reproduce(built.Hash, built.Binding, earlier, now.tables.usable(), follow.Definitions(v.accepted.Tables, d.stores.Registry))
-		if found != nil && now.tables.fit(found) && v.wanted != nil && !views.SameRules(found.Binding(), v.wanted.Binding()) {
+	if len(defs) == 1 && built.Binding != "" {
+		if found := d.compileAsReleased(defs[0], built); found != nil {
 			return found, nil
 		}
 	}
@@ -89,6 +86,21 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 		return earlier, nil
 	}
 	return list[0], nil
+}
+
+// compileAsReleased returns the view of a generation whose rules an upgrade has corrected, or nil.
+func (d *definitions) compileAsReleased(def *views.Definition, built projectors.Info) *views.View {
+	now := d.state.get()
+	v := now.view(def.Name)
+	if v.wanted == nil || views.SameRules(built.Binding, v.wanted.Binding()) {
+		return nil
+	}
+	earlier := follow.AsReleased(def, v.startNames)
+	found := follow.Reproduce(built.Hash, built.Binding, earlier, now.tables.usable(), follow.Definitions(v.accepted.Tables, d.stores.Registry))
+	if found == nil || !now.tables.fit(found) {
+		return nil
+	}
+	return found
 }
 
 // compileFor returns projectors.Config.Compile for the projector of a view in a sink.
@@ -163,7 +175,7 @@ func (d *definitions) storedViews(ctx context.Context) (found []*views.View, com
 				d.log.Debug("sink did not say what it holds", "view", v.Name(), "error", err)
 			}
 			for _, info := range generations {
-				if info.Hash == v.Hash() || info.Definition == "" {
+				if info.Hash == v.Hash() && views.SameRules(info.Binding, v.Binding()) || info.Definition == "" {
 					continue
 				}
 				if stored, err := d.compileStored(info); err == nil {

@@ -20,6 +20,8 @@ type Columns struct {
 	RefuseZeroDivisor bool
 	// BreakTies lets bytes decide between two equal values that look different, unless one is a literal.
 	BreakTies bool
+	// Strxfrm orders texts by sqlvalue.Order.ByStrxfrm.
+	Strxfrm bool
 }
 
 // Origin lists the column types and literals that a value, or each element of a list, can come from. The zero value lists none.

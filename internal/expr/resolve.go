@@ -217,7 +217,10 @@ func (t *tracer) chooseOrder(e ast.Expr, m *comparer, typ *row.Type, collations 
 	case len(collations) > 1 && !typ.Collation.Nondeterministic:
 		return errCollations
 	}
-	if m.order, err = sqlvalue.OrderOf(typ); m.order != (sqlvalue.Order{}) {
+	if m.order, err = sqlvalue.OrderOf(typ); t.Strxfrm {
+		m.order = m.order.ByStrxfrm()
+	}
+	if m.order != (sqlvalue.Order{}) {
 		t.depend("expressions order by " + m.order.Name())
 	}
 	if typ.Class == row.Enum && !slices.Contains(t.Labels, typ.Labels) {

@@ -30,10 +30,12 @@ type sharedState struct {
 	live    *Store            // of the live index; nil when it is not known
 	asked   int               // visibility.moves when live was set
 	towards *Store            // of the index that is being promoted
+	// displaced has, by hash, a store whose keys have other rules than those of the one in stores.
+	displaced map[string]*Store
 }
 
 func newHome(visible *visibility) *sharedState {
-	return &sharedState{visible: visible, stores: map[string]*Store{}, hashes: map[string]string{}}
+	return &sharedState{visible: visible, stores: map[string]*Store{}, hashes: map[string]string{}, displaced: map[string]*Store{}}
 }
 
 // Redefined returns a store of the same documents with another definition of the view. The two share their state:
@@ -53,6 +55,9 @@ func (s *Store) known(hash string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if other := s.stores[hash]; other != nil && !views.SameRules(other.binding, s.binding) {
+		s.displaced[hash] = other
+	}
 	s.stores[hash] = s
 }
 
@@ -65,12 +70,15 @@ func (s *Store) alone() bool {
 }
 
 // aloneLocked is alone for a caller that holds s.mu.
-func (s *Store) aloneLocked() bool { return len(s.stores) < 2 && s.terms == nil }
+func (s *Store) aloneLocked() bool { return len(s.stores)+len(s.displaced) < 2 && s.terms == nil }
 
 // of returns the store of a definition; nil if the definition is not known.
-func (h *sharedState) of(hash string) *Store {
+func (h *sharedState) of(hash, binding string) *Store {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if other := h.displaced[hash]; other != nil && views.SameRules(other.binding, binding) {
+		return other
+	}
 	return h.stores[hash]
 }
 
@@ -115,7 +123,8 @@ func (h *sharedState) reader(ctx context.Context, s *Store) (*Store, int, error)
 		moves, settled := h.visible.state()
 		live, alone := h.live, s.aloneLocked()
 		known := live != nil && h.asked == moves
-		if settled != nil && live != nil && live.hash == h.towards.hash && live.format() == h.towards.format() {
+		if settled != nil && live != nil && live.hash == h.towards.hash && live.format() == h.towards.format() &&
+			views.SameRules(live.binding, h.towards.binding) {
 			known, settled = true, nil // from one index of the definition to another
 		}
 		h.mu.Unlock()
@@ -150,7 +159,7 @@ func (h *sharedState) ask(ctx context.Context, s *Store, moves int) error {
 			continue
 		}
 		about := state.Mappings.Meta.Lanternist
-		live = cmp.Or(h.of(about.Hash), s).inFormat(about.Format)
+		live = cmp.Or(h.of(about.Hash, about.Binding), s).inFormat(about.Format)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -166,7 +175,7 @@ func (h *sharedState) ofCursor(s *Store, text string) (*Store, error) {
 	if err != nil || c.Definition == "" || c.Definition == s.hash {
 		return s.inFormat(c.Format), nil //nolint:nilerr // decodeCursor reports the error
 	}
-	if owner := h.of(c.Definition); owner != nil {
+	if owner := h.of(c.Definition, s.binding); owner != nil {
 		return owner.inFormat(c.Format), nil
 	}
 	return nil, fmt.Errorf("%w: the view's definition has changed", ErrCursorExpired)

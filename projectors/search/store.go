@@ -35,7 +35,8 @@ type Store struct {
 	// firstTerms is the store of the definition's indices whose terms have format 1. It is nil without a text section.
 	firstTerms *Store
 
-	hash string // of the definition; "" if it is unknown
+	hash    string // of the definition; "" if it is unknown
+	binding string // of the definition
 	*sharedState
 
 	prepared  atomic.Int64              // number of the generation that has the settings of a live one; 0 is none

@@ -34,6 +34,7 @@ func defined(c *Client, view *views.View) *Store {
 // definedWith returns the store of a view whose indices have the terms of text, which may be nil.
 func definedWith(c *Client, view *views.View, text *terms.Settings) *Store {
 	s := newStore(c, view.Name(), view.Fields(), view.Search())
+	s.binding = view.Binding()
 	if s.keys = newKeysWriter(s.fields); !view.Prepared() && text == nil && s.keys == nil {
 		return s
 	}

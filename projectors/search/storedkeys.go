@@ -111,6 +111,11 @@ func (p *plan) orderings() string {
 	for _, s := range p.Sorts {
 		all.WriteString(s.Ordering)
 	}
+	for _, f := range query.PlannedLeaves(p.Filters...) {
+		if f.Keys != nil && f.On.SQL.Strcoll { // an index that an earlier release has built has other keys
+			all.WriteString(f.Keys.Ordering())
+		}
+	}
 	return all.String()
 }
 

@@ -23,6 +23,9 @@ const (
 	OfRelease4 = 4 // 0.4.0: the same, and rules compare values by their types
 )
 
+// OfRelease5 is only for generations of views: up to 0.5.0, collations of the C library had another order.
+const OfRelease5 = 5
+
 // Key is the name of the setting.
 const Key = "edition"
 

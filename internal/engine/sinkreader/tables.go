@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -56,7 +57,7 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, built p
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoTables, err)
 	}
-	compiled, err := compileBuilt(def, catalogOf(registry, nil), built)
+	compiled, err := compileBuilt(def, nil, catalogOf(registry, nil), built)
 	if err == nil {
 		return compiled, nil
 	}
@@ -71,11 +72,10 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, built p
 	if err := jsonrecord.Decode(text, jsonrecord.First, &accepted); err != nil {
 		return nil, fmt.Errorf("%s: %w", shared.KeyAccepted+def.Name, err)
 	}
-	def = def.After(views.Precedent{Names: accepted.Aliases})
-	if compiled, err = compileBuilt(def, catalogOf(registry, accepted.Tables), built); err == nil {
+	if compiled, err = compileBuilt(def, accepted.Aliases, catalogOf(registry, accepted.Tables), built); err == nil {
 		return compiled, nil
 	}
-	return compileBuilt(def, catalogOf(registry, accepted.Next), built)
+	return compileBuilt(def, accepted.Aliases, catalogOf(registry, accepted.Next), built)
 }
 
 // catalogOf returns one definition for each name of a table: the one in ids, or else the newest.
@@ -95,9 +95,12 @@ func catalogOf(registry *schemas.Registry, ids map[uint32]uint32) []*row.Schema 
 	return slices.SortedFunc(maps.Values(byName), func(a, b *row.Schema) int { return cmp.Compare(a.OID, b.OID) })
 }
 
-func compileBuilt(def *views.Definition, tables []*row.Schema, built projectors.Info) (*views.View, error) {
-	v, err := compileWith(def, tables, built.Hash)
+func compileBuilt(def *views.Definition, names views.Names, tables []*row.Schema, built projectors.Info) (*views.View, error) {
+	v, err := compileWith(def.After(views.Precedent{Names: names}), tables, built.Hash)
 	if err == nil && built.Hash != "" && !views.SameRules(v.Binding(), built.Binding) {
+		if released := follow.Reproduce(built.Hash, built.Binding, follow.AsReleased(def, names), tables); released != nil {
+			return released, nil
+		}
 		return nil, fmt.Errorf("view %s compares values by other rules than its documents were built with", def.Name)
 	}
 	return v, err

@@ -3,6 +3,7 @@ package sqlvalue
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"sync"
 	"unicode"
 	"unicode/utf8"
@@ -18,6 +19,7 @@ const collationVersion = "CLDR " + collate.CLDRVersion
 // collation orders texts by the rules of a locale. It is safe for concurrent use.
 type collation struct {
 	collationOptions
+	tag       language.Tag
 	name      string
 	numeric   bool // digits are compared as numbers
 	collators sync.Pool
@@ -26,6 +28,7 @@ type collation struct {
 type collationOptions struct {
 	deterministic bool // bytes decide between texts that the rules find equal
 	libc          bool // blanks, punctuation and symbols decide only between texts that are otherwise equal
+	strcoll       bool // with libc: see appendAccented
 }
 
 // collator is not safe for concurrent use.
@@ -46,10 +49,13 @@ func collationOf(tag language.Tag, options collationOptions) *collation {
 	if options.libc {
 		name += " libc"
 	}
+	if options.strcoll {
+		name += " strcoll"
+	}
 	if c, ok := collations.Load(name); ok {
 		return c.(*collation)
 	}
-	made := &collation{collationOptions: options, name: name, numeric: tag.TypeForKey("kn") == "true"}
+	made := &collation{collationOptions: options, tag: tag, name: name, numeric: tag.TypeForKey("kn") == "true"}
 	// The library's own numeric order misplaces a zero that more text follows.
 	notNumeric := collate.OptionsFromTag(language.MustParse("und-u-kn-false"))
 	made.collators.New = func() any { return &collator{Collator: collate.New(tag, notNumeric)} }
@@ -68,7 +74,7 @@ func orderingCollation(c row.Collation) (*collation, error) {
 			return nil, fmt.Errorf("the option %s of the collation %s is not supported", key, c.Locale)
 		}
 	}
-	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU}), nil
+	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU, strcoll: !c.ICU}), nil
 }
 
 // appendKey appends the key of a text. No key is a prefix of another one.
@@ -83,7 +89,16 @@ func (c *collation) appendKey(dst, text []byte) []byte {
 		own.text = appendLetters(own.text[:0], text)
 		compared = own.text
 	}
-	dst = appendBytesKey(dst, own.Key(&own.buffer, compared))
+	key := own.Key(&own.buffer, compared)
+	if c.strcoll {
+		if own.text = appendAccented(own.text[:0], text); len(own.text) < len(compared) {
+			other := own.Key(&own.buffer, own.text)
+			from, to := accentsIn(key)
+			otherFrom, otherTo := accentsIn(other)
+			key = slices.Concat(key[:from], other[otherFrom:otherTo], key[to:])
+		}
+	}
+	dst = appendBytesKey(dst, key)
 	own.buffer.Reset()
 	c.collators.Put(own)
 	if c.libc {
@@ -122,6 +137,42 @@ func appendLetters(dst, text []byte) []byte {
 		}
 	}
 	return dst
+}
+
+// appendAccented is appendLetters for the comparison of accents. There, glibc's strcoll also overlooks the last but one
+// of several other characters before a letter, such as the 1 in "12a" and "1-a". Postgres uses strcoll, and not strxfrm.
+func appendAccented(dst, text []byte) []byte {
+	var beforeLast, last int // where the last two characters begin in dst
+	others := 0
+	for _, r := range string(text) {
+		others++
+		if unicode.IsLetter(r) || unicode.IsMark(r) {
+			if others > 2 {
+				dst = slices.Delete(dst, beforeLast, last)
+			}
+			others = 0
+		}
+		beforeLast, last = last, len(dst)
+		if !isSkipped(r) {
+			dst = utf8.AppendRune(dst, r)
+		}
+	}
+	return dst
+}
+
+// accentsIn returns the bounds of the second level in a key of the library. A weight has two bytes, or three if its
+// first bit is set. A weight of 0 ends a level.
+func accentsIn(key []byte) (from, to int) {
+	for ; to+1 < len(key); to += 2 + int(key[to]>>7) {
+		if key[to]|key[to+1] != 0 {
+			continue
+		}
+		if from > 0 {
+			break
+		}
+		from = to + 2
+	}
+	return from, to
 }
 
 // appendSkippedKey orders skipped characters by their codes, and before all others.

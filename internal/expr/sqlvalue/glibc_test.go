@@ -3,8 +3,6 @@ package sqlvalue
 import (
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,9 +16,6 @@ var commonLocales = map[string]string{
 	"pt_BR": "áàâãçéêíóôõú", "it_IT": "àèéìòù", "nl_NL": "éëï", "pl_PL": "ąćęłńóśźż", "cs_CZ": "áčďéěíňóřšťúůýž", "sv_SE": "åäöé",
 	"nb_NO": "æøåé", "tr_TR": "çğıİöşü", "ru_RU": "абвеёжийья", "uk_UA": "агґеєиіїйь", "ja_JP": "あかがアカ日本語", "zh_CN": "北京上海中文", "ko_KR": "가나다한국",
 }
-
-// skippedDigit matches a text in which strcoll skips a digit when it compares accents. The manual lists that difference.
-var skippedDigit = regexp.MustCompile(`\d\PL\pL`)
 
 // Postgres calls strcoll, as sort does. Either the orders agree, or check warns of the locale.
 func TestOrdersOfCommonLocales(t *testing.T) {
@@ -36,7 +31,7 @@ func TestOrdersOfCommonLocales(t *testing.T) {
 			var misplaced [][]string
 			sorted := sortedByGlibc(t, name, wordsOf(letters))
 			for i := 1; i < len(sorted); i++ {
-				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 && !slices.ContainsFunc(sorted[i-1:i+1], skippedDigit.MatchString) {
+				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 {
 					misplaced = append(misplaced, sorted[i-1:i+1])
 				}
 			}
@@ -46,6 +41,28 @@ func TestOrdersOfCommonLocales(t *testing.T) {
 				t.Logf("the warning is %q, for neighbours such as %q", warning, misplaced[:min(len(misplaced), 6)])
 			}
 		})
+	}
+}
+
+// All codes of up to five characters have the order of strcoll.
+func TestOrderOfCodes(t *testing.T) {
+	testplan.Subject(t, "views")
+	t.Parallel()
+	codes := []string{""}
+	for i := 0; len([]rune(codes[i])) < 5; i++ {
+		for _, r := range "aAé12- $" {
+			codes = append(codes, codes[i]+string(r))
+		}
+	}
+	order, err := OrderOf(&row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sorted := sortedByGlibc(t, "en_US", codes)
+	for i := 1; i < len(sorted); i++ {
+		if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) >= 0 {
+			t.Fatalf("glibc puts %q before %q", sorted[i-1], sorted[i])
+		}
 	}
 }
 

@@ -96,6 +96,14 @@ func textOrder(t *row.Type) (Order, error) {
 	return o, nil
 }
 
+// ByStrxfrm returns the order as it was up to 0.5.0, when collations of the C library followed its function strxfrm.
+func (o Order) ByStrxfrm() Order {
+	if c := o.collation; c != nil {
+		o.collation = collationOf(c.tag, collationOptions{deterministic: c.deterministic, libc: c.libc})
+	}
+	return o
+}
+
 // Labels returns the labels of an enum in their order.
 func Labels(t *row.Type) []string {
 	labels := strings.Split(t.Labels, "\x00")

@@ -25,8 +25,6 @@ func orderDifference(c row.Collation, a, b string) string {
 		return "the C library puts Korean syllables first"
 	case libc && has(combining):
 		return "the C library does not compose accents that are characters of their own"
-	case libc && has(signBesideDigit) && strings.EqualFold(sign.ReplaceAllString(a, ""), sign.ReplaceAllString(b, "")):
-		return "the C library orders otherwise equal texts by a sign beside a digit; its strcoll and strxfrm disagree there"
 	case has(ukrainianYi):
 		return "ї is a letter of its own, not і with an accent"
 	case strings.Contains(c.Locale, "phonebk") && has(umlaut) && notASCII.MatchString(a) && notASCII.MatchString(b):
@@ -47,10 +45,7 @@ var (
 )
 
 // A sign is a character that the C library ignores at first. Currency symbols count as digits.
-var (
-	sign            = regexp.MustCompile(`[^\pL\pN\pM\p{Sc}]`)
-	signBesideDigit = regexp.MustCompile(`([\pN\p{Sc}]` + sign.String() + `|` + sign.String() + `[\pN\p{Sc}])\pL`)
-)
+var ()
 
 // equalityDifference returns the reason why two texts may be equal only here or only in Postgres, or "".
 func equalityDifference(c row.Collation, a, b string) string {
