@@ -2,6 +2,7 @@ package expr
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -66,6 +67,7 @@ var ownFunctions = map[string]function{
 	"round": round, "math.round": rounding(halfAway), "math.floor": rounding(down), "math.ceil": rounding(up), "math.trunc": rounding(towardsZero),
 	"math.abs": abs, "math.sign": sign, "math.@min": extreme(-1), "math.@max": extreme(1),
 	"math.isNaN": classify, "math.isInf": classify, "math.isFinite": classify,
+	"ln": logarithm(math.Log, powers.Ln), "log10": logarithm(log10, powers.Log10), "sqrt": ofNumbers(squareRoot), "pow": ofNumbers(power),
 
 	"distinct": distinct, "sort": sortList, sortByKeys: sortList, "join": join,
 }

@@ -64,6 +64,7 @@ var fullLibrary = sync.OnceValue(func() *cel.Env {
 		cel.Function("round",
 			cel.Overload("round_double", []*cel.Type{cel.DoubleType}, cel.DoubleType),
 			cel.Overload("round_double_int", []*cel.Type{cel.DoubleType, cel.IntType}, cel.DoubleType)),
+		numberFunction("ln", 1), numberFunction("log10", 1), numberFunction("sqrt", 1), numberFunction("pow", 2),
 		textFunction("html.unescape", html.UnescapeString),
 		textFunction("lower", strings.ToLower), textMethod("lower", strings.ToLower),
 		textFunction("upper", strings.ToUpper), textMethod("upper", strings.ToUpper),
@@ -95,6 +96,20 @@ func toDoubleFunction(name string) cel.EnvOption {
 	var overloads []cel.FunctionOpt
 	for _, t := range []*cel.Type{cel.IntType, cel.UintType, cel.DoubleType} {
 		overloads = append(overloads, cel.Overload(name+"_"+t.String(), []*cel.Type{t}, cel.DoubleType))
+	}
+	return cel.Function(name, overloads...)
+}
+
+// numberFunction declares a function from one or two numbers of any type to a double. ownFunctions implements it.
+func numberFunction(name string, arguments int) cel.EnvOption {
+	numbers := []*cel.Type{cel.IntType, cel.UintType, cel.DoubleType}
+	var overloads []cel.FunctionOpt
+	for _, a := range numbers {
+		for _, b := range numbers {
+			if arguments == 2 || a == b {
+				overloads = append(overloads, cel.Overload(fmt.Sprint(name, "_", a, "_", b), []*cel.Type{a, b}[:arguments], cel.DoubleType))
+			}
+		}
 	}
 	return cel.Function(name, overloads...)
 }

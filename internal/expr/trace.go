@@ -204,7 +204,7 @@ func (t *tracer) function(e ast.Expr, operands []ast.Expr, origins []Origin) Ori
 		if (origins[i].depth == 0 || name == "join") && !slices.Contains(seePadding, name) {
 			t.useAsText(operand, origins[i], callName(name))
 		}
-		if (isArithmetic(e) || name == overloads.TypeConvertDouble) && origins[i].isReal() {
+		if (isArithmetic(e) || name == overloads.TypeConvertDouble || slices.Contains(powerFunctions, name)) && origins[i].isReal() {
 			t.widen(operand)
 		}
 	}
@@ -214,7 +214,7 @@ func (t *tracer) function(e ast.Expr, operands []ast.Expr, origins []Origin) Ori
 		}
 		return all
 	}
-	all.binary = name == "math.sqrt" || all.binary && name != "round"
+	all.binary = name == "math.sqrt" || slices.Contains(powerFunctions, name) || all.binary && name != "round"
 	return all.computed(t.checked.GetType(e.ID()))
 }
 
