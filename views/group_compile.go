@@ -86,8 +86,8 @@ func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 	of, name, w := &object{schema: table, lines: map[string]int{}}, def.name.text, def.term
 	if join, _, dotted := strings.Cut(columnIn(of, w.text), "."); dotted && of.column(columnIn(of, w.text)) < 0 {
 		if slices.Contains(joinNames(c.def.fields), join) || slices.Contains(joinNames(c.def.group.fields), join) {
-			c.failf(w.line, "group_by %q: groups over joined columns, such as %s, are not supported; a key is a column of %s",
-				name, w.text, table.QualifiedName())
+			c.failf(w.line, "group_by %q: groups over joined columns, such as %s, are not supported; a key is a column of %s. %s",
+				name, w.text, table.QualifiedName(), groupInSearch(columnIn(of, w.text)))
 			return term{}, false
 		}
 	}

@@ -42,11 +42,16 @@ func (p *parser) grouping(def *Definition, keys map[string]*yaml.Node) bool {
 	return len(def.group.keys) > 0
 }
 
+// groupInSearch returns the advice for a key that only a search can group by.
+func groupInSearch(field string) string {
+	return "Make the value a field of the view, and group in a search instead: GET /v1/views/VIEW/search?group_by=" + field + "&size=0"
+}
+
 // groupKeys reads group_by: a column, a list, or a mapping of names to columns and key forms. It returns nil after a
 // problem.
 func (p *parser) groupKeys(n *yaml.Node) []groupKeyDef {
 	if n.Kind == yaml.ScalarNode && !yamlfile.IsText(n) || n.Kind != yaml.ScalarNode && len(n.Content) == 0 {
-		p.fail(n, `group_by needs a key, such as [customer_id] or {day: "day(created_at)"}; one total over a whole table is not supported`)
+		p.fail(n, `group_by needs a key, such as [customer_id] or {day: "day(created_at)"}; for one total over a whole table, search a view without group_by with ?stats=FIELD&size=0`)
 		return nil
 	}
 	if n.Kind == yaml.ScalarNode && strings.Contains(n.Value, ",") && !strings.Contains(n.Value, "(") {
@@ -65,12 +70,12 @@ func (p *parser) groupKeys(n *yaml.Node) []groupKeyDef {
 		case strings.Contains(key.Value, "("):
 			p.fail(key, "group_by: a key form needs a name, as in {NAME: %s}", strconv.Quote(key.Value))
 		case strings.Contains(key.Value, ".") && yamlfile.IsNull(value):
-			p.fail(key, "group_by %q: groups over joined columns are not supported; a key is a column of the table in from", key.Value)
+			p.fail(key, "group_by %q: groups over joined columns are not supported; a key is a column of the table in from. %s", key.Value, groupInSearch(key.Value))
 		case key.Value == "" || strings.ContainsAny(key.Value, ".\x00"):
 			p.fail(key, "%q cannot be the name of a key: it is empty or has a dot in it", key.Value)
 		case value.Kind != yaml.ScalarNode:
 			p.fail(value, `group_by %q must be empty (the column of that name), a column or a key form such as "day(created_at)"; `+
-				"groups over expressions are not supported", key.Value)
+				"groups over expressions are not supported. %s", key.Value, groupInSearch(key.Value))
 		case !yamlfile.IsNull(value):
 			k.term = p.text(value, "a key of group_by")
 		}
@@ -156,9 +161,9 @@ func (p *parser) schemas(n *yaml.Node) *schemasDef {
 func (p *parser) checkShape(def *Definition, keys map[string]*yaml.Node) bool {
 	switch {
 	case keys["group_by"] != nil && keys["union"] != nil:
-		p.fail(keys["group_by"], "groups over a union are not supported; declare a view with group_by for each table")
+		p.fail(keys["group_by"], "groups over a union are not supported. %s", groupInSearch("FIELD"))
 	case keys["group_by"] != nil && keys["schemas"] != nil:
-		p.fail(keys["group_by"], "groups over several schemas are not supported; declare a view with group_by for each table")
+		p.fail(keys["group_by"], "groups over several schemas are not supported. %s", groupInSearch("FIELD"))
 	case keys["union"] != nil && keys["schemas"] != nil:
 		p.fail(keys["schemas"], "a union in several schemas is not supported; declare a view with schemas for each table")
 	case keys["union"] != nil:
