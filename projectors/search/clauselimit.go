@@ -10,6 +10,8 @@ import (
 // maxClauses finds the number of clauses that a query may have, in the reason of its refusal.
 var maxClauses = regexp.MustCompile(`maxClauseCount is set to (\d+)`)
 
+var tooManyBuckets = regexp.MustCompile(`too many buckets|\[request\] Data too large`)
+
 // tooManyClauses replaces Elasticsearch's refusal of a query with many words in a view with many fields by an error
 // that has the allowed number of words. A server with little memory allows less than query.ClausesMax.
 func (s *Store) tooManyClauses(err error) error {
@@ -27,4 +29,10 @@ func (s *Store) tooManyClauses(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: q has too many words: Elasticsearch looks for at most %d in the %d fields of this view that have words", ErrBadQuery, max(1, clauses/fields), fields)
+}
+
+// hasTooManyBuckets reports whether the engine has refused a search for the number or the memory of its buckets.
+func hasTooManyBuckets(err error) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && tooManyBuckets.MatchString(status.reason+" "+status.root)
 }

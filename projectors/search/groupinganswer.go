@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -164,12 +163,4 @@ func (r *groupReader) add(documents, elements groupNode) {
 func rounded(f *query.Field, s Stats) Stats {
 	s.Rounded = s.Count > 0 && (f.Kind != query.KindInteger || math.Max(s.Max, -s.Min)*float64(s.Count) >= 1<<53)
 	return s
-}
-
-// hasTooManyBuckets reports whether the engine has refused a search for the number or the memory of its buckets.
-func hasTooManyBuckets(err error) bool {
-	status, ok := errors.AsType[*statusError](err)
-	return ok && slices.ContainsFunc([]string{"too many buckets", "[request] Data too large"}, func(text string) bool {
-		return strings.Contains(status.reason+" "+status.root, text)
-	})
 }
