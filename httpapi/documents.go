@@ -40,20 +40,21 @@ type documentRoutes struct {
 }
 
 type getInput struct {
-	View        string `path:"view" doc:"Name of the view."`
-	ID          string `path:"id" doc:"Id of the document: the primary key of its root row; the parts of a composite one are joined with a colon."`
-	MinVersion  string `query:"min_version" format:"offset" minLength:"1" maxLength:"32" doc:"The answer reflects at least this journal offset: that of an event, or the Lanternist-Version of an earlier answer." example:"53215233"`
-	MinRow      int64  `query:"min_row_version" minLength:"1" minimum:"0" doc:"The document shows at least this version of its root row, in the field that the view declares as its version."`
-	AsOf        string `query:"as_of" format:"moment" minLength:"1" maxLength:"96" doc:"Return the document as of a time with its zone, by the source's clock, or as of a position. It is composed for this answer." example:"2026-01-31T12:00:00Z"`
-	WaitFor     string `query:"wait_for" enum:"sink,mirror" doc:"With after, min_version or min_row_version: whether the document must come from the sink, or may be composed from the mirror if the sink is behind or unavailable. Default: the setting http.wait_for."`
-	IfNoneMatch string `header:"If-None-Match" doc:"An ETag: when the document has not changed since, the answer is 304."`
+	View        string   `path:"view" doc:"Name of the view."`
+	ID          string   `path:"id" doc:"Id of the document: the primary key of its root row; the parts of a composite one are joined with a colon."`
+	MinVersion  string   `query:"min_version" format:"offset" minLength:"1" maxLength:"32" doc:"The answer reflects at least this journal offset: that of an event, or the Lanternist-Version of an earlier answer." example:"53215233"`
+	MinRow      int64    `query:"min_row_version" minLength:"1" minimum:"0" doc:"The document shows at least this version of its root row, in the field that the view declares as its version."`
+	AsOf        string   `query:"as_of" format:"moment" minLength:"1" maxLength:"96" doc:"Return the document as of a time with its zone, by the source's clock, or as of a position. It is composed for this answer." example:"2026-01-31T12:00:00Z"`
+	WaitFor     string   `query:"wait_for" enum:"sink,mirror" doc:"With after, min_version or min_row_version: whether the document must come from the sink, or may be composed from the mirror if the sink is behind or unavailable. Default: the setting http.wait_for."`
+	Fields      []string `query:"fields" format:"name" doc:"The paths that documents are cut to, separated by commas. None: all fields." example:"name,brand.name"`
+	IfNoneMatch string   `header:"If-None-Match" doc:"An ETag: when the document has not changed since, the answer is 304."`
 	Freshness
 }
 
 type getOutput struct {
 	Status      int
 	ContentType string `header:"Content-Type"`
-	ETag        string `header:"ETag" doc:"Changes with the document."`
+	ETag        string `header:"ETag" doc:"Changes with the document, and with the parameter fields."`
 	Version     string `header:"Lanternist-Version" doc:"The journal offset that the document was written with, or composed at."`
 	ReadFrom    string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent with as_of."`
 	Outdated    string `header:"Lanternist-Outdated" doc:"true if a newer version of the document is a dead letter, or was discarded. Otherwise absent."`
@@ -73,6 +74,7 @@ type lookupInput struct {
 	View   string `path:"view" doc:"Name of the view."`
 	Limit  int    `query:"limit" minimum:"0" doc:"The maximum number of documents to return. 0 or none: the server's page size."`
 	Cursor string `query:"cursor" format:"cursor" maxLength:"4096" doc:"The cursor that the previous page returned."`
+	Fields string `query:"fields" minLength:"1" doc:"The paths that documents are cut to, separated by commas. If a lookup of the view has a field of this name, it is the value of that field." example:"name,brand.name"`
 	Freshness
 	query url.Values
 }
@@ -133,6 +135,10 @@ func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOut
 
 func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, in *getInput) (*getOutput, error) {
 	in.ID = r.view.Definition.StoredID(in.ID)
+	selection, err := r.selection(in.Fields)
+	if err != nil {
+		return nil, err
+	}
 	got, err := s.findDocument(ctx, r, in)
 	if err != nil {
 		return nil, err
@@ -157,10 +163,7 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from, Outdated: outdated,
 		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: got.pos.headers(), Body: doc.Body,
 	}
-	if matches(in.IfNoneMatch, out.ETag) {
-		out.Status, out.Body = http.StatusNotModified, nil
-	}
-	return out, nil
+	return out.finish(selection, in.IfNoneMatch), nil
 }
 
 // findDocument returns the document as new as the request asks for. Its error is a Problem.
@@ -309,7 +312,13 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	default:
 		return nil, problem(codeReadNotSupported, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", r.name(), r.name())
 	}
-	lookup, values, err := lookupOf(r.view.Definition, r.lookups(), in.query, fixedParameters)
+	lookups := r.lookups()
+	paths, fixed := in.selected(lookups)
+	selection, err := r.selection(paths)
+	if err != nil {
+		return nil, err
+	}
+	lookup, values, err := lookupOf(r.view.Definition, lookups, in.query, fixed)
 	if err != nil {
 		return nil, err
 	}
@@ -335,7 +344,7 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	out := &lookupOutput{PositionHeaders: pos.headers()}
 	out.Body.Documents = make([]DocumentEntry, len(page.Documents))
 	for i, d := range page.Documents {
-		out.Body.Documents[i] = DocumentEntry{ID: d.ID, Version: d.Version, Document: d.Body}
+		out.Body.Documents[i] = DocumentEntry{ID: d.ID, Version: d.Version, Document: selection.Project(d.Body)}
 	}
 	entry := func(i int) *DocumentEntry { return &out.Body.Documents[i] }
 	if out.Body.DeadLetters, out.Body.Notes, err = r.markOutdated(ctx, r.projector(), len(page.Documents), entry); err != nil {

@@ -139,6 +139,10 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 	if err != nil {
 		return nil, err
 	}
+	selection, err := r.selection(in.Fields)
+	if err != nil {
+		return nil, err
+	}
 	past, err := h.At(ctx, v.Definition, in.ID, *m)
 	if err != nil {
 		return nil, s.historyProblem(ctx, r, in.ID, "as_of", in.AsOf, err)
@@ -157,10 +161,7 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(document{Version: past.Offset, Definition: v.Definition.Hash()}),
 		Version: strconv.FormatUint(uint64(past.Offset), 10), PositionHeaders: pos.headers(), Body: past.Body,
 	}
-	if matches(in.IfNoneMatch, out.ETag) {
-		out.Status, out.Body = http.StatusNotModified, nil
-	}
-	return out, nil
+	return out.finish(selection, in.IfNoneMatch), nil
 }
 
 func (s *documentRoutes) getHistory(ctx context.Context, in *historyInput) (*historyOutput, error) {

@@ -57,6 +57,8 @@ var expectations = map[string]expectation{
 	"exact_total":                          {valid: "true", wrong: "all"},
 	"facet_size":                           {valid: "5", wrong: "few", empty: taken},
 	"facets":                               {valid: "status,id", empty: taken, twice: taken, quote: taken},
+	"fields":                               {valid: "id", wrong: "nonsense", empty: taken, twice: taken},
+	"/v1/views/{view} fields":              {valid: "id", wrong: "nonsense"}, // it may be the field of a lookup
 	"filter":                               {valid: "status:paid", wrong: "status", empty: taken, twice: taken},
 	"from":                                 {valid: "0/20", wrong: "yesterday", empty: taken},
 	"/v1/events/stream from":               {valid: "0", wrong: "yesterday"},

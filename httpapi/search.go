@@ -52,6 +52,10 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	if err != nil {
 		return nil, sinkProblem(ctx, s.log, r.view, sink.Projector, err)
 	}
+	selection, err := r.selection(in.Fields)
+	if err != nil {
+		return nil, err
+	}
 	scope := r.scope().bySearch(request)
 	if in.Vectors != "" && r.view.Definition.Embedding() != nil { // without the section, the sink refuses meaning
 		if err := s.wait.reachVectors(ctx, sink.Projector, scope, in.Freshness); err != nil {
@@ -91,7 +95,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	if q.After != 0 {
 		sink.recordShown(shown)
 	}
-	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result, q)}
+	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result, q, selection)}
 	entry := func(i int) *DocumentEntry { return &out.Body.Documents[i].DocumentEntry }
 	letters, notes, err := r.markOutdated(ctx, sink.Projector, len(result.Hits), entry)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
@@ -98,15 +99,16 @@ type rangeCount struct {
 	Count int64  `json:"count"`
 }
 
-// searchAnswer returns the body of the answer to a query.
-func searchAnswer(a *searchbox.Answer, q *query.Query) searchBody {
+// searchAnswer returns the body of the answer to a query. Distances and corrections come from the whole documents.
+func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selection) searchBody {
 	body := searchBody{
 		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), RankingCut: a.RankingCut, Pending: a.Pending,
 		Corrected: a.Corrected, Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
 	}
 	for i, h := range a.Hits {
 		body.Documents[i] = searchHit{
-			DocumentEntry: DocumentEntry{ID: h.ID, Version: h.Version, Document: h.Source}, Score: h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
+			DocumentEntry: DocumentEntry{ID: h.ID, Version: h.Version, Document: selection.Project(h.Source)},
+			Score:         h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
 		}
 		if q.Near != nil {
 			body.Documents[i].Distance = searchbox.Distance(q.Near, h.Source)

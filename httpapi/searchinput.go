@@ -33,8 +33,9 @@ type searchInput struct {
 	IgnoreOwn  []string `query:"ignore_own_filter" format:"name" doc:"Fields of facets, stats or ranges that are counted without the filters on the same field, separated by commas."`
 	Size       int      `query:"size" minimum:"0" default:"20" doc:"How many documents a page has. 0: only the total and the facets."`
 	Page       int      `query:"page" minimum:"1" doc:"The number of the page, within the first 10,000 documents. The answer has no cursor."`
-	Cursor     string   `query:"cursor" format:"cursor" maxLength:"131072" doc:"The cursor that the previous page returned. All other parameters except size and facets must be the same as for that page."`
+	Cursor     string   `query:"cursor" format:"cursor" maxLength:"131072" doc:"The cursor that the previous page returned. All other parameters except size, fields and facets must be the same as for that page."`
 	SinglePage bool     `query:"single_page" doc:"Only this page is needed. The search is cheaper, and the answer has no cursor."`
+	Fields     []string `query:"fields" format:"name" doc:"The paths that documents are cut to, separated by commas. None: all fields. It has no effect on what is searched, counted or highlighted." example:"name,brand.name"`
 	Highlight  bool     `query:"highlight" doc:"Return the fragments in which q or text was found."`
 	ExactTotal bool     `query:"exact_total" doc:"Count all matches, however many."`
 	Freshness

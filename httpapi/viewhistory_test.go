@@ -171,6 +171,7 @@ func randomPastRead(random *rand.Rand) string {
 	switch random.IntN(4) {
 	case 0:
 		query.Set("as_of", moment())
+		sometimes("fields", oneOf(random, "id,note", "secret"))
 	case 1:
 		path += "/diff"
 		query.Set("from", moment())
@@ -278,6 +279,7 @@ func TestPastNeedsPermission(t *testing.T) {
 	const path = "/1?as_of=0/201"
 	tag := w.as("member", path).Header.Get("ETag")
 	w.as("member", path, "If-None-Match", tag).want(t, 304)
+	wantSame(t, "fields", strings.TrimSpace(string(w.as("member", path+"&fields=id", "If-None-Match", tag).want(t, 200).body)), `{"id":"1"}`)
 	w.setRules(t, strings.Replace(pastTicketRules, "status, note", "status", 1))
 	w.as("member", path, "If-None-Match", tag).want(t, 200)
 	w.setRules(t, strings.Replace(pastTicketRules, "history: true", "history: false", 1))

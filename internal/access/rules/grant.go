@@ -80,11 +80,7 @@ func (g *Grant) Project(document []byte) []byte {
 	if g.AllFields() {
 		return document
 	}
-	s := jsonscan.New(document)
-	if s.Peek() != '{' {
-		return []byte("{}")
-	}
-	return g.rule.visible.appendObject(make([]byte, 0, len(document)), &s)
+	return g.rule.visible.project(document)
 }
 
 // AllFields reports whether the rule has fields: all.
