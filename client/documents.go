@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/docpath"
@@ -42,6 +43,10 @@ func WaitForMirror() Option { return set("wait_for", "mirror") }
 // WaitForSink makes Get, Sync and AppendAndRead wait until the sink has the write. It overrides the daemon's setting
 // http.wait_for.
 func WaitForSink() Option { return set("wait_for", "sink") }
+
+// Fields makes Get, Lookup and Search return only these paths of documents, such as "name" and "brand.name". It does
+// not apply to the lookups of a view that has a lookup by a field called "fields".
+func Fields(paths ...string) Option { return set("fields", strings.Join(paths, ",")) }
 
 func set(name, value string) Option {
 	return func(query url.Values) {

@@ -23,7 +23,7 @@ type Query struct {
 	// view's text section, and "_none" turns that off.
 	Boost string
 
-	Filter string  // conditions: "total>=100 (status:paid | -due:*) items{sku:A qty>5}"
+	Filter string  // conditions: "total>=100 (status:paid | -due:*) items{sku:A qty>5} email~obex"
 	Near   *Place  // from which the distance of each hit is measured
 	Within float64 // the greatest distance from Near, in metres; 0 is any
 	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
@@ -33,11 +33,16 @@ type Query struct {
 	Ranges          []Bounds // fields whose documents are counted by range
 	IgnoreOwnFilter []string // fields of Facets, Stats or Ranges that are counted without the conditions on themselves
 
-	Size       int  // documents of a page; 0 is the daemon's default
-	Page       int  // the number of the page, from 1; it excludes Cursor
-	Highlight  bool // return the fragments in which the words were found
-	ExactTotal bool // count all matches, however many
-	SinglePage bool // no further page is needed, so the answer has no cursor
+	GroupBy   string // keys by which the matches are counted, and Stats computed: "country,month(placed_at,Europe/Berlin)"
+	GroupSort string // "key", "count" or a statistic: "-sum(total)"; "" is "key"
+	GroupSize int    // the most groups; 0 is the daemon's default
+
+	NoDocuments bool // return only totals, facets and groups; it overrides Size
+	Size        int  // documents of a page; 0 is the daemon's default
+	Page        int  // the number of the page, from 1; it excludes Cursor
+	Highlight   bool // return the fragments in which the words were found
+	ExactTotal  bool // count all matches, however many
+	SinglePage  bool // no further page is needed, so the answer has no cursor
 }
 
 // Place is a point on the earth, in degrees, with the field that it is compared with.
@@ -75,6 +80,11 @@ type Result struct {
 	Position   string   `json:"-"`      // see Read
 
 	DeadLetters int `json:"dead_letters,omitempty"` // see Page
+
+	Groups     []Group `json:"groups,omitempty"`      // with Query.GroupBy
+	MoreGroups bool    `json:"more_groups,omitempty"` // there are more than Query.GroupSize
+	// ApproximateGroups reports that a group may be missing or lack documents. It is never set by Postgres.
+	ApproximateGroups bool `json:"approximate_groups,omitempty"`
 }
 
 // Hit is a document that was found.
@@ -138,7 +148,7 @@ func (q *Query) addTo(query url.Values) {
 	for name, value := range map[string]string{
 		"q": q.Text, "text": q.Typed, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ","),
 		"stats": strings.Join(q.Stats, ","), "ignore_own_filter": strings.Join(q.IgnoreOwnFilter, ","),
-		"in": strings.Join(q.In, ","), "boost": q.Boost,
+		"in": strings.Join(q.In, ","), "boost": q.Boost, "group_by": q.GroupBy, "group_sort": q.GroupSort,
 	} {
 		if value != "" {
 			query.Set(name, value)
@@ -161,7 +171,12 @@ func (q *Query) addTo(query url.Values) {
 	if q.Within != 0 {
 		query.Set("within", decimal(q.Within)+"m")
 	}
-	if q.Size > 0 {
+	if q.GroupSize != 0 {
+		query.Set("group_size", strconv.Itoa(q.GroupSize))
+	}
+	if q.NoDocuments {
+		query.Set("size", "0")
+	} else if q.Size > 0 {
 		query.Set("size", strconv.Itoa(q.Size))
 	}
 	if q.Page != 0 {

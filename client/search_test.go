@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/json"
 	"reflect"
 	"testing"
 )
@@ -31,4 +32,20 @@ func TestSearchOfShop(t *testing.T) {
 	a.want("GET /v1/views/products/search?after=0%2F1&boost=sold&exact_total=true&highlight=true&ignore_own_filter=price%2Cweight" +
 		"&in=name%2Cbrand.name&meaning=0.5&near=place%3A59.91%2C-0.0000001&page=2&prefix=true&ranges=%22price%22%3A50&ranges=%22a%5C%22b%22%3A2025%2C2026" +
 		"&single_page=true&sort=_distance&stats=price%2Cweight&text=red+so&vectors=wait&within=1500m")
+}
+
+func TestSearchWithGroups(t *testing.T) {
+	c, a := daemon(t, answer{200, nil, `{"total": 2, "more_groups": true, "approximate_groups": true, "groups": [
+		{"key": {"country": null}, "count": 2, "stats": [{"field": "total", "count": 2, "sum": 12345678901234567890.1, "rounded": true}]}]}`})
+	got, err := c.Search(t.Context(), "sales", Query{
+		GroupBy: "country,month(at,Europe/Berlin)", GroupSort: "-sum(total)", GroupSize: 1, NoDocuments: true,
+	}, Fields("id", "brand.name"))
+	want := &Result{Total: 2, MoreGroups: true, ApproximateGroups: true, Groups: []Group{{
+		Key: map[string]json.RawMessage{"country": []byte("null")}, Count: 2,
+		Stats: []GroupStats{{Field: "total", Count: 2, Sum: "12345678901234567890.1", Rounded: true}},
+	}}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("result %+v, error %v; want %+v", got, err, want)
+	}
+	a.want("GET /v1/views/sales/search?fields=id%2Cbrand.name&group_by=country%2Cmonth%28at%2CEurope%2FBerlin%29&group_size=1&group_sort=-sum%28total%29&size=0")
 }

@@ -179,7 +179,7 @@ search: {}
 {view: views, from: things, fields: [id], search: {dynamic: true}}`), `
 		class: number;
 		"\"\\ \u00e9\ud83d\ude00\u000a": number;
-		`+"[path: `\\${x}.${string}`]: \"text\";"+`
+		`+"[path: `\\${x}.${string}`]: \"any\";"+`
 		b: AB_2 | null;
 		document: AB;
 		document: Views_2;

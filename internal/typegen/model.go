@@ -76,7 +76,7 @@ type SearchField struct {
 	// Exact reports that filters can compare the field's values, and that sorts and facets can use them. Otherwise a
 	// filter can only test whether the field has a value.
 	Exact bool
-	Open  bool // every path below it is an exact field of the kind SearchText: a flattened object
+	Open  bool // every path below it is an exact field of the kind SearchAny: a flattened object
 }
 
 // SearchKind is the kind of values that a filter compares a field with.

@@ -152,7 +152,7 @@ func tsSearch(v *View) string {
 		}
 		fmt.Fprintf(&b, "      %s: %q;\n", tsKey(f.Path), kind)
 		if f.Open {
-			fmt.Fprintf(&b, "      [path: `%s.${string}`]: %q;\n", tsEscape(f.Path, "`$"), SearchText)
+			fmt.Fprintf(&b, "      [path: `%s.${string}`]: %q;\n", tsEscape(f.Path, "`$"), SearchAny)
 		}
 	}
 	if b.Len() == 0 {

@@ -27,6 +27,8 @@ class FilterTest(unittest.TestCase):
             ({"gte": date(2026, 1, 2), "lt": "now-7d"}, '"f">="2026-01-02" "f"<"now-7d"'),
             ({"gt": datetime(2026, 1, 2, tzinfo=timezone.utc)}, '"f">"2026-01-02T00:00:00.000000+00:00"'),
             ({"prefix": "a*"}, '"f":"a*"*'),
+            ({"contains": '%, "'}, r'"f"~"%, \""'),
+            ({"not": {"contains": "a"}}, '-"f"~"a"'),
             ({"exists": True}, '"f":*'),
             ({"exists": False}, '-"f":*'),
             ({"not": {"exists": False}}, '"f":*'),

@@ -54,6 +54,12 @@ export interface SearchPage<D> {
   facets?: Facet[];
   stats?: Stats[];
   ranges?: Ranges[];
+  /** With groupBy. */
+  groups?: Group[];
+  /** There are more groups than groupSize. */
+  more_groups?: boolean;
+  /** A group may be missing or lack documents. Never in Postgres. */
+  approximate_groups?: boolean;
   /** Gets the next page. Absent on the last one. */
   cursor?: string;
   /** How many documents of the view could not be written. The page may have older versions, or lack them. */
@@ -93,6 +99,24 @@ export interface Stats {
   /** Absent if it is too large for a double, as is avg. */
   sum?: number;
   avg?: number;
+  /** The daemon has computed with doubles, so the last digits may be wrong. */
+  rounded?: boolean;
+}
+
+/** The matches that have the same values in the keys of groupBy. */
+export interface Group {
+  /** The values by path. A period is given by its beginning. */
+  key: Record<string, string | number | boolean | null>;
+  /** How many documents the group has. */
+  count: number;
+  stats?: GroupStats[];
+}
+
+/** The statistics of a group. Unless rounded is set, min, max and sum are exact: a string has more digits than a number can. */
+export interface GroupStats extends Omit<Stats, "min" | "max" | "sum"> {
+  min?: number | `${number}`;
+  max?: number | `${number}`;
+  sum?: number | `${number}`;
 }
 
 /** The ranges of a field, in ascending order. */

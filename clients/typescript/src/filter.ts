@@ -4,7 +4,8 @@ import { textOf } from "./url.js";
 
 type Bounds<K> = K extends "boolean" | "exists" ? unknown : { gt?: Value<K>; gte?: Value<K>; lt?: Value<K>; lte?: Value<K> };
 type Prefix<K> = K extends "text" | "any" ? { prefix?: string } : unknown;
-type Operators<K> = { eq?: Value<K>; in?: readonly Value<K>[]; exists?: boolean } & Bounds<K> & Prefix<K>;
+type Contains<K> = K extends "text" | "any" | "exists" ? { contains?: string } : unknown;
+type Operators<K> = { eq?: Value<K>; in?: readonly Value<K>[]; exists?: boolean } & Bounds<K> & Prefix<K> & Contains<K>;
 type Positive<K> = Value<K> | readonly Value<K>[] | Operators<K>;
 
 /** A value, a list of values, or operators that must all hold. `not` negates a value, a list or one operator. */
@@ -92,6 +93,8 @@ function operatorOf(path: string, operator: string, operand: unknown, negated: b
       return [`${field(negated)}:${value(operand)}`];
     case "prefix":
       return [`${field(negated)}:${value(operand)}*`];
+    case "contains":
+      return [`${field(negated)}~${value(operand)}`];
     case "exists":
       if (typeof operand !== "boolean") throw new TypeError(`filter ${path}: "exists" takes true or false`);
       return [`${field(operand === negated)}:*`];
@@ -102,7 +105,7 @@ function operatorOf(path: string, operator: string, operand: unknown, negated: b
   }
   const bound = bounds.get(operator);
   if (bound === undefined) {
-    throw new TypeError(`filter ${path}: unknown operator "${operator}"; want eq, in, gt, gte, lt, lte, prefix, exists, some or not`);
+    throw new TypeError(`filter ${path}: unknown operator "${operator}"; want eq, in, gt, gte, lt, lte, prefix, contains, exists, some or not`);
   }
   return [field(negated) + bound + value(operand)];
 }

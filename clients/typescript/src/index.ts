@@ -5,5 +5,6 @@ export type { Condition, Elements, Filter } from "./filter.js";
 export { parseJson } from "./json.js";
 export type { LiveListener, LiveOptions } from "./live.js";
 export type * from "./queries.js";
+export type { FieldPath, Selected } from "./selection.js";
 export type { TokenSource } from "./transport.js";
-export type { Read, View } from "./view.js";
+export type { Read, SelectedView, View } from "./view.js";

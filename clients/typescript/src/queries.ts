@@ -3,7 +3,7 @@
 import type { Json } from "./envelopes.js";
 import type { Filter } from "./filter.js";
 
-/** The kind of values that a path is compared with. A filter can only test whether an "exists" field has a value. */
+/** The kind of values that a path is compared with. An "exists" field has only the operators exists and contains. */
 export type Kind = "text" | "number" | "boolean" | "date" | "any" | "exists";
 
 /** What `lanternist types` prints for each view. */
@@ -87,6 +87,14 @@ export interface HistoryOptions extends ReadOptions {
   documents?: boolean | undefined;
 }
 
+/** A key of groups: a path, or the period that contains its time. The zone is "UTC", or a name such as "Europe/Berlin". */
+export type GroupKey<S> =
+  | ExactPath<S>
+  | { path: PathOf<S, "date">; period: "hour" | "day" | "week" | "month" | "quarter" | "year"; zone?: string | undefined };
+
+/** The order of groups, with "-" for descending order. */
+export type GroupSort<S> = `${"" | "-"}${"key" | "count" | `${"sum" | "avg" | "min" | "max"}(${PathOf<S, "number">})`}`;
+
 /** A search. S has the kind of each path. */
 export interface SearchQuery<S> {
   /** Words to search for, with operators. For what a user has typed, prefer text. */
@@ -115,7 +123,13 @@ export interface SearchQuery<S> {
   facets?: readonly ExactPath<S>[] | undefined;
   /** The most values of each facet. Default: 10. */
   facetSize?: number | undefined;
-  /** Paths whose numbers are summarized. */
+  /** Up to four keys by which the matches are counted. */
+  groupBy?: readonly GroupKey<S>[] | undefined;
+  /** The order of the groups, such as "-sum(total)". Default: "key". */
+  groupSort?: GroupSort<S> | undefined;
+  /** The most groups. Default: 1,000. */
+  groupSize?: number | undefined;
+  /** Paths whose numbers are summarized. With groupBy, they are summarized for each group. */
   stats?: readonly PathOf<S, "number">[] | undefined;
   /** Ascending bounds by path. The documents below, between and above them are counted. */
   ranges?: { readonly [P in keyof S]?: (S[P] extends "number" | "date" | "any" ? readonly Value<S[P]>[] : never) | Inherited<P> } | undefined;

@@ -1,4 +1,4 @@
-import type { SearchPage } from "./envelopes.js";
+import type { GroupStats, SearchPage } from "./envelopes.js";
 import { filterText, isPlain, quote } from "./filter.js";
 import type { SearchQuery } from "./queries.js";
 import { type Query, textOf } from "./url.js";
@@ -7,7 +7,7 @@ import { type Query, textOf } from "./url.js";
 export function searchParameters<S>(query: SearchQuery<S>): Query {
   const {
     q, text, prefix, in: searched, boost, meaning, vectors, filter, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
-    size, page, cursor, singlePage, highlight, exactTotal, ...rest
+    groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, ...rest
   } = query;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw new TypeError(`search: unknown member "${unknown}"`);
@@ -28,6 +28,9 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
     stats: pathList("stats", stats),
     ranges: ranges === undefined ? undefined : rangeTexts(ranges),
     ignore_own_filter: pathList("ignoreOwnFilter", ignoreOwnFilter),
+    group_by: groupBy === undefined ? undefined : keysText(groupBy),
+    group_sort: groupSort?.replace(/\((.*)\)$/s, (_, path: string) => `(${quote(path)})`),
+    group_size: groupSize,
     size,
     page,
     cursor,
@@ -37,11 +40,13 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
   };
 }
 
-/** Makes the statistics of a page numbers. They are doubles, but parseJson returns a large one as a string. */
+/** Makes the statistics of a page numbers. parseJson returns a long one as a string. Only min, max and sum of groups keep that form. */
 export function withNumericStats<D>(page: SearchPage<D>): SearchPage<D> {
-  for (const stats of page.stats ?? []) {
-    for (const name of ["min", "max", "sum", "avg"] as const) if (name in stats) stats[name] = Number(stats[name]);
-  }
+  const convert = (list: GroupStats[] | undefined, names: readonly ("min" | "max" | "sum" | "avg")[]) => {
+    for (const stats of list ?? []) for (const name of names) if (name in stats) stats[name] = Number(stats[name]);
+  };
+  convert(page.stats, ["min", "max", "sum", "avg"]);
+  for (const group of page.groups ?? []) convert(group.stats, ["avg"]);
   return page;
 }
 
@@ -50,6 +55,20 @@ export function pathList(name: string, paths: readonly string[] | undefined): st
   if (paths !== undefined && !Array.isArray(paths)) throw new TypeError(`${name}: want a list of paths`);
   if (paths?.some((path: string) => path.includes(","))) throw new TypeError(`${name}: a path cannot contain a comma; pass a list of paths`);
   return paths?.join(",") || undefined;
+}
+
+/** Returns the parameter group_by. It quotes every path and zone, so no text can add a key. */
+function keysText(keys: unknown): string | undefined {
+  if (!Array.isArray(keys)) throw new TypeError("groupBy: want a list of keys");
+  const keyText = (key: unknown) => {
+    if (typeof key === "string") return quote(key);
+    const { path, period, zone } = isPlain(key) ? key : {};
+    if (typeof path !== "string" || typeof period !== "string" || !/^[a-z]+$/.test(period)) {
+      throw new TypeError('groupBy: want a path, or a period such as {path: "placed_at", period: "month"}');
+    }
+    return `${period}(${quote(path)}${zone === undefined ? "" : `,${quote(textOf(zone, "groupBy"))}`})`;
+  };
+  return Array.from(keys, keyText).join(",") || undefined;
 }
 
 function nearText(near: unknown): string {

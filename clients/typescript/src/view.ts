@@ -3,7 +3,8 @@ import { ProblemError } from "./errors.js";
 import { follow, type LiveListener, type LiveOptions, type Source } from "./live.js";
 import type { Pool } from "./pool.js";
 import type { HistoryOptions, Id, IfSearched, LiveQuery, LookupOptions, LookupValues, ReadOptions, SearchQuery, ViewTypes } from "./queries.js";
-import { searchParameters, withNumericStats } from "./search.js";
+import { pathList, searchParameters, withNumericStats } from "./search.js";
+import type { FieldPath, Selected } from "./selection.js";
 import { liveTarget } from "./target.js";
 import type { Tokens } from "./tokens.js";
 import type { Answer, Call, Transport } from "./transport.js";
@@ -21,15 +22,28 @@ export interface Read<D> {
   outdated: boolean;
 }
 
+/** The reads that return only the paths P of documents. */
+export type SelectedView<T extends ViewTypes, P> = Pick<View<SelectedTypes<T, P>>, "get" | "read" | "lookup" | "lookupAll" | "search" | "searchAll">;
+
+interface SelectedTypes<T extends ViewTypes, P> {
+  document: Selected<T["document"], P>;
+  lookups: T["lookups"];
+  search: T["search"];
+  history: T["history"];
+}
+
 /** The reads of one view. `Lanternist.view` returns it. */
 export class View<T extends ViewTypes> {
   readonly #name: string;
   readonly #transport: Transport;
   readonly #tokens: Tokens;
   readonly #pool: Pool;
+  /** The parameter fields, if select has made the view. */
+  readonly #selection: { fields?: string };
 
-  constructor(name: string, pool: Pool) {
+  constructor(name: string, pool: Pool, fields?: string) {
     this.#name = segment(name, "view");
+    this.#selection = fields === undefined ? {} : { fields };
     this.#transport = pool.transport;
     this.#tokens = pool.tokens;
     this.#pool = pool;
@@ -40,10 +54,17 @@ export class View<T extends ViewTypes> {
     return { pool: view.#pool, view: view.#name, target: liveTarget(view.#name, query), resolve: (signal) => view.#resolve({ signal }) };
   }
 
+  /** Returns the same view with only some paths of its documents, such as "name" and "brand.name". */
+  select<P extends FieldPath<T["document"]> & string>(...paths: [P, ...P[]]): SelectedView<T, P> {
+    const fields = pathList("select", paths);
+    if (fields === undefined) throw new TypeError("select: want at least one path");
+    return new View<SelectedTypes<T, P>>(decodeURIComponent(this.#name), this.#pool, fields);
+  }
+
   /** Returns a document, or null if it does not exist or the caller may not read it. An unknown view is an error. */
   async get(id: Id, options: ReadOptions = {}): Promise<T["document"] | null> {
     const text = idText(id);
-    if (!fitsUrl(text)) return (await this.sync([text], options)).documents[0]?.document ?? null;
+    if (!fitsUrl(text) && !this.#selection.fields) return (await this.sync([text], options)).documents[0]?.document ?? null;
     return (await this.read(text, options)).document;
   }
 
@@ -69,7 +90,7 @@ export class View<T extends ViewTypes> {
 
   /** Returns a page of the documents that have these values in the fields of a lookup. */
   async lookup(values: LookupValues<T["lookups"]>, options: LookupOptions = {}): Promise<LookupPage<T["document"]>> {
-    const fields = lookupQuery(values, ["limit", "cursor", "after", "wait"]);
+    const fields = lookupQuery(values, ["limit", "cursor", "after", "wait", ...Object.keys(this.#selection)]);
     return (await this.#read<LookupPage<T["document"]>>("", { ...fields, limit: options.limit, cursor: options.cursor }, options)).body;
   }
 
@@ -83,7 +104,7 @@ export class View<T extends ViewTypes> {
     const { vectors, ...parameters } = searchParameters(query);
     if (!parameters.cursor) return withNumericStats((await this.#read<SearchPage<T["document"]>>("/search", parameters, options, { vectors })).body);
     // A later page continues the first one, and the daemon would refuse a newer token.
-    return withNumericStats(await this.#json({ path: `/v1/views/${this.#name}/search`, query: parameters, signal: options.signal }));
+    return withNumericStats(await this.#json({ path: `/v1/views/${this.#name}/search`, query: { ...parameters, ...this.#selection }, signal: options.signal }));
   }
 
   /** Yields the documents of all pages of a search. */
@@ -112,7 +133,7 @@ export class View<T extends ViewTypes> {
   #read<R>(path: string, query: Query, options: ReadOptions, besideToken: Query = {}): Promise<Answer<R>> {
     return this.#withToken(options, (after) => {
       const token = after === undefined ? {} : { ...this.#freshness(after, options), ...besideToken };
-      return this.#answer<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...token }, signal: options.signal });
+      return this.#answer<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...this.#selection, ...token }, signal: options.signal });
     });
   }
 

@@ -12,6 +12,7 @@ test("conditions", () => {
     [{ a: { prefix: "A*" }, b: { exists: true }, c: { exists: false } }, '"a":"A*"* "b":* -"c":*'],
     [{ a: { not: "x" }, b: { not: [1, 2] }, c: { not: { gt: 1 } }, d: { not: { exists: false } } }, '-"a":"x" -"b":"1","2" -"c">"1" "d":*'],
     [[{ a: { eq: "x" } }, { a: { in: ["y"] } }], '"a":"x" "a":"y"'],
+    [{ a: { contains: '%, "' }, b: { not: { contains: "x" } } }, String.raw`"a"~"%, \"" -"b"~"x"`],
     [{ a: [] }, '"a":* -"a":*'],
     [{ a: { not: [] } }, ""],
   ]) {

@@ -14,6 +14,8 @@ from ._answers import (
     ErrorDetail,
     Facet,
     FieldChange,
+    Group,
+    GroupStats,
     History,
     Hit,
     Json,
@@ -46,7 +48,7 @@ from ._errors import (
 from ._filters import Alternatives, Condition, Elements, Exists, Filter, Id, Moment, Number, Operators, Text, Value
 from ._live import AsyncLive
 from ._reads import AsyncView
-from ._spec import ViewSpec
+from ._spec import Period, ViewSpec
 from ._transport import AsyncCredential, Credential
 
 __all__ = [
@@ -70,6 +72,8 @@ __all__ = [
     "Filter",
     "ForbiddenError",
     "GoneError",
+    "Group",
+    "GroupStats",
     "History",
     "Hit",
     "Id",
@@ -84,6 +88,7 @@ __all__ = [
     "Number",
     "Operators",
     "Page",
+    "Period",
     "ProblemError",
     "ProtocolError",
     "Range",

@@ -87,6 +87,27 @@ class Stats(TypedDict):
     max: NotRequired[float]
     sum: NotRequired[float]
     avg: NotRequired[float]
+    rounded: NotRequired[bool]
+
+
+class GroupStats(TypedDict):
+    """The statistics of a group, with the members of Stats. Unless rounded is true, min, max and sum are exact."""
+
+    field: str
+    count: int
+    min: NotRequired[Decimal]
+    max: NotRequired[Decimal]
+    sum: NotRequired[Decimal]
+    avg: NotRequired[float]
+    rounded: NotRequired[bool]
+
+
+class Group(TypedDict):
+    """The matches with the same values in the keys of group_by. A period is given by its beginning."""
+
+    key: dict[str, Json]
+    count: int
+    stats: NotRequired[list[GroupStats]]
 
 
 Range = TypedDict("Range", {"from": NotRequired[str], "to": NotRequired[str], "count": int})
@@ -113,6 +134,9 @@ class SearchPage(TypedDict, Generic[Document]):
     facets: NotRequired[list[Facet]]
     stats: NotRequired[list[Stats]]
     ranges: NotRequired[list[Ranges]]
+    groups: NotRequired[list[Group]]
+    more_groups: NotRequired[bool]
+    approximate_groups: NotRequired[bool]
     cursor: NotRequired[str]
     dead_letters: NotRequired[int]
     notes: NotRequired[list[str]]

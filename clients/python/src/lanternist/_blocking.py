@@ -2,8 +2,9 @@
 
 import threading
 from collections.abc import AsyncIterator, Iterable, Iterator
+from copy import copy
 from dataclasses import replace
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 import httpx
 from typing_extensions import Self, Unpack
@@ -68,6 +69,12 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         self._http = http
         self._view = AsyncView(caller, spec)
         self.name = spec.name
+
+    def select(self, *paths: str) -> "View[dict[str, Any], LookupT, FilterT, FieldT, SortT]":
+        """Return the same view with only some paths of its documents. It does not change sync, history and live."""
+        selected: View[Any, LookupT, FilterT, FieldT, SortT] = copy(self)
+        selected._view = self._view.select(*paths)
+        return selected
 
     def get(self, id: Id) -> Document | None:
         """Return a document, or None if it does not exist or is forbidden."""

@@ -20,10 +20,11 @@ V = TypeVar("V")
 F = TypeVar("F")
 
 
-class Exists(TypedDict):
-    """The only condition on a field whose values cannot be compared."""
+class Exists(TypedDict, total=False):
+    """The conditions on a field whose values cannot be compared."""
 
     exists: bool
+    contains: str
 
 
 class _Positive(TypedDict, Generic[V], total=False):
@@ -33,6 +34,7 @@ class _Positive(TypedDict, Generic[V], total=False):
     lt: V
     lte: V
     prefix: str
+    contains: str
     exists: bool
 
 
@@ -68,7 +70,7 @@ Filter = TypeAliasType("Filter", "Mapping[str, Value | _Listed | Operators[Value
 """Conditions by the paths of their fields, all of which must hold."""
 
 _BOUNDS = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
-_OPERATORS = ("eq", "in", *_BOUNDS, "prefix", "exists", "some", "not")
+_OPERATORS = ("eq", "in", *_BOUNDS, "prefix", "contains", "exists", "some", "not")
 _PARAMETERS = ("after", "cursor", "limit", "wait")  # of a lookup; no field has such a name
 _PLAIN_EXPONENT_MAX = 1000  # a Decimal with a greater exponent keeps it, instead of getting that many zeros
 
@@ -132,6 +134,31 @@ def _bounds_text(bounds: object, place: str) -> str:
     if not texts or any("," in text for text in texts):
         raise ValueError(f"{place}: want at least one bound, and no comma in a bound")
     return ",".join(texts)
+
+
+def keys_text(keys: object) -> str:
+    """Return the parameter group_by."""
+    return ",".join(_key_text(key) for key in (keys if _is_list(keys) else [keys]))
+
+
+def _key_text(key: object) -> str:
+    match key:
+        case str(path):
+            return _quote(path)
+        case {"path": str(path), "period": str(period), **rest} if period.isalpha() and rest.keys() <= {"zone"}:
+            zones = [value_text(zone, "group_by") for zone in rest.values() if zone is not None]
+            return f"{period}({','.join(map(_quote, [path, *zones]))})"
+    raise TypeError('group_by: want a field, or a period such as {"path": "placed_at", "period": "month"}')
+
+
+def order_text(order: object) -> str:
+    """Return the parameter group_sort."""
+    match order:
+        case str(text):
+            return text
+        case (str(statistic), str(path)):
+            return f"{statistic}({_quote(path)})"
+    raise TypeError('group_sort: want "key", "count", or a statistic with its field, such as ("-sum", "total")')
 
 
 def near_text(near: object) -> str:
@@ -199,6 +226,8 @@ def _comparison(operator: str, operand: object, place: str) -> str:
         return "{" + _inner_text(operand, place) + "}"
     if operator == "prefix":
         return ":" + _quote(value_text(operand, place)) + "*"
+    if operator == "contains":
+        return "~" + _quote(value_text(operand, place))
     if operator in _BOUNDS:
         return _BOUNDS[operator] + _quote(value_text(operand, place))
     if operator == "exists":

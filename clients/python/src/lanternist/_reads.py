@@ -1,6 +1,8 @@
 """The reads of a view. The blocking View runs the same coroutines."""
 
 from collections.abc import AsyncGenerator, Iterable
+from copy import copy
+from decimal import Decimal
 from typing import Any, Generic, cast
 
 import httpx
@@ -8,8 +10,8 @@ from typing_extensions import Unpack
 
 from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import POSITION, Call, Caller, checked, path
-from ._filters import Id, Moment, id_text, lookup_parameters
-from ._json import decode_object
+from ._filters import Id, Moment, id_text, lookup_parameters, names_text
+from ._json import Numbers, convert, decode_object
 from ._live import AsyncLive, LiveOptions, follow
 from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec, check_options, parameters
 
@@ -17,6 +19,7 @@ ROUTE_NAMES = frozenset({"asof", "generations", "rebuild", "retire", "rollback",
 """The ids whose paths belong to other routes."""
 
 _FLOATS = frozenset({"score", "distance", "min", "max", "sum", "avg"})  # of hits and of statistics
+_GROUP_NUMBERS: Numbers = {"stats": {"min": Decimal, "max": Decimal, "sum": Decimal, "avg": float}}
 
 
 def _fits_path(id: str) -> bool:
@@ -30,12 +33,21 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     def __init__(self, caller: Caller, spec: ViewSpec[Document, LookupT, FilterT, FieldT, SortT]) -> None:
         self._caller = caller
         self._spec = spec
+        self._selection: dict[str, str] = {}  # the parameter fields
         self.name = spec.name
+
+    def select(self, *paths: str) -> "AsyncView[dict[str, Any], LookupT, FilterT, FieldT, SortT]":
+        """Return the same view with only some paths of its documents. It does not change sync, history and live."""
+        if not any(paths):
+            raise ValueError("select: want at least one path")
+        selected: AsyncView[Any, LookupT, FilterT, FieldT, SortT] = copy(self)
+        selected._selection = {"fields": names_text(paths, "select")}
+        return selected
 
     async def get(self, id: Id) -> Document | None:
         """Return a document, or None if it does not exist or is forbidden."""
         text = id_text(id)
-        if not _fits_path(text):  # older daemons do not know document_id
+        if not _fits_path(text) and not self._selection:  # older daemons do not know document_id
             found = (await self.sync([text]))["documents"]
             return found[0]["document"] if found else None
         return (await self.read(text))["document"]
@@ -44,7 +56,8 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         """Return a document as get does, and whether it is outdated."""
         text = id_text(id)
         place, query = (text, {}) if _fits_path(text) else ("-", {"document_id": text})
-        response = await self._caller.read(self.name, Call(path("views", self.name, place), query), [text])
+        call = Call(path("views", self.name, place), query | self._selection)
+        response = await self._caller.read(self.name, call, [text])
         outdated = response.headers.get("Lanternist-Outdated") == "true"
         if response.status_code == 404 and POSITION in response.headers:  # an unknown view has no position
             return {"document": None, "outdated": outdated}
@@ -60,7 +73,9 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     async def lookup(self, values: LookupT, *, limit: int | None = None, cursor: str | None = None) -> Page[Document]:
         """Return a page of the documents that have these values in the fields of a lookup."""
         query = lookup_parameters(values) | parameters({"limit": limit, "cursor": cursor})
-        response = await self._caller.read(self.name, Call(path("views", self.name), query))
+        if query.keys() & self._selection.keys():
+            raise ValueError("lookup: a field called 'fields' cannot be used together with select")
+        response = await self._caller.read(self.name, Call(path("views", self.name), query | self._selection))
         return cast("Page[Document]", self._answer(response, "documents"))
 
     async def lookup_all(self, values: LookupT, *, limit: int | None = None) -> AsyncGenerator[Entry[Document], None]:
@@ -117,7 +132,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         return follow(self._caller, self._spec, options)
 
     async def _search(self, query: dict[str, str | list[str]]) -> SearchPage[Document]:
-        query = dict(query)
+        query = {**query, **self._selection}
         beside_token = {"vectors": query.pop("vectors")} if "vectors" in query else {}
         call = Call(path("views", self.name, "search"), query, beside_token=beside_token)
         # The daemon refuses a cursor with a token that is newer than the first page.
@@ -126,6 +141,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         for entry in (*page["documents"], *page.get("stats", ())):
             for name in entry.keys() & _FLOATS:
                 entry[name] = float(entry[name])
+        convert(page, {"groups": _GROUP_NUMBERS})
         return cast("SearchPage[Document]", page)
 
     def _answer(self, response: httpx.Response, member: str) -> dict[str, Any]:

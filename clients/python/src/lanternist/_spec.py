@@ -4,10 +4,22 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, Literal
 
-from typing_extensions import TypedDict, TypeVar
+from typing_extensions import NotRequired, TypedDict, TypeVar
 
 from ._answers import Document
-from ._filters import Filter, Moment, Number, Value, filter_text, names_text, near_text, ranges_texts, value_text
+from ._filters import (
+    Filter,
+    Moment,
+    Number,
+    Value,
+    filter_text,
+    keys_text,
+    names_text,
+    near_text,
+    order_text,
+    ranges_texts,
+    value_text,
+)
 from ._json import Numbers, convert
 
 LookupT = TypeVar("LookupT", default=Mapping[str, Value])
@@ -51,6 +63,17 @@ class Query(TypedDict, Generic[FilterT, SortT], total=False):
     exact_total: bool | None
 
 
+class Period(TypedDict, Generic[FieldT]):
+    """A key of groups: the period that contains a time. The zone is "UTC", or a name such as "Europe/Berlin"."""
+
+    path: FieldT
+    period: Literal["hour", "day", "week", "month", "quarter", "year"]
+    zone: NotRequired[str | None]
+
+
+_Statistic = Literal["sum", "-sum", "avg", "-avg", "min", "-min", "max", "-max"]
+
+
 class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=False):
     """The options of search. None selects the default."""
 
@@ -59,6 +82,9 @@ class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=Fa
     stats: FieldT | Sequence[FieldT] | None
     ranges: Mapping[FieldT, Sequence[Number | Moment]] | None
     ignore_own_filter: FieldT | Sequence[FieldT] | None
+    group_by: FieldT | Period[FieldT] | Sequence[FieldT | Period[FieldT]] | None
+    group_sort: Literal["key", "-key", "count", "-count"] | tuple[_Statistic, FieldT] | None
+    group_size: int | None
     page: int | None
     cursor: str | None
     single_page: bool | None
@@ -82,6 +108,10 @@ def _parameter(name: str, value: Any) -> str | list[str]:
         return filter_text(value)
     if name in ("in_", "sort", "facets", "stats", "ignore_own_filter"):
         return names_text(value, name)
+    if name == "group_by":
+        return keys_text(value)
+    if name == "group_sort":
+        return order_text(value)
     if name == "ranges":
         return ranges_texts(value)
     if name == "near":

@@ -127,6 +127,26 @@ class DaemonTest(unittest.TestCase):
         hits = products.search_all(near=("place", 59.92, 10.75), within=5000, sort="_distance", size=1)
         self.assertEqual([(hit["id"], round(hit["distance"])) for hit in hits], [("2", 0), ("1", 1112)])
 
+    def test_groups(self) -> None:
+        products = self.api.session(os.environ["LANTERNIST_TOKEN"]).view(all_views.PRODUCTS)
+        best = products.search(group_by="brand", group_sort=("-sum", "price"), group_size=1, size=0)
+        self.assertTrue(conforms(best, lanternist.SearchPage[all_views.Products]), best)
+        sums = [(group["key"], group["stats"][0]["sum"]) for group in best["groups"]]
+        self.assertEqual((sums, best["more_groups"]), ([({"brand": "Oakline"}, Decimal(10**18 + 900))], True))
+        years = products.search(group_by={"path": "added", "period": "year"}, size=0)
+        self.assertEqual([group["key"]["added"] for group in years["groups"]], ["2025-01-01", "2026-01-01", None])
+        day = self.orders.search(filter={"id": "1"}, group_by={"path": "placed_at", "period": "day", "zone": "UTC"})
+        self.assertEqual(len(day["groups"]), 1)
+
+    def test_selected_fields(self) -> None:
+        orders = self.orders.select("id", "items.sku")
+        want = {"id": "1", "items": [{"sku": "LAMP"}, {"sku": "BULB"}]}
+        self.assertEqual(orders.get(1), want)
+        self.assertEqual(orders.lookup({"customer_id": 1})["documents"][0]["document"], want)
+        hits = orders.search_all(filter={"id": ["1", "3"]}, sort="id", size=1)
+        self.assertEqual([hit["document"] for hit in hits], [want, {"id": "3", "items": []}])
+        self.assertEqual(self.api.session(login(4)).view(ORDERS).select("id").get("a/b"), {"id": "a/b"})
+
     def test_pages_continue_after_a_write(self) -> None:
         hits, entries = self.orders.search_all(sort="-id", size=1), self.orders.lookup_all({"customer_id": 1}, limit=1)
         self.assertEqual((next(hits)["id"], next(entries)["id"]), ("4", "1"))

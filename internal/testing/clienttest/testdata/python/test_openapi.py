@@ -3,6 +3,7 @@
 import os
 import typing
 import unittest
+from decimal import Decimal
 from typing import Any
 
 import httpx
@@ -16,6 +17,7 @@ from lanternist._spec import PageQuery
 API = httpx.get(URL + "/openapi.json", headers={"Authorization": "Bearer " + os.environ["LANTERNIST_TOKEN"]}).json()
 VIEW = "/v1/views/{view}"
 NAMES = {str: "string", int: "integer", float: "number", bool: "boolean", list: "array", dict: "object"}
+NAMES[Decimal] = "number"
 
 
 class OpenAPITest(unittest.TestCase):
@@ -51,7 +53,8 @@ class OpenAPITest(unittest.TestCase):
 
     def test_options_of_search(self) -> None:
         names = {p["name"] for p in API["paths"][VIEW + "/search"]["get"]["parameters"] if p["in"] == "query"}
-        self.assertEqual({key.removesuffix("_") for key in PageQuery.__optional_keys__}, names - {"after", "wait"})
+        options = {key.removesuffix("_") for key in PageQuery.__optional_keys__}
+        self.assertEqual(options, names - {"after", "wait", "fields"})  # select sets fields
 
     def test_ids_that_name_routes(self) -> None:
         segments = {path.split("/")[4] for path in API["paths"] if path.startswith(VIEW + "/")}

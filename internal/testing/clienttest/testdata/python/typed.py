@@ -24,6 +24,10 @@ def right(api: lanternist.Lanternist) -> None:
     api.view(all_views.ORDERS).lookup({"margin": Decimal(1)})
     page = orders.search(stats="total", ranges={"total": [0, 1.5], "placed_at": ["2026"]}, sort=["_distance", "id"])
     assert_type(page["stats"][0]["sum"], float)
+    page = orders.search(group_by=["status", {"path": "placed_at", "period": "day"}], group_sort=("-sum", "total"))
+    assert_type(page["groups"][0]["stats"][0]["sum"], Decimal)
+    assert_type(orders.select("id", "items.sku").get(1), dict[str, Any] | None)
+    orders.search(filter={"note": {"contains": "amp"}})
     orders.search(filter={"or": [{"gift": True}, [{"nor": [{"total": 1}]}]]}, in_=["note"], boost="total")
     orders.search(filter=[{"items": {"some": {"sku": "A"}}}, {"items": {"not": {"some": {"or": [{"price": 1}]}}}}])
 
@@ -61,6 +65,8 @@ def wrong(api: lanternist.Lanternist, order: Orders) -> None:
     orders.search(facets=["stauts"])  # type: ignore[list-item]
     orders.search(stats="margin")  # type: ignore[arg-type]
     orders.search(ranges={"margin": [1]})  # type: ignore[dict-item]
+    orders.search(group_by="margin")  # type: ignore[arg-type]
+    orders.search(group_by="status", group_sort=("sum", "margin"))  # type: ignore[arg-type]
     orders.search_all(page=2)  # type: ignore[call-arg]
     orders.search(filters={})  # type: ignore[call-arg]
     orders.live(sort="-margin", limit=5)  # type: ignore[arg-type]

@@ -2,10 +2,10 @@
 import type * as client from "@lanternist/client";
 import type * as daemon from "./openapi.js";
 
-// Form is a type in the terms of OpenAPI, where documents and their values are unknown, and offsets are numbers.
+// Form is a type in the terms of OpenAPI, where documents and their values are unknown, and strings of digits are numbers.
 type Form<T> = [string | number] extends [T]
   ? "unknown"
-  : [T] extends [client.Offset]
+  : [T] extends [client.Offset | `${number}`]
     ? number
     : [T] extends [(infer E)[]]
       ? Form<E>[]

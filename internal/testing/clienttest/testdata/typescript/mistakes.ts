@@ -52,6 +52,25 @@ orders.search({ sort: ["-totl"] });
 orders.search({ facets: ["items.cost"] });
 // @ts-expect-error statistics of a text
 orders.search({ stats: ["note"] });
+// @ts-expect-error groups by a hidden field
+orders.search({ groupBy: ["margin"] });
+// @ts-expect-error a number has no months
+orders.search({ groupBy: [{ path: "total", period: "month" }] });
+// @ts-expect-error the sum of a text
+orders.search({ groupBy: ["status"], groupSort: "-sum(note)" });
+// @ts-expect-error a number has no parts
+orders.search({ filter: { total: { contains: "1" } } });
+orders.search({ filter: { note: { contains: "amp" } } });
+// @ts-expect-error a hidden path
+orders.select("id", "items.cost");
+// @ts-expect-error a path into a list of texts
+orders.select("tags.a");
+const selected = (await orders.select("id", "items.sku", "extra.list").get(1))!;
+export const selectedParts: [string, string | undefined, unknown] = [selected.id, selected.items[0]?.sku, selected.extra];
+// @ts-expect-error not selected
+selected.status;
+// @ts-expect-error not selected in a list
+selected.items[0]?.price;
 // @ts-expect-error ranges of a boolean
 orders.search({ ranges: { gift: [true] } });
 // @ts-expect-error ranges of a hidden field

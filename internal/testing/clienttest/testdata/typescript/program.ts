@@ -145,6 +145,26 @@ test("the search of a shop", async () => {
   deepEqual(hits.map((hit) => [hit.id, Math.round(hit.distance ?? NaN)]), [["2", 0], ["1", 1112]]);
 });
 
+test("groups", async () => {
+  const products = admin.view("products");
+  const best = await products.search({ groupBy: ["brand"], groupSort: "-sum(price)", groupSize: 1, size: 0 });
+  deepEqual([best.groups?.map((g) => [g.key, g.count, g.stats?.[0]?.sum]), best.more_groups], [[[{ brand: "Oakline" }, 2, "1000000000000000900"]], true]);
+  equal(typeof best.groups?.[0]?.stats?.[0]?.avg, "number");
+  const years = await products.search({ groupBy: [{ path: "added", period: "year" }], size: 0 });
+  deepEqual(years.groups?.map((g) => g.key.added), ["2025-01-01", "2026-01-01", null]);
+  const days = await admin.view("orders").search({ filter: { id: "1" }, groupBy: [{ path: "placed_at", period: "day", zone: "Europe/Berlin" }] });
+  equal(days.groups?.length, 1);
+});
+
+test("selected fields", async () => {
+  const orders = admin.view("orders").select("id", "items.sku");
+  const want = { id: "1", items: [{ sku: "LAMP" }, { sku: "BULB" }] };
+  deepEqual([await orders.get(1), await orders.get("a/b")], [want, { id: "a/b", items: [] }]);
+  deepEqual((await orders.lookup({ customer_id: 1 })).documents[0]?.document, want);
+  const hits = await collect(orders.searchAll({ filter: { id: ["1", "3"] }, sort: ["id"], size: 1 }));
+  deepEqual(hits.map((hit) => hit.document), [want, { id: "3", items: [] }]);
+});
+
 test("fields with awkward names, and extreme values", async () => {
   const found = await admin.view("views").search({ filter: { 'a "b" \\ */ é😀\u2028': "a", "`${x}`.a": "1", ["__proto__"]: 1 } });
   deepEqual(idsOf(found.documents), ["1"]);
