@@ -313,6 +313,7 @@ func (c *demonstration) trafficFor(ctx context.Context, n deployment, pool *pgxp
 func (c *demonstration) printURLs(page string) {
 	base := "http://" + c.Listen
 	fmt.Fprintf(c.Out, "\nConsole: %s/ui/\n", base)
+	fmt.Fprintf(c.Out, "Revenue by month and country: %s/ui/#/search/order_summary?group_by=month(placed_at),customer.country&stats=total\n", base)
 	if page != "" {
 		fmt.Fprintf(c.Out, "Example page, with the live orders of two customers: %s\n", page)
 	}
@@ -323,6 +324,7 @@ Try:
   curl '%[1]s/v1/views/order_summary?customer_id=33'
   curl '%[1]s/v1/views/order_summary/search?q=lamp&filter=status:paid&facets=customer.country&sort=-total'
   curl '%[1]s/v1/views/product_page/search?text=brass+flor+lamps&facets=tags&size=3'
+  curl '%[1]s/v1/views/order_summary/search?group_by=customer.country&group_sort=-sum(total)&size=0'
   curl %[1]s/v1/processes/place_order/3
   curl %[1]s/v1/status
   curl %[1]s/openapi.json

@@ -14,7 +14,7 @@ func TestConsole(t *testing.T) {
 	testplan.Subject(t, "console")
 	visit(t, "", []screenTask{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
-		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles},
+		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles}, {"search groups", searchGroups},
 		{"events", followEvents}, {"events from a time", startAtTime}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},

@@ -83,14 +83,15 @@ func searchShowroom(u *user) {
 	shows("1,2")
 }
 
-const articlesTable = `CREATE TABLE articles (id int PRIMARY KEY, title text, slug text, url text, body text, live boolean, tags text[]);
+const articlesTable = `CREATE TABLE articles (id int PRIMARY KEY, title text, slug text, url text, body text, live boolean, tags text[], published date);
 	INSERT INTO articles SELECT n, 'Notes from the bakery, part ' || n, 'notes-from-the-bakery-part-' || n, '/home/blog/notes-from-the-bakery-part-' || n,
-		repeat('The dough rests overnight, and the bread is baked early in the morning. ', 20), true, ARRAY['baking', 'week ' || n % 3]
+		repeat('The dough rests overnight, and the bread is baked early in the morning. ', 20), true, ARRAY['baking', 'week ' || n % 3],
+		date '2026-01-01' + n * n
 	FROM generate_series(1, 12) n`
 
 const articlesView = `view: articles
 from: public.articles
-fields: {title: , slug: , url: , body: , live: , tags: }
+fields: {title: , slug: , url: , body: , live: , tags: , published: }
 search: {}
 `
 

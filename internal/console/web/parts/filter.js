@@ -1,7 +1,7 @@
 // Adds the chosen values of facets to a filter that the user has typed.
 
 const quoted = (text) => (/^\w[\w.-]*$/.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`);
-const unquoted = (word) => (word.startsWith('"') ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word);
+export const unquoted = (word) => (word.startsWith('"') ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word);
 const conditionOf = (path, values) => `${quoted(path)}:${values.map(quoted).join(",")}`;
 
 const wordAndMark = /((?:"(?:\\.|[^"\\])*"|[^\s"(){}|])*)([(){}|]?)/g;

@@ -5,6 +5,7 @@ import { useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { Commands, curl } from "../parts/commands.js";
 import { withPicks } from "../parts/filter.js";
+import { Groups } from "../parts/groups.js";
 import { Card, Check, Choices, Empty, Field, Loaded, Name, Notes, Page, Table } from "../parts/layout.js";
 import { Highlight, isPersonal, Masked, Value } from "../parts/values.js";
 
@@ -13,7 +14,8 @@ const largestPage = 1000;
 const cellLength = 48; // characters
 const shortLength = 20; // of a value that is never cut
 const facetsTried = 5;
-const formFields = ["q", "in", "boost", "meaning", "filter", "sort"];
+const formFields = ["q", "in", "boost", "meaning", "filter", "sort", "group_by", "stats", "group_sort"];
+const keysMissing = "Fill in “Group by” to get groups with their statistics and order.";
 const noField = "."; // stands for an empty choice in the address; no field has this path
 
 /** Searches the documents of one view. */
@@ -130,6 +132,7 @@ function Results({ view, params }) {
     filter: withPicks(asked.filter ?? "", picks),
     boost: asked.boost,
     sort: asked.sort,
+    ...(asked.group_by && { group_by: asked.group_by, stats: asked.stats, group_sort: asked.group_sort }),
     facets: [...new Set([...facets.map((f) => f.path), ...picked])],
     ignore_own_filter: picked,
   };
@@ -148,6 +151,12 @@ function Results({ view, params }) {
   const content = (data) => html`
     <${Notes} notes=${data.corrected && [`Showing results for “${data.corrected}”.`]} tone="busy" />
     <${Notes} notes=${notesOf(data)} />
+    <${Notes} notes=${!asked.group_by && (asked.stats || asked.group_sort) ? [keysMissing] : []} />
+    ${
+      asked.group_by &&
+      data.groups &&
+      html`<${Groups} answer=${data} by=${asked.group_by} order=${asked.group_sort} personal=${view.personal} />`
+    }
     <div class="columns ${useful(data).length ? "with-aside" : ""}">
       <${Card} title="${data.exact ? "" : "More than "}${count(data.total, "document")}" aside="${data.took_ms} ms">
         <${Table} columns=${columnsOf(view, columns)} rows=${data.documents} keyOf=${(hit) => hit.id}
@@ -168,6 +177,10 @@ function Results({ view, params }) {
       ${view.meaning && html`<${Field} label="Meaning" name="meaning" initial=${asked.meaning} placeholder="0 to 1" inputmode="decimal" />`}
       <${Field} label="Filter" name="filter" initial=${asked.filter} placeholder="a:value (b>=10 | -b:*)" />
       <${Field} label="Sort" name="sort" initial=${asked.sort} placeholder="-field" />
+      <div class="break" />
+      <${Field} label="Group by" name="group_by" initial=${asked.group_by} placeholder="month(field),field" />
+      <${Field} label="Statistics of groups" name="stats" initial=${asked.stats} placeholder="field" />
+      <${Field} label="Order of groups" name="group_sort" initial=${asked.group_sort} placeholder="-count or -sum(field)" />
       <button class="primary">Search</button>
     </form>
     <div>
