@@ -15,11 +15,13 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// linkedTickets is the view of tickets with a hidden number, a nested list and an alphabetical order.
+// linkedTickets is the view of tickets with a hidden number, a nested list, JSON, parts of words and an
+// alphabetical order.
 var linkedTickets = strings.NewReplacer(
-	"  revision:\n", "  revision:\n  cost: {column: revision}\n  links: {many: public.support_requests, on: {batch: batch}, fields: [status, revision, secret]}\n",
-	"search: {}", "search: {mappings: {links: {type: nested}}}\nalphabetical: {note: sv, secret: sv}",
-	"note, revision]", "note, revision, links.status, links.revision]",
+	"  revision:\n", "  revision:\n  cost: {column: revision}\n  links: {many: public.support_requests, on: {batch: batch}, fields: [status, revision, secret]}\n"+
+		"  answers: {column: form, as: flattened}\n  grades: {column: form, as: flattened}\n",
+	"search: {}", "search: {mappings: {links: {type: nested}}}\nalphabetical: {note: sv, secret: sv}\ncontains: [note, secret, links.status, links.secret]",
+	"note, revision]", "note, revision, links.status, links.revision, answers]",
 ).Replace(ticketsYAML + withAlternatives(ticketRules))
 
 // ticketLink is an element of the nested list.
@@ -35,6 +37,7 @@ func visibleLinkedTickets(random *rand.Rand) tickets {
 	for i, id := range slices.Sorted(maps.Keys(rows)) {
 		t := rows[id]
 		t.Note = oneOf(random, "Åsna ", "apple ", "Zebra ") + t.Note
+		t.Answers = map[string]int{"score": 9 + i%4}
 		for range random.IntN(3) {
 			t.Links = append(t.Links, ticketLink{Status: oneOf(random, "open", "done"), Revision: random.IntN(3)})
 		}
@@ -53,7 +56,9 @@ func withHiddenWords(random *rand.Rand, visible tickets, words string) tickets {
 	for _, id := range slices.Sorted(maps.Keys(rows)) {
 		t := rows[id]
 		t.Cost, t.Secret, t.Links = random.IntN(1000), t.Secret+words, slices.Clone(t.Links)
+		t.Grades = map[string]int{"score": random.IntN(20)}
 		if _, own := visible[id]; !own {
+			t.Answers = map[string]int{"score": random.IntN(200)}
 			t.Note, t.Links = t.Note+words, []ticketLink{{Status: oneOf(random, "open", marker), Revision: random.IntN(9)}}
 		}
 		for i := range t.Links {
@@ -65,7 +70,7 @@ func withHiddenWords(random *rand.Rand, visible tickets, words string) tickets {
 }
 
 // misleadingWords would change the corrections of textSearches if they were visible.
-const misleadingWords = " kebyoard kyebo papertray key board keyboart"
+const misleadingWords = " kebyoard kyebo papertray key board keyboart eyboa minikeyboards"
 
 // textSearches are searches of a member, each with the view's boost and a part of its answer. Those that are not refused
 // have hits.
@@ -84,6 +89,14 @@ var textSearches = []struct{ query, boost, want string }{
 	{"text=ntoe&sort=-note", "", `"corrected":"note"`},
 	{"text=note&filter=(status:open+|+tenant:other+|+-links.status:*)", "", `"matched":"all"`},
 	{"text=note&filter=links{status:done}+links{revision>1}&facets=links.status", "", `{"value":"open"`},
+	{"text=eyboa", "", `"matched":"all"`},
+	{"text=eyboa+arke", "", `"matched":"some"`},
+	{"text=note&filter=(note~EYBOA+|+links{status~pe})", "", `"matched":"all"`},
+	{"text=note&filter=answers.score>9&stats=answers.score&ranges=answers.score:11&sort=-answers.score", "", `"max":12`},
+	{"text=note&filter=secret~arke", "", refusedSearch},
+	{"text=note&filter=-links{secret~a}", "", refusedSearch},
+	{"text=note&filter=grades.score>9", "", refusedSearch},
+	{"text=note&stats=grades.score", "", refusedSearch},
 	{"text=note&boost=cost", "cost", refusedSearch},
 	{"text=note&in=secret", "", refusedSearch},
 	{"text=note&filter=(status:open+|+cost>500)", "", refusedSearch},

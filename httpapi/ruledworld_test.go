@@ -57,6 +57,7 @@ func compileTickets(t *testing.T, yaml string) (*views.View, *rules.Set) {
 		table.Columns = append(table.Columns, row.Column{Name: name, Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}, NotNull: true})
 	}
 	table.Columns = append(table.Columns, row.Column{Name: "revision", Type: row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}, NotNull: true})
+	table.Columns = append(table.Columns, row.Column{Name: "form", Type: row.Type{OID: 3802, Mod: -1, Name: "jsonb", Class: row.JSON}})
 	defs, err := views.Parse("tickets.yaml", []byte(yaml))
 	must(t, err)
 	compiled, err := views.Compile(defs, []*row.Schema{table})
@@ -95,8 +96,10 @@ type ticket struct {
 	Revision int    `json:"revision"`
 
 	// Only linkedTickets has these.
-	Cost  int          `json:"cost,omitempty"`
-	Links []ticketLink `json:"links,omitempty"`
+	Cost    int            `json:"cost,omitempty"`
+	Links   []ticketLink   `json:"links,omitempty"`
+	Answers map[string]int `json:"answers,omitempty"`
+	Grades  map[string]int `json:"grades,omitempty"`
 
 	failure error // why it cannot be composed
 }

@@ -147,6 +147,9 @@ func (c *compiler) sections() {
 	if c.def.text != nil {
 		c.text(c.def.text)
 	}
+	if c.def.contains != nil {
+		c.contains(c.def.contains)
+	}
 	if c.def.embedding != nil {
 		c.embedding(c.def.embedding)
 	}

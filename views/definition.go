@@ -30,6 +30,7 @@ type Definition struct {
 	embedding *embeddingDef // may be nil
 	tuning    Tuning
 	alphabets []alphabetDef // sorted by path
+	contains  []word
 
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty

@@ -51,6 +51,9 @@ func (h hasher) view(v *View, def *Definition) string {
 	for _, a := range def.alphabets {
 		h.add("alphabetical", a.path.text, a.collation.Locale)
 	}
+	for _, path := range v.contains {
+		h.add("contains", path)
+	}
 	if def.search != nil {
 		h.json("search", def.search.options)
 	}

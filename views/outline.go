@@ -44,6 +44,9 @@ func outlineOf(v *View, def *Definition) []Line {
 	for _, a := range def.alphabets {
 		o.add("alphabetical."+a.path.text, a.collation.Locale)
 	}
+	for _, path := range v.contains {
+		o.add("contains."+path, "yes")
+	}
 	if def.search != nil {
 		o.search(def.search.options)
 	}

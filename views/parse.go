@@ -53,7 +53,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access", "text", "embedding", "values", "alphabetical", "edition",
+	"access", "text", "embedding", "values", "alphabetical", "edition", "contains",
 }
 
 // view reads one view.
@@ -79,6 +79,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			def.edition = edition.Read(&p.Walker, value)
 		case "alphabetical":
 			def.alphabets = p.alphabets(value)
+		case "contains":
+			def.contains = p.words(value, "contains")
 		case "union":
 			def.union = p.union(value)
 		case "schemas":

@@ -24,7 +24,7 @@ func (c *compiler) tenants(v *View) {
 	}
 	for _, schema := range c.tenantSchemas(v) {
 		def := *c.def
-		def.schemas, def.postgres, def.access, def.rules, def.text, def.embedding = nil, nil, nil, nil, nil, nil
+		def.schemas, def.postgres, def.access, def.rules, def.text, def.embedding, def.contains = nil, nil, nil, nil, nil, nil, nil
 		if name := c.def.schemas.field; name.text != "" {
 			constant := &fieldDef{name: name, kind: exprField, as: "keyword", expr: &exprDef{strconv.Quote(schema), name.line}}
 			def.fields = append([]*fieldDef{constant}, def.fields...)

@@ -37,10 +37,10 @@ func compileProducts(text string) (*Definition, *View, error) {
 
 func TestTextFields(t *testing.T) {
 	for sections, want := range map[string]string{
-		"search: {}\ntext:": "[{name 1} {sku 1}]",
-		"search: {mappings: {sku: {index: false}}}\ntext: {}":     "[{name 1}]",
-		"postgres: {}\ntext: {fields: {notes: , id: 2, name: 5}}": "[{name 5} {id 2} {notes 1}]",
-		"search: {}\ntext: {fields: [sku, name, sku]}":            "[{sku 1} {name 1}]",
+		"search: {}\ntext:": "[{name 1 false} {sku 1 false}]",
+		"search: {mappings: {sku: {index: false}}}\ntext: {}":     "[{name 1 false}]",
+		"postgres: {}\ntext: {fields: {notes: , id: 2, name: 5}}": "[{name 5 false} {id 2 false} {notes 1 false}]",
+		"search: {}\ntext: {fields: [sku, name, sku]}":            "[{sku 1 false} {name 1 false}]",
 	} {
 		if _, view, err := compileSections(sections); err != nil || fmt.Sprint(view.Text().Fields) != want {
 			t.Errorf("%s: got %v; want %s", sections, err, want)

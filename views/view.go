@@ -51,6 +51,7 @@ type View struct {
 
 	text      *terms.Settings
 	embedding *embedding.Settings
+	contains  []string
 
 	// A union composes nothing itself. Its objects are those of all branches, and its lookups only have their types.
 	union    *union // nil for any other view

@@ -19,6 +19,10 @@ type Index struct {
 	Open    []*Field          // flattened objects: every path below them is a field
 	Growing []*Field          // objects with a dynamic mapping of their own, outer ones first
 	Dynamic bool              // the engine may know further fields
+	// Numbers reports that the numbers in flattened objects are indexed; see jsonnumbers.go. If they are not, NumbersObstacle
+	// has the reason and the fix, or is "" if a rebuild would add them.
+	Numbers         bool
+	NumbersObstacle string
 
 	Text      *terms.Settings     // nil without a text section
 	Embedding *embedding.Settings // nil without an embedding section
@@ -54,7 +58,7 @@ func (c *Catalog) Find(path string) *Field {
 	}
 	for _, f := range c.Open {
 		if strings.HasPrefix(path, f.Path+".") {
-			return &Field{Path: path, Exact: path, Keyed: true, Nesting: f.Nesting, Origin: f.Origin}
+			return &Field{Path: path, Exact: path, Keyed: true, Object: f.Path, Nesting: f.Nesting, Origin: f.Origin}
 		}
 	}
 	for _, f := range slices.Backward(c.Growing) {
@@ -122,6 +126,9 @@ func (c *Catalog) field(path string) (*Field, error) {
 			return nil, fmt.Errorf("%q is an object: name a field of it, such as %q", path, c.Paths[i])
 		}
 		return nil, fmt.Errorf("%q is not indexed: give it a type with \"as\" in the view, such as keyword or double", path)
+	}
+	if name, _, _ := strings.Cut(path, "~"); c.Fields[name] != nil {
+		return nil, fmt.Errorf(`the view has no field %q; after ~, quote a value that has one of : = < >, as in %s~"a:b"`, path, name)
 	}
 	if near := c.nearest(path); near != "" {
 		return nil, fmt.Errorf("the view has no field %q; did you mean %q?", path, near)

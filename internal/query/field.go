@@ -33,6 +33,10 @@ type Field struct {
 	Point bool   // it is a geo_point
 	Many  bool   // a document can have several values
 	Nesting
+	// Object is the path of the flattened object around a Keyed field.
+	Object string
+	// Contains reports that the view lists the field for the operator of that name.
+	Contains bool
 	// Origin is the field's index in the list of CatalogOf. The keyword beside a text has that of the text, and a path
 	// in a flattened object that of the object. IgnoredField has none.
 	Origin int

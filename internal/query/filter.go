@@ -12,19 +12,20 @@ type Op uint8
 
 // The operators. Eq and In are one: any of the values.
 const (
-	In      Op = iota // path:a,b     the field has any of the values
-	Gt                // path>a
-	Gte               // path>=a
-	Lt                // path<a
-	Lte               // path<=a
-	Exists            // path:*       the field has a value
-	Prefix            // path:a*      the field's text begins with the value
-	Group             // (a b | c)    one of the alternatives holds
-	Element           // path{a b}    one element of a nested list meets one of the alternatives
+	In       Op = iota // path:a,b     the field has any of the values
+	Gt                 // path>a
+	Gte                // path>=a
+	Lt                 // path<a
+	Lte                // path<=a
+	Exists             // path:*       the field has a value
+	Prefix             // path:a*      the field's text begins with the value
+	Group              // (a b | c)    one of the alternatives holds
+	Element            // path{a b}    one element of a nested list meets one of the alternatives
+	Contains           // path~a       the field's text contains the value, whatever its case and accents are
 )
 
 // opText has the text of each operator in an expression.
-var opText = map[Op]string{In: ":", Gt: ">", Gte: ">=", Lt: "<", Lte: "<=", Exists: ":", Prefix: ":"}
+var opText = map[Op]string{In: ":", Gt: ">", Gte: ">=", Lt: "<", Lte: "<=", Exists: ":", Prefix: ":", Contains: "~"}
 
 // Filter is one condition on one field, or a group of filters.
 type Filter struct {
@@ -66,6 +67,7 @@ const (
 //	condition  = [ "-" ] path operator values          "-": must not hold
 //	path       = characters up to an operator | quoted
 //	operator   = ":" | "=" | ">" | ">=" | "<" | "<="   ":" and "=" are the same
+//	           | "~"                                   contains; see tildeOperator
 //	values     = "*"                                   the field has a value (":" only)
 //	           | value "*"                             the field's text begins so (":" only)
 //	           | value { "," value }                   any of them (":" only), else one value
@@ -159,6 +161,8 @@ func (p *filterParser) condition() (f Filter, err error) {
 		f.Op = Lt
 	case p.take(":"), p.take("="):
 		f.Op = In
+	case p.take("~"):
+		f.Op = Contains
 	default:
 		p.at = after
 		return f, p.noOperator(f.Field)
@@ -166,11 +170,15 @@ func (p *filterParser) condition() (f Filter, err error) {
 	if err := p.skipToValue(); err != nil {
 		return f, err
 	}
+	specials := filterSpecial
+	if f.Op == Contains {
+		specials = strings.Replace(specials, "*", "", 1)
+	}
 	if f.Op == In {
 		err = p.choices(&f)
 	} else {
 		f.Values = make([]string, 1)
-		if f.Values[0], err = p.value(); err == nil {
+		if f.Values[0], err = p.value(specials); err == nil {
 			err = p.end()
 		}
 	}
@@ -185,7 +193,7 @@ func (p *filterParser) choices(f *Filter) error {
 		return p.end()
 	}
 	for {
-		value, err := p.value()
+		value, err := p.value(filterSpecial)
 		if err != nil {
 			return err
 		}
@@ -248,6 +256,9 @@ func (p *filterParser) path() (string, error) {
 	}
 	from := p.at
 	p.skipWord(filterPathSpecials)
+	if at := tildeOperator(p.text[from:p.at], p.text[p.at:]); at > 0 {
+		p.at = from + at
+	}
 	if p.at == from {
 		return "", fmt.Errorf("want a field")
 	}
@@ -258,7 +269,8 @@ func (p *filterParser) path() (string, error) {
 	return p.text[from:p.at], nil
 }
 
-func (p *filterParser) value() (string, error) {
+// value reads a quoted value, or one that ends at white space or at one of the specials.
+func (p *filterParser) value(specials string) (string, error) {
 	p.begin = p.at
 	if p.next() == '"' {
 		return p.quoted()
@@ -266,7 +278,7 @@ func (p *filterParser) value() (string, error) {
 	if err := p.wrongValue(); err != nil {
 		return "", err
 	}
-	p.skipWord(filterSpecial)
+	p.skipWord(specials)
 	if p.at == p.begin {
 		return "", fmt.Errorf(`want a value (for an empty one write "")`)
 	}
@@ -309,7 +321,11 @@ func (f Filter) write(b *strings.Builder, prefix string) {
 		f.writeGroup(b, prefix)
 		return
 	}
-	writeWord(b, strings.TrimPrefix(f.Field, prefix), filterPathSpecials+"0123456789") // 12:30 may be the rest of a time
+	specials := filterPathSpecials + "0123456789" // 12:30 may be the rest of a time
+	if f.Op == Contains {
+		specials += "~"
+	}
+	writeWord(b, strings.TrimPrefix(f.Field, prefix), specials)
 	b.WriteString(opText[f.Op])
 	for i, v := range f.Values {
 		if i > 0 {

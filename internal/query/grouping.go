@@ -195,7 +195,7 @@ func (p *Plan) planGrouping() (problems []string) {
 		g.KeyFields, g.Zones = append(g.KeyFields, f), append(g.Zones, zone)
 	}
 	for _, name := range g.Stats {
-		f, err := p.Fields.exactField(name, "summed")
+		f, err := p.Fields.orNumbers(p.Fields.exactField(name, "summed"))
 		if err == nil && (f.Nest == "" || !f.isNumber()) {
 			f, err = p.Fields.singleNumber(name, "summed")
 		}

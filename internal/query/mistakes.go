@@ -80,7 +80,7 @@ func (p *filterParser) noOperator(word string) error {
 	if strings.HasPrefix(strings.TrimSpace(p.text[p.at:]), "{") {
 		return fmt.Errorf("braces follow their list without a space: write %s{…}", word)
 	}
-	message := fmt.Sprintf("want an operator (: = > >= < <=) after %q", word)
+	message := fmt.Sprintf("want an operator (: = > >= < <= ~) after %q", word)
 	if p.depth > 0 && strings.HasSuffix(strings.TrimSpace(p.text[:p.start]), "|") {
 		message += "; several values of one field are written status:paid,shipped"
 	} else if before, value, ok := strings.Cut(p.last, ":"); ok && !strings.ContainsAny(value, "\"*,") && value != "" {

@@ -39,6 +39,9 @@ type PlannedFilter struct {
 	Planned [][]PlannedFilter
 	// Keys is set if Values are keys, which are compared with those of the field's values.
 	Keys *fieldvalue.Comparer
+	// Numbers is the same comparison for the JSON numbers at a path, without Not; it may be nil. With In, either may hold.
+	// With another operator, it replaces the comparison of texts in a document or an element that has such numbers.
+	Numbers *PlannedFilter
 }
 
 // PlannedSort is a sort key with its field.
@@ -163,6 +166,9 @@ func (p *Plan) planOrder() (problems []string) {
 			if planned.On, err = p.Fields.documentField(s.Field, "sorted by"); err == nil {
 				err = planned.orderAsSQL()
 			}
+			if err == nil && planned.On.Keyed {
+				p.sortNumbers(planned)
+			}
 		}
 		if err != nil {
 			problems = append(problems, "sort: "+err.Error())
@@ -173,6 +179,9 @@ func (p *Plan) planOrder() (problems []string) {
 }
 
 func (c *Catalog) planFilter(f Filter) (PlannedFilter, error) {
+	if f.Op == Contains {
+		return c.planContains(f)
+	}
 	planned := PlannedFilter{Filter: f}
 	var err error
 	if f.Op == Exists {

@@ -89,6 +89,7 @@ func (p *filterPlanner) leaf(f Filter, list string) (PlannedFilter, error) {
 		return planned, fmt.Errorf("%q is not a nested list, so it cannot have braces: add \"%[1]s: {type: nested}\" to search.mappings in the view", list)
 	}
 	p.Notes = append(p.Notes, p.Fields.notes(&planned)...)
+	p.compareNumbers(&planned)
 	err = planned.compareAsSQL()
 	return planned, err
 }

@@ -27,7 +27,7 @@ type Restriction struct {
 // restricted returns the catalog of the visible fields.
 func (c *Catalog) restricted(visible func(path string) bool) *Catalog {
 	r := &Catalog{Index: NewIndex(), whole: c}
-	r.Text, r.Embedding = c.Text, c.Embedding
+	r.Text, r.Embedding, r.Numbers, r.NumbersObstacle = c.Text, c.Embedding, c.Numbers, c.NumbersObstacle
 	named := func(path string) bool { return visible(path) || sabotage.Off(sabotage.RuleQuery) }
 	for _, path := range c.Paths {
 		if !named(path) {

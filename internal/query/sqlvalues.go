@@ -18,7 +18,7 @@ func (f *Field) comparer() *fieldvalue.Comparer {
 // compareAsSQL changes a valid filter so that a comparison of bytes finds what Postgres finds.
 func (f *PlannedFilter) compareAsSQL() error {
 	c := f.On.comparer()
-	if c == nil || f.Op == Exists || f.Op == Prefix {
+	if c == nil || f.Op == Exists || f.Op == Prefix || f.Op == Contains {
 		return nil
 	}
 	check, byKey := c.CheckOrder, c.OrdersByKey()

@@ -60,7 +60,7 @@ func (p *Plan) planSummaries() (problems []string) {
 		p.Stats = append(p.Stats, f)
 	}
 	for _, r := range q.Ranges {
-		f, err := p.Fields.documentField(r.Field, "counted")
+		f, err := p.Fields.orNumbers(p.Fields.documentField(r.Field, "counted"))
 		if err == nil {
 			err = f.checkBounds(r.Bounds)
 		}
@@ -79,7 +79,7 @@ func (f *Field) isNumber() bool { return f.Kind == KindInteger || f.Kind == Kind
 
 // singleNumber refuses a list, because Postgres stores each of its values only once.
 func (c *Catalog) singleNumber(path, what string) (*Field, error) {
-	f, err := c.documentField(path, what)
+	f, err := c.orNumbers(c.documentField(path, what))
 	switch {
 	case err != nil:
 		return nil, err

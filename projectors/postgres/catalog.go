@@ -51,9 +51,10 @@ func (l *layout) catalog(unindexed []string) *query.Catalog {
 	}
 	fields := query.CatalogOf(types)
 	for _, f := range fields.Fields {
-		f.Nest, f.DateOnly = l.Columns[f.Origin].Nest, l.Columns[f.Origin].Type == sqlDate
+		c := &l.Columns[f.Origin]
+		f.Nest, f.DateOnly, f.Contains = c.Nest, c.Type == sqlDate, c.Folded > 0
 	}
-	fields.Text, fields.Embedding = l.Text, l.Embedding
+	fields.Text, fields.Embedding, fields.Numbers = l.Text, l.Embedding, l.Format >= partsFormat
 	return fields
 }
 
@@ -64,7 +65,9 @@ func (l *layout) columnOf(f *query.Field) *column {
 		return &ignoredColumn
 	case f.Keyed:
 		inner := l.Columns[f.Origin]
-		inner.Path = f.Path
+		if inner.Path = f.Path; f.IsJSONNumber() {
+			inner.Type = sqlNumeric
+		}
 		return &inner
 	}
 	return &l.Columns[f.Origin]

@@ -60,6 +60,9 @@ type column struct {
 	// UUID reports that each index that the view names has a copy in which this text is a uuid.
 	UUID bool `json:"uuid,omitempty"`
 
+	// Folded is the index of the column that the filter ~ compares, or 0; see contains.go. Formats 1 to 6 have none.
+	Folded int `json:"folded,omitempty"`
+
 	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
 	selection *selection
 }
@@ -198,9 +201,10 @@ const (
 	facetFieldsMax  = 6
 )
 
-// placeColumns decides where the values of each column are stored. Columns with an index come first.
-func (l *layout) placeColumns() {
-	room := tableColumnsMax - len(l.Lookups)
+// placeColumns decides where the values of each column are stored. Columns with an index come first. reserved
+// is the number of columns that are added later, and cannot be packed.
+func (l *layout) placeColumns(reserved int) {
+	room := tableColumnsMax - len(l.Lookups) - reserved
 	for _, indexed := range []bool{true, false} {
 		for i := range l.Columns {
 			if c := &l.Columns[i]; (c.Indexed || c.Type == sqlPoint) == indexed && !c.Packed {

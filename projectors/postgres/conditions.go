@@ -18,6 +18,7 @@ type condition struct {
 	query.Filter
 	column       *column       // nil for a group
 	alternatives [][]condition // of a group
+	numbers      *condition    // see query.PlannedFilter.Numbers
 }
 
 // sql returns the condition on the table t.
@@ -25,9 +26,16 @@ func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) 
 	if c.IsGroup() {
 		return c.groupSQL(s, r, now)
 	}
+	if c.numbers != nil {
+		text, err := c.holdsWithNumbers(s, r, now)
+		return c.signed(text), err
+	}
 	text, err := c.holds(s, now)
 	if err != nil {
 		return "", err
+	}
+	if c.Op == query.Contains && c.partSums() != nil {
+		text += " AND t." + partsColumn(c.column.Name) + " @> " + s.list(c.partSums(), sqlInteger)
 	}
 	if c.column.Type == sqlText && c.column != &ignoredColumn {
 		omitted, err := c.holdsIfOmitted(s, r, now)
@@ -50,7 +58,7 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 	case c.Op == query.In && column.As == asFlattened && column.Indexed:
 		list := []string{"false"}
 		for _, value := range c.possibleValues() {
-			list = append(list, fmt.Sprintf("t._packed @> pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(column.packedKey()), s.arg(value)))
+			list = append(list, fmt.Sprintf("t._packed @> pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(column.packedKey()), s.typed(value, column.Type)))
 		}
 		return strings.Join(list, " OR "), nil
 	case column.Packed || column.Narrow:
@@ -94,6 +102,8 @@ func (c *condition) compare(s *statement, value string, now time.Time) (string, 
 	switch {
 	case c.Op == query.Exists:
 		return c.column.present(value), nil
+	case c.Op == query.Contains:
+		return c.contains(s, value), nil
 	case isTimeType(typ):
 		return c.compareTime(s, value, now)
 	case typ == sqlInet:

@@ -65,14 +65,13 @@ func (q *request) decodeCursor(text string) error {
 		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 	case c.After == nil: // of Elasticsearch, which served the view before
 		return fmt.Errorf("%w: the view is served by another sink now", query.ErrCursorExpired)
+	case string(c.Query) == string(q.fingerprint()) && c.Orders != nil && !slices.Equal(c.Orders, q.orderings()):
+		return fmt.Errorf("%w: the type or the order of a sort field has changed", query.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
 		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 	}
 	if len(c.Long) >= len(c.After) || slices.ContainsFunc(c.Long, func(i int) bool { return i < 0 || i >= len(q.sorts) || c.After[i] == nil || q.sorts[i].column == nil }) {
 		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
-	}
-	if c.Orders != nil && !slices.Equal(c.Orders, q.orderings()) {
-		return fmt.Errorf("%w: the type or the order of a sort field has changed", query.ErrCursorExpired)
 	}
 	q.from = &c
 	return nil

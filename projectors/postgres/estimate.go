@@ -46,7 +46,7 @@ FROM unnest($1::text[]) AS p`, c.dictionary(r)), prefixes, "\U0010FFFF").Scan(&b
 // mostMatches returns how many documents can match a node of a typed text. begun is that number for each prefix.
 func mostMatches(n *match.Node, counts map[string]int64, begun float64) float64 {
 	switch {
-	case n == nil:
+	case n == nil, n.Kind == match.Part: // a sample only helps to find names, which parts are not
 		return 0
 	case n.Kind == match.Terms:
 		return float64(counts[n.Words[0]])

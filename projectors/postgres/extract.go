@@ -99,6 +99,9 @@ func (e *extractor) add(i int, value string, _ bool) {
 	if c.Key > 0 {
 		e.add(c.Key, e.comparers[i].Key(value), true)
 	}
+	if c.Folded > 0 {
+		e.addFolded(c.Folded, value)
+	}
 	if value == "" && c.Type == sqlNumeric {
 		return // no value, as in Elasticsearch
 	}
@@ -142,11 +145,14 @@ func (e *extractor) addFlattened(i int, object []byte) {
 			row.packed.addToElement(c.Nest, key, value)
 		}
 	}
-	whole := flatten(object, func(below, value string) {
+	whole := flatten(object, func(below, value string, quoted bool) {
 		row.columns[i].set = true
 		add(c.packedKey(), value)
 		if below != "" {
 			add(c.packedKey()+below, value)
+		}
+		if below != "" && !quoted && e.record.Format >= partsFormat && isNumeric(value) {
+			add(numbersMark+c.Path+below, value)
 		}
 	})
 	if !whole {

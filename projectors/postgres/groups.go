@@ -11,6 +11,12 @@ import (
 
 // conditionOf finds the columns of a filter.
 func (r *record) conditionOf(f query.PlannedFilter) condition {
+	if f.Op == query.Contains {
+		return condition{Filter: f.Filter, column: &r.Columns[r.columnOf(f.On).Folded]}
+	}
+	if f.Numbers != nil {
+		return condition{Filter: f.Filter, column: r.columnOf(f.On), numbers: new(r.conditionOf(*f.Numbers))}
+	}
 	if !f.IsGroup() {
 		return condition{Filter: f.Filter, column: r.compared(r.columnOf(f.On), f.Keys != nil)}
 	}

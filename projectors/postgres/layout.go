@@ -23,6 +23,8 @@ const (
 	keyedFormat = 5
 	// secondTermsFormat is keyedFormat with a text section whose terms have format 2.
 	secondTermsFormat = 6
+	// partsFormat is that of new generations with contains or with a flattened object; see contains.go and numbers.go.
+	partsFormat = 7
 )
 
 // layout is the shape of a generation's table.
@@ -88,11 +90,15 @@ func layoutOf(view View) layout {
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
 		c.Collated = c.Indexed && c.Text
 	}
-	l.placeColumns()
-	l.addKeys()
 	if l.Text != nil && !l.Text.IsFirstFormat() {
 		l.Format = secondTermsFormat
 	}
+	if slices.ContainsFunc(l.Columns, func(c column) bool { return c.As == asFlattened }) {
+		l.Format = partsFormat
+	}
+	l.placeColumns(2 * len(containsOf(view)))
+	l.addContains(containsOf(view))
+	l.addKeys()
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
 	return l.withIndexes(indexes)
 }

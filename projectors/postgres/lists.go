@@ -40,7 +40,7 @@ func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*query.Res
 func (q *request) rarestFirst() (parts []*match.Node, counts []int64) {
 	count := func(part *match.Node) (n int64) {
 		for leaf := range part.Leaves() {
-			if n += q.text.ranking.documents[leaf.Words[0]]; leaf.Kind != match.Terms && !q.text.scope.Private {
+			if n += q.text.ranking.documents[leaf.Words[0]]; leaf.Kind != match.Terms && leaf.Kind != match.Part && !q.text.scope.Private {
 				n += selectedFirst // the dictionary does not count prefixes
 			}
 		}

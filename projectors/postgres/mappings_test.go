@@ -42,7 +42,7 @@ func TestFlattened(t *testing.T) {
 			`{"attrs":{"color":"red","size":{"w":10,"h":[1,true,null]},"empty":{}},"pairs":{"k":"v","none":null},"other":{"id":7}}`,
 			`{"attrs":[{"color":"blue","size.w":9}, {"color": "red"}]}`, `{"attrs":{"color":"Red","deep":`+deep+`}}`, `{"attrs":null,"pairs":{}}`,
 		).want(map[string]string{
-			"filter=attrs.color:red": "1 2", "filter=attrs:true,blue": "1 2", "filter=attrs.color:R*": "3", "filter=attrs.size.w>5": "2", "filter=attrs:*": "1 2 3",
+			"filter=attrs.color:red": "1 2", "filter=attrs:true,blue": "1 2", "filter=attrs.color:R*": "3", "filter=attrs.size.w>5": "1 2", "filter=attrs:*": "1 2 3",
 			"filter=attrs.size:*": "", "filter=pairs.k:v -pairs.none:*": "1", "filter=other.id:7": "1", "filter=_ignored:attrs": "3", "filter=-attrs.color:red": "3 4",
 			"sort=attrs.color": "3 2 1 4", "facets=attrs.color": `"red"=2 "Red"=1 "blue"=1`, "facets=attrs.size.h": `"1"=1 "true"=1`,
 		})
@@ -79,7 +79,7 @@ func TestFlattenedPathsCountOnce(t *testing.T) {
 	for _, value := range []string{"1", "null", "{}"} {
 		for members, want := range map[int]bool{1020: true, 1028: false} { // of 16 KiB each
 			object := `{"` + strings.Repeat("a", 16<<10) + `":{` + strings.Repeat(`"b":`+value+",", members) + `"c":1}}`
-			if whole := flatten([]byte(object), func(string, string) {}); whole != want {
+			if whole := flatten([]byte(object), func(string, string, bool) {}); whole != want {
 				t.Errorf("%d times %s: whole is %t", members, value, whole)
 			}
 		}

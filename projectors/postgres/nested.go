@@ -41,7 +41,7 @@ func (c *condition) byColumns(st *statement, r *record, now time.Time) (string, 
 // matchingElements returns the elements of the row t that meet a pair of braces, and the name of one.
 func (c *condition) matchingElements(st *statement, r *record, now time.Time) (found matches, element string, err error) {
 	if r.HasPacked {
-		found, element = matches{fmt.Sprintf("pg_catalog.jsonb_array_elements(t._packed -> %s) AS n(v)", st.arg(elementsKey(c.Field))), "true"}, "n.v"
+		found, element = matches{packedElements(st, c.Field), "true"}, "n.v"
 	} else {
 		found, element = objectsAt(st, "t._doc", c.Field)
 	}
@@ -50,8 +50,16 @@ func (c *condition) matchingElements(st *statement, r *record, now time.Time) (f
 	return found, element, err
 }
 
+// packedElements returns a FROM item with the elements n.v of a nested list in the row t.
+func packedElements(st *statement, nest string) string {
+	return fmt.Sprintf("pg_catalog.jsonb_array_elements(t._packed -> %s) AS n(v)", st.arg(elementsKey(nest)))
+}
+
 // inElement returns the condition on one element, without Not.
 func (c *condition) inElement(st *statement, r *record, element string, now time.Time) (string, error) {
+	if c.numbers != nil {
+		return c.textsOrNumbers(st, element, func(one *condition) (string, error) { return one.inElement(st, r, element, now) })
+	}
 	if !c.IsGroup() {
 		from, value := c.column.eachInElement(st, r, element)
 		return c.compareAny(st, from, value, now)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
 )
@@ -13,14 +14,18 @@ import (
 //	"f300":         ["a"]                             a field for which the table has no room
 //	".attrs":       ["red", "9"]                      all values of a flattened object
 //	".attrs.color": ["red"]                           those at one path in it
+//	".....attrs.size": [9, 9.5, 9]                    the numbers among them; see numbers.go
 //	"items.":       [{"items.sku": ["S1"]}, …]        the elements of a nested list
 //
-// Each list of values has their distinct texts, sorted, as column.read returns them. Names of fields have no dots, so
-// the three kinds of keys differ.
+// Each list of texts has the distinct ones, sorted, as column.read returns them. Names of fields have no dots, so the
+// kinds of keys differ.
 
 // packedKey returns the key of the column's values.
 func (c *column) packedKey() string {
-	if c.As == asFlattened {
+	switch {
+	case c.As == asFlattened && c.Type == sqlNumeric:
+		return numbersMark + c.Path
+	case c.As == asFlattened:
 		return "." + c.Path
 	}
 	return c.Path
@@ -32,11 +37,24 @@ func elementsKey(nest string) string { return nest + "." }
 // valueLists has values by key.
 type valueLists map[string][]string
 
+// members returns the lists for encoding as JSON.
+func (v valueLists) members() map[string]any {
+	all := make(map[string]any, len(v))
+	for key, list := range v {
+		if strings.HasPrefix(key, numbersMark) {
+			all[key] = json.RawMessage("[" + strings.Join(list, ",") + "]")
+		} else {
+			all[key] = list
+		}
+	}
+	return all
+}
+
 // packedValues collects _packed of one document. The zero value is empty.
 type packedValues struct {
 	values   valueLists
-	open     map[string]valueLists   // the element that is being read, by nested list
-	elements map[string][]valueLists // by nested list
+	open     map[string]valueLists // the element that is being read, by nested list
+	elements map[string][]any      // by nested list
 }
 
 func (p *packedValues) add(key, value string) {
@@ -48,7 +66,7 @@ func (p *packedValues) add(key, value string) {
 
 func (p *packedValues) addToElement(nest, key, value string) {
 	if p.open == nil {
-		p.open, p.elements = map[string]valueLists{}, map[string][]valueLists{}
+		p.open, p.elements = map[string]valueLists{}, map[string][]any{}
 	}
 	if p.open[nest] == nil {
 		p.open[nest] = valueLists{}
@@ -59,7 +77,7 @@ func (p *packedValues) addToElement(nest, key, value string) {
 // endElement ends the element of a nested list that addToElement adds to.
 func (p *packedValues) endElement(nest string) {
 	if element := p.open[nest]; element != nil {
-		p.elements[nest] = append(p.elements[nest], element)
+		p.elements[nest] = append(p.elements[nest], element.members())
 		delete(p.open, nest)
 	}
 }
@@ -69,11 +87,13 @@ func (p *packedValues) encode() (string, error) {
 	if len(p.values)+len(p.elements) == 0 {
 		return "", nil
 	}
-	all := make(map[string]any, len(p.values)+len(p.elements))
 	for key, list := range p.values {
-		slices.Sort(list)
-		all[key] = slices.Compact(list)
+		if !strings.HasPrefix(key, numbersMark) {
+			slices.Sort(list)
+			p.values[key] = slices.Compact(list)
+		}
 	}
+	all := p.values.members()
 	for nest, list := range p.elements {
 		all[elementsKey(nest)] = list
 	}
@@ -92,7 +112,7 @@ const (
 
 // flatten visits the scalars of a JSON value as texts, each with its path: "" or ".size.width". It reports false if it
 // has left some out, because of the limits or because Postgres cannot store them.
-func flatten(value []byte, visit func(path, value string)) (whole bool) {
+func flatten(value []byte, visit func(path, value string, quoted bool)) (whole bool) {
 	f := flattener{json: jsonscan.New(value), visit: visit, whole: true}
 	f.read("", 0)
 	return f.whole
@@ -100,7 +120,7 @@ func flatten(value []byte, visit func(path, value string)) (whole bool) {
 
 type flattener struct {
 	json      jsonscan.Scanner
-	visit     func(path, value string)
+	visit     func(path, value string, quoted bool)
 	pathBytes int
 	whole     bool
 }
@@ -140,7 +160,7 @@ func (f *flattener) scalar(path string) {
 	}
 	f.pathBytes += len(path)
 	if isStorable(value) && isStorable(path) {
-		f.visit(path, value)
+		f.visit(path, value, raw[0] == '"')
 	} else {
 		f.whole = false
 	}

@@ -41,8 +41,8 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 	return both.Wait()
 }
 
-// indexWords creates the indexes of words, unless they exist. They are not created with the table, because concurrent
-// writes can fill the pending list of a GIN index faster than Postgres empties it.
+// indexWords creates the indexes of words and parts, unless they exist. They are not created with the table, because
+// concurrent writes can fill the pending list of a GIN index faster than Postgres empties it.
 func (c *Client) indexWords(ctx context.Context, r *record) error {
 	if has, err := c.hasWordIndexes(ctx, r); has || err != nil {
 		return err
@@ -54,6 +54,11 @@ func (c *Client) indexWords(ctx context.Context, r *record) error {
 		sql := create(wordsColumn)
 		if r.hasFieldWords() {
 			sql += create(fieldWordsColumn)
+		}
+		for i := range r.Columns {
+			if folded := r.Columns[i].Folded; folded > 0 {
+				sql += create(r.Columns[folded+1].Name)
+			}
 		}
 		_, err := tx.Exec(ctx, sql)
 		return err

@@ -40,8 +40,12 @@ func EstimateSize(view View, sample []views.Document, count float64) (float64, e
 		for j, typ := range types {
 			text := e.lists[j].elements[4:]
 			values[j] = storedValue{text, storedSize(typ, text)}
-			if typ == "tsvector" {
+			switch typ {
+			case "tsvector":
 				total += float64(postingBytes * countWords(text, words))
+			case sqlInteger + "[]": // a new layout has such arrays only for parts, whose index has few distinct entries
+				sums := bytes.Count(text, []byte(`"`)) / 2
+				values[j].size, total = 24+4*sums, total+float64(postingBytes*sums)
 			}
 		}
 		entries := (1 + 2*len(r.Lookups)) * (entryOverhead + len(doc.ID))

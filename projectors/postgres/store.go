@@ -125,7 +125,7 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		if err := row.Scan(&number, &r.identity, &live, &info, &layout); err != nil {
 			return nil, err
 		}
-		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, secondTermsFormat, &r.layout))
+		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, partsFormat, &r.layout))
 		switch {
 		case errors.Is(err, jsonrecord.ErrNewer):
 			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s: %w", number, s.view, err)

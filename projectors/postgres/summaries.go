@@ -57,7 +57,13 @@ func finiteValues(st *statement, c *column, base matches) string {
 	if c.hasNaN() {
 		condition = fmt.Sprintf("s.v BETWEEN -%s AND %[1]s", inputText(math.MaxFloat64))
 	}
-	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE %s", sortKey{column: c}.expression(st), base.sql(), condition)
+	value := "t." + quote(c.Name)
+	if c.many() {
+		var from string
+		from, value = c.each(st)
+		base.from += ", " + from
+	}
+	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE %s", c.ordered(value), base.sql(), condition)
 }
 
 // rangeValues returns the rows whose ranges are counted, and column.each for one of them. from is "" for a single value.

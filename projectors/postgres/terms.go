@@ -45,14 +45,17 @@ func (e *extractor) addSearched(document []byte) {
 			e.row.ignore(field.Path)
 		}
 	}
+	e.addParts(values)
 }
 
-// addTokens enters the tokens of a name. One that does not fit only changes the score.
-func (l *wordList) addTokens(mark string, tokens []string) {
+// addTokens enters tokens without positions, and reports whether all fit. Those of a name only change the score.
+func (l *wordList) addTokens(mark string, tokens []string) bool {
 	l.prefix, l.labelled = mark, false
+	whole := true
 	for _, token := range tokens {
-		l.entry(token)
+		whole = l.entry(token) != nil && whole
 	}
+	return whole
 }
 
 // addOfField enters a value for _words, and returns the result of addSpelled.

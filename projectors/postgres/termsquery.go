@@ -88,6 +88,11 @@ func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string 
 	case match.Or:
 		return joinLexemes(parts, " | ")
 	}
+	if n.Kind == match.Part {
+		if fields = n.PartFields(fields); len(fields) == 0 {
+			return matchNone
+		}
+	}
 	if fields == nil {
 		return lexemesOf(n, "", "")
 	}
@@ -96,7 +101,7 @@ func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string 
 		switch own := labelOf(q.scope.Settings, field); {
 		case vector == fieldWordsColumn:
 			parts = append(parts, lexemesOf(n, terms.FieldMark(field), ""))
-		case own == sharedLabel || n.Kind == match.Token || n.Kind == match.TokenPrefix:
+		case own == sharedLabel || n.Kind == match.Token || n.Kind == match.TokenPrefix || n.Kind == match.Part:
 			parts = append(parts, lexemesOf(n, ownMark(field), ""))
 		default:
 			labels += own.letter()
@@ -111,7 +116,7 @@ func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string 
 // lexemesOf translates a leaf for the lexemes with a mark and one of some labels. Both may be "".
 func lexemesOf(n *match.Node, mark, labels string) string {
 	suffix := ""
-	if n.Kind == match.Prefix || n.Kind == match.TokenPrefix {
+	if n.Kind == match.Prefix || n.Kind == match.TokenPrefix || n.Kind == match.Part {
 		suffix = ":*"
 	} else if labels != "" {
 		suffix = ":"

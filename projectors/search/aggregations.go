@@ -33,7 +33,12 @@ func (p *plan) addAggregations(body object) {
 	body["aggs"] = all
 }
 
-func statsBody(f *query.Field) object { return object{"stats": object{"field": f.Exact}} }
+func statsBody(f *query.Field) object {
+	if f.IsJSONNumber() {
+		return numbersOf(f).stats()
+	}
+	return object{"stats": object{"field": f.Exact}}
+}
 
 // facetBody returns the aggregation of a facet. terms has further options of it.
 func (p *plan) facetBody(f *query.Field, terms object) object {
@@ -61,7 +66,11 @@ func rangeClauses(f *query.Field, bounds []string) []object {
 		if i < len(bounds) {
 			between["lt"] = bounds[i]
 		}
-		clauses[i] = ofThisField(f, object{"range": object{f.Exact: between}})
+		if f.IsJSONNumber() {
+			clauses[i] = numbersOf(f).between(between)
+		} else {
+			clauses[i] = ofThisField(f, object{"range": object{f.Exact: between}})
+		}
 	}
 	return clauses
 }
@@ -73,6 +82,7 @@ func (a *searchAnswer) readSummaries(p *plan, r *Result) (err error) {
 		if !ok {
 			return fmt.Errorf("search answer has no statistics of %s", name)
 		}
+		agg = agg.unwrapped()
 		stats := Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)}
 		r.Stats = append(r.Stats, rounded(p.Stats[i], stats))
 	}

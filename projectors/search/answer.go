@@ -3,6 +3,7 @@ package search
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -93,6 +94,9 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 			return nil, fmt.Errorf("search answer has no facet %s", f.Path)
 		}
 		r.Facets = append(r.Facets, agg.unwrapped().facet(p.Query.Facets[i], f.Kind, p.Query.FacetSize))
+		if f.Keyed && slices.ContainsFunc(r.Facets[i].Buckets, func(b Bucket) bool { return isOfOtherPath(b.Value) }) {
+			return nil, errOtherPaths
+		}
 	}
 	return r, a.readSummaries(p, r)
 }

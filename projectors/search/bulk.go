@@ -41,7 +41,7 @@ func appendTail(dst []byte, version event.Offset) []byte {
 }
 
 // appendDocument appends the line or lines of one document.
-func appendDocument(dst []byte, d *views.Document, tail []byte) []byte {
+func appendDocument(dst []byte, d *views.Document, tail []byte, companions *companionWriter) []byte {
 	if d.Body == nil {
 		dst = append(dst, `{"delete":{"_id":`...)
 		dst = appendID(dst, d.ID)
@@ -50,8 +50,7 @@ func appendDocument(dst []byte, d *views.Document, tail []byte) []byte {
 	dst = append(dst, `{"index":{"_id":`...)
 	dst = appendID(dst, d.ID)
 	dst = append(dst, tail...)
-	dst = append(dst, d.Body...)
-	return append(dst, '\n')
+	return append(companions.appendBody(dst, d.Body), '\n')
 }
 
 // appendID appends an id as a JSON string.

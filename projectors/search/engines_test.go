@@ -60,6 +60,8 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
 	t.Run("compared as in SQL", func(t *testing.T) { comparedtest.Run(t, comparedIn(open)) })
 	t.Run("groups", func(t *testing.T) { compareGroups(t, engineOf(open)) })
+	t.Run("parts and numbers", func(t *testing.T) { compareParts(t, engineOf(open)) })
+	t.Run("parts in text", func(t *testing.T) { findParts(t, engineOf(open)) })
 	t.Run("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
 	if engine != "opensearch-2" { // no kNN plugin is published for it
 		t.Run("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })

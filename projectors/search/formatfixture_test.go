@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// LoadFirstTerms creates the live index of a store from the mappings and documents that an earlier version has written.
-func LoadFirstTerms(t *testing.T, s *Store) {
+// LoadIndex creates the live index of a store from the mappings and documents that an earlier version has written.
+func LoadIndex(t *testing.T, s *Store, file string) {
 	var fixture struct {
 		Mappings  json.RawMessage
 		Documents map[string]json.RawMessage
 	}
-	text, err := os.ReadFile("testdata/firstterms.json")
+	text, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(text, &fixture)
 	}

@@ -12,10 +12,15 @@ const (
 	metaFormat = 1
 	// secondTermsFormat is that of new indices with a text section. Their terms have format 2.
 	secondTermsFormat = 2
+	// companionsFormat is that of new indices with contains or with a flattened object; see companions.go.
+	companionsFormat = 3
 )
 
 // format returns the format of the store's indices.
 func (s *Store) format() int {
+	if s.companions != nil {
+		return companionsFormat
+	}
 	if s.fields.Text == nil || s.fields.Text.IsFirstFormat() {
 		return metaFormat
 	}
@@ -24,10 +29,23 @@ func (s *Store) format() int {
 
 // inFormat returns the store of the same definition that writes and searches the indices of a format.
 func (s *Store) inFormat(format int) *Store {
-	if s.firstTerms != nil && format < secondTermsFormat {
-		return s.firstTerms
+	for _, other := range s.formats {
+		if other.format() <= max(format, metaFormat) {
+			return other
+		}
 	}
 	return s
+}
+
+// addEarlier adds the store of an earlier format than all that the definition has.
+func (s *Store) addEarlier(earlier *Store) {
+	if s.formats == nil {
+		s.formats = []*Store{s}
+	}
+	s.formats = append(s.formats, earlier)
+	for _, other := range s.formats {
+		other.formats = s.formats
+	}
 }
 
 // sawLiveFormat makes the next search ask for the live index if another process has promoted one of another format.
@@ -41,7 +59,7 @@ func (h *sharedState) sawLiveFormat(format int) {
 
 // findLiveFormat asks for the live index, unless its format is known or does not matter.
 func (s *Store) findLiveFormat(ctx context.Context) (err error) {
-	if s.terms != nil {
+	if s.formats != nil {
 		_, _, err = s.reader(ctx, s)
 	}
 	return err

@@ -13,7 +13,7 @@ func TestFirstFormatOfTerms(t *testing.T) {
 	var s *search.Store
 	searchboxtest.RunFirstFormat(t, func(t *testing.T, view *views.View) storetest.Engine {
 		s = open(t, view)
-		search.LoadFirstTerms(t, s)
+		search.LoadIndex(t, s, "testdata/firstterms.json")
 		return storetest.Engine{Store: s, Searcher: s}
 	})
 	// Earlier versions refuse any other format than 1.

@@ -25,7 +25,7 @@ type Generation struct {
 func (g *Generation) newWrite(version event.Offset, docs []views.Document) *write {
 	w := &write{client: g.store.client, target: g.names.writer, docs: docs, tail: appendTail(nil, version)}
 	w.storesIDs, w.terms, w.keys = g.store.storesIDs, g.store.terms, g.store.keys
-	w.ranks = g.store.ranksOf(g.names.index)
+	w.ranks, w.companions = g.store.ranksOf(g.names.index), g.store.companions
 	if g.term != 0 {
 		w.fenced = g
 	}

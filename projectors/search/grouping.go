@@ -194,7 +194,11 @@ func (g *grouping) measure(inElements bool) string {
 	case g.Order.By == query.ByCount:
 		return "_count"
 	}
-	path := statsName(g.Order.Stat) + "." + string(g.Order.By)
+	path := statsName(g.Order.Stat)
+	if g.StatFields[g.Order.Stat].IsJSONNumber() {
+		path += ">inner>inner"
+	}
+	path += "." + string(g.Order.By)
 	switch ofElements := g.StatFields[g.Order.Stat].Nest != ""; {
 	case inElements && !ofElements:
 		return documentsName + ">" + path

@@ -142,6 +142,8 @@ func (r *groupReader) setKey(i int, value any) {
 	}
 	if err != nil {
 		r.err = fmt.Errorf("read group: %w", err)
+	} else if r.KeyFields[i].Keyed && isOfOtherPath(r.key[i]) {
+		r.err = errOtherPaths
 	}
 }
 
@@ -151,6 +153,9 @@ func (r *groupReader) add(documents, elements groupNode) {
 		n := documents.child(statsName(i))
 		if f.Nest != "" {
 			n = elements.child(statsName(i))
+		}
+		if f.IsJSONNumber() {
+			n = n.child("inner").child("inner")
 		}
 		row.Stats = append(row.Stats, rounded(f, Stats{
 			Field: r.Stats[i], Count: int64(n.number("count")), Min: n.number("min"), Max: n.number("max"), Sum: n.number("sum"),

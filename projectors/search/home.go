@@ -50,8 +50,8 @@ func (s *Store) Redefined(view *views.View) *Store {
 // known registers the store under the hash of its definition.
 func (s *Store) known(hash string) {
 	s.hash = hash
-	if s.firstTerms != nil {
-		s.firstTerms.hash, s.firstTerms.sharedState = hash, s.sharedState
+	for _, other := range s.formats {
+		other.hash, other.sharedState = hash, s.sharedState
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,8 +61,8 @@ func (s *Store) known(hash string) {
 	s.stores[hash] = s
 }
 
-// alone reports whether this store can search every index of the view. It can if the view has one known definition and
-// no text section.
+// alone reports whether this store can search every index of the view. It can if the view has one known definition, and
+// that has one format.
 func (s *Store) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,7 +70,7 @@ func (s *Store) alone() bool {
 }
 
 // aloneLocked is alone for a caller that holds s.mu.
-func (s *Store) aloneLocked() bool { return len(s.stores)+len(s.displaced) < 2 && s.terms == nil }
+func (s *Store) aloneLocked() bool { return len(s.stores)+len(s.displaced) < 2 && s.formats == nil }
 
 // of returns the store of a definition; nil if the definition is not known.
 func (h *sharedState) of(hash, binding string) *Store {

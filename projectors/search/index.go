@@ -51,9 +51,15 @@ func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes t
 
 // allowFields raises the limit of fields if the properties come near it, unless the view sets it.
 func (d indexDefinition) allowFields() {
-	const limit = "index.mapping.total_fields.limit"
-	if n := countProperties(d.properties); n*5/4 > totalFieldsDefault && d.own[limit] == nil {
-		d.settings[limit] = n * 3 / 2
+	if n := countProperties(d.properties); n*5/4 > totalFieldsDefault {
+		d.setDefault("index.mapping.total_fields.limit", n*3/2)
+	}
+}
+
+// setDefault changes a setting, unless the view names it.
+func (d indexDefinition) setDefault(name string, value any) {
+	if d.own[name] == nil {
+		d.settings[name] = value
 	}
 }
 

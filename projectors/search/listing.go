@@ -112,7 +112,7 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 			return nil, projectors.Fatalf(s.client.otherPrefix(),
 				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
 		}
-		if err := jsonrecord.Check(about.Format, secondTermsFormat); err != nil { // only here, because views share a listing
+		if err := jsonrecord.Check(about.Format, companionsFormat); err != nil { // only here, because views share a listing
 			return nil, projectors.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", projectors.ErrNameTaken, name, s.view, err)
 		}
 		s.saw(name, about.Hash)

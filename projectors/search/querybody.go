@@ -20,6 +20,9 @@ func (s *Store) plan(q Query) (*plan, error) {
 		return nil, err
 	}
 	p := &plan{checked}
+	if server := s.client.product.Load(); server != nil && server.openSearch && s.fields.Numbers {
+		p.sortOnlyNumbers()
+	}
 	return p, p.checkNestedKeys()
 }
 
@@ -85,6 +88,9 @@ func filterClause(f *query.PlannedFilter) object {
 	if f.Op == Exists {
 		return operatorClause(f)
 	}
+	if f.Numbers != nil {
+		return withNumbers(f, operatorClause(f))
+	}
 	return ofThisField(f.On, operatorClause(f))
 }
 
@@ -115,6 +121,8 @@ func operatorClause(f *query.PlannedFilter) object {
 	switch f.Op {
 	case Exists:
 		return object{"exists": object{"field": f.On.Path}}
+	case query.Contains:
+		return containsClause(f)
 	case Prefix:
 		return object{"prefix": object{path: object{"value": f.Values[0]}}}
 	case Gt:
@@ -170,6 +178,10 @@ func (p *plan) sortBody() []any {
 		}
 		if s.On.Half { // Elasticsearch 8.19 can fail with 500 when it skips documents by a half_float that some lack
 			order["numeric_type"] = "double"
+		}
+		if s.On.IsJSONNumber() {
+			keys = append(keys, numbersOf(s.On).sortKey(p.bySelected(s.On, order)))
+			continue
 		}
 		field := s.On.Exact
 		if s.ByKey || s.Labels != nil {

@@ -93,7 +93,7 @@ func (s *Store) sortValues(ctx context.Context, p *plan, c restrictedCursor) (js
 func (p *plan) fitsSort(list json.RawMessage) bool {
 	var nullable []bool // for each key of sortBody
 	for _, s := range p.Sorts {
-		nullable = append(nullable, s.On != nil && s.On != p.Place && (s.On.Kind == query.KindString || s.On.Kind == query.KindIP || s.On.Kind == query.KindAny))
+		nullable = append(nullable, s.On != nil && s.On != p.Place && (s.On.Keyed || s.On.Kind == query.KindString || s.On.Kind == query.KindIP || s.On.Kind == query.KindAny))
 		if s.On != nil && s.On.Kind == query.KindInteger {
 			nullable = append(nullable, false)
 		}

@@ -190,8 +190,8 @@ func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*Res
 		answer.Hits.Total = &total{Value: at.Total, Relation: at.Relation}
 	}
 	result, err := answer.result(p)
-	last := len(hits) < p.Query.Size || (p.Query.Cursor == "" && result.Exact && result.Total == int64(len(hits)))
-	if err != nil || last {
+	last := err != nil || len(hits) < p.Query.Size || (p.Query.Cursor == "" && result.Exact && result.Total == int64(len(hits)))
+	if last {
 		c.release(ctx, at.PIT)
 		return result, err
 	}

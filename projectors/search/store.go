@@ -32,8 +32,10 @@ type Store struct {
 	storesIDs bool         // documents have idMember
 	terms     *termsWriter // nil without a text section
 	keys      *keysWriter  // nil if no field has keys
-	// firstTerms is the store of the definition's indices whose terms have format 1. It is nil without a text section.
-	firstTerms *Store
+
+	companions *companionWriter // nil if no field has one
+	// formats has the stores of the definition's indices in each format, the newest first. It is nil if there is only one.
+	formats []*Store
 
 	hash    string // of the definition; "" if it is unknown
 	binding string // of the definition

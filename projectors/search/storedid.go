@@ -25,8 +25,12 @@ const (
 // defined returns the store of a compiled view. Its caller registers it with known.
 func defined(c *Client, view *views.View) *Store {
 	s := definedWith(c, view, view.Text())
+	s.addCompanions(view)
+	if s.companions != nil {
+		s.addEarlier(definedWith(c, view, view.Text()))
+	}
 	if view.Text() != nil {
-		s.firstTerms = definedWith(c, view, view.Text().InFirstFormat())
+		s.addEarlier(definedWith(c, view, view.Text().InFirstFormat()))
 	}
 	return s
 }
@@ -99,8 +103,9 @@ func (w *write) withMembers(request []byte, d *views.Document) []byte {
 	return append(appendIDMember(open, d.ID), '\n')
 }
 
-// asComposed returns a document without the members that withMembers has added. It may change source.
+// asComposed returns a document without its companions and the members of withMembers. It may change source.
 func asComposed(source json.RawMessage, id string) json.RawMessage {
+	source = withoutCompanions(source)
 	var member [128]byte
 	open, ok := bytes.CutSuffix(source, appendIDMember(member[:0], id))
 	if !ok {

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"iter"
 	"strings"
 	"sync"
 
@@ -99,11 +100,7 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
 			dst = r.appendElement(dst)
 		}
-		for field, tokens := range w.settings.NameTokens(values) {
-			mark := terms.FieldMark(field)
-			r.text = append(append(r.text[:0], mark...), strings.Join(tokens, " "+mark)...)
-			dst = r.appendElement(dst)
-		}
+		dst = r.appendTokens(r.appendTokens(dst, w.settings.NameTokens(values)), w.settings.PartTokens(values))
 		dst = append(dst, ']')
 	}
 	switch {
@@ -140,6 +137,16 @@ func (r *termsReader) join(mark string, v terms.Value, form func(*terms.Forms) s
 	for _, forms := range v.Words {
 		r.text = append(append(append(r.text, mark...), form(forms)...), ' ')
 	}
+}
+
+// appendTokens appends the tokens of each field to an open JSON array.
+func (r *termsReader) appendTokens(dst []byte, byField iter.Seq2[int, []string]) []byte {
+	for field, tokens := range byField {
+		mark := terms.FieldMark(field)
+		r.text = append(append(r.text[:0], mark...), strings.Join(tokens, " "+mark)...)
+		dst = r.appendElement(dst)
+	}
+	return dst
 }
 
 // appendElement appends the text to an open JSON array.

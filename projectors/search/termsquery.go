@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -27,6 +28,8 @@ func matchClause(n *match.Node, marks []string) object {
 		return object{"match_none": object{}}
 	case n.Kind == match.All:
 		return object{"match_all": object{}}
+	case n.Kind == match.Part:
+		return partClause(n, marks)
 	case n.Kind <= match.Similar:
 		return leafClause(n, marks, 0)
 	}
@@ -36,6 +39,17 @@ func matchClause(n *match.Node, marks []string) object {
 	}
 	occur := map[match.Kind]string{match.Not: "must_not", match.And: "filter", match.Or: "should"}[n.Kind]
 	return object{"bool": object{occur: operands}}
+}
+
+// partClause translates a part of a word. Only single fields have its tokens.
+func partClause(n *match.Node, marks []string) object {
+	clauses := []object{{"match_none": object{}}}
+	for _, mark := range match.MarksOf(n.Fields) {
+		if marks[0] == "" || slices.Contains(marks, mark) {
+			clauses = append(clauses, spellingClause(n, perFieldField, mark+n.Mark(), 0))
+		}
+	}
+	return object{"bool": object{"should": clauses}}
 }
 
 // leafClause translates a leaf. right is how many letters at the beginning of a similar word must be right.

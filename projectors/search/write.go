@@ -31,22 +31,23 @@ const (
 
 // write is one Write under way: its documents are cut into chunks, which a few workers send.
 type write struct {
-	client    *Client
-	target    string       // an index or alias
-	creates   bool         // whether the request may create the index
-	storesIDs bool         // see idMember
-	terms     *termsWriter // may be nil
-	keys      *keysWriter  // may be nil
-	ranks     ranks
-	fenced    *Generation // nil unless it is written under a term
-	docs      []views.Document
-	tail      []byte
-	mu        sync.Mutex
-	next      int // first document that is in no chunk yet
-	failures  []projectors.Failure
-	newer     []int  // documents that the index holds in a newer version
-	answered  []bool // by document, when there is more than one request: applied, or named in failures
-	called    stopwatch
+	client     *Client
+	target     string           // an index or alias
+	creates    bool             // whether the request may create the index
+	companions *companionWriter // may be nil
+	storesIDs  bool             // see idMember
+	terms      *termsWriter     // may be nil
+	keys       *keysWriter      // may be nil
+	ranks      ranks
+	fenced     *Generation // nil unless it is written under a term
+	docs       []views.Document
+	tail       []byte
+	mu         sync.Mutex
+	next       int // first document that is in no chunk yet
+	failures   []projectors.Failure
+	newer      []int  // documents that the index holds in a newer version
+	answered   []bool // by document, when there is more than one request: applied, or named in failures
+	called     stopwatch
 }
 
 // Write implements projectors.Generation.
@@ -155,7 +156,7 @@ func (w *write) fill(c *chunk) {
 			w.failures = append(w.failures, projectors.Failure{Index: w.next, Err: err})
 			continue
 		}
-		size += sizeOf(d) + w.terms.size(d) + w.keys.size(d)
+		size += sizeOf(d) + w.terms.size(d) + w.keys.size(d) + w.companions.size(d)
 		if size > target && len(c.index) > 0 {
 			return
 		}
@@ -271,7 +272,7 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	c.reply.Reset()
 	for _, i := range c.index {
 		d := &w.docs[i]
-		if c.body = appendDocument(c.body, d, w.tail); w.storesIDs && d.Body != nil {
+		if c.body = appendDocument(c.body, d, w.tail, w.companions); w.storesIDs && d.Body != nil {
 			c.body = w.withMembers(c.body, d)
 		}
 	}

@@ -387,8 +387,8 @@ func TestReadReply(t *testing.T) {
 
 func TestAppendDocument(t *testing.T) {
 	tail := appendTail(nil, 812<<16|3)
-	got := appendDocument(nil, &views.Document{ID: `a"b`, Body: []byte(`{"x":1}`)}, tail)
-	got = appendDocument(got, &views.Document{ID: "ø"}, tail)
+	got := appendDocument(nil, &views.Document{ID: `a"b`, Body: []byte(`{"x":1}`)}, tail, nil)
+	got = appendDocument(got, &views.Document{ID: "ø"}, tail, nil)
 	want := `{"index":{"_id":"a\"b","version":53215235,"version_type":"external_gte"}}
 {"x":1}
 {"delete":{"_id":"ø","version":53215235,"version_type":"external_gte"}}
@@ -413,7 +413,7 @@ func BenchmarkBulkBody(b *testing.B) {
 	for b.Loop() {
 		buf = buf[:0]
 		for i := range docs {
-			buf = appendDocument(buf, &docs[i], tail)
+			buf = appendDocument(buf, &docs[i], tail, nil)
 		}
 	}
 }
@@ -423,7 +423,7 @@ func TestBulkBodyDoesNotAllocate(t *testing.T) {
 	d := &views.Document{ID: "1234567", Body: []byte(`{"id":1234567}`)}
 	tail := appendTail(nil, 77)
 	buf := make([]byte, 0, 4096)
-	if n := testing.AllocsPerRun(100, func() { buf = appendDocument(buf[:0], d, tail) }); n > 0 {
+	if n := testing.AllocsPerRun(100, func() { buf = appendDocument(buf[:0], d, tail, nil) }); n > 0 {
 		t.Errorf("%.0f allocations per document", n)
 	}
 }

@@ -55,6 +55,31 @@ func (p *Paths) walk(s *Scanner, visit func(path int, value []byte)) {
 	}
 }
 
+// Members visits the whole value of each member at one of the paths, with the offset of its end in the text. No path may
+// continue another one.
+func (p *Paths) Members(text []byte, visit func(path int, value []byte, end int)) {
+	s := New(text)
+	p.members(&s, visit)
+}
+
+func (p *Paths) members(s *Scanner, visit func(path int, value []byte, end int)) {
+	switch first := s.Peek(); {
+	case p != nil && p.index >= 0:
+		value := s.Value()
+		visit(p.index, value, s.at)
+	case p != nil && first == '[':
+		for s.Enter(); s.More(); {
+			p.members(s, visit)
+		}
+	case p != nil && first == '{':
+		for s.Enter(); s.More(); {
+			p.below[string(Unquote(s.Name()))].members(s, visit)
+		}
+	default:
+		s.Value()
+	}
+}
+
 // At returns the whole value at a path that leads through objects only, or nil.
 func At(text []byte, path string) []byte {
 	s := New(text)

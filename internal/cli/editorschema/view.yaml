@@ -18,6 +18,7 @@ definitions:
         type: object
         minProperties: 1
         additionalProperties: {$ref: "#/definitions/text"}
+      contains: {$ref: "#/definitions/texts", description: "Fields that the filter ~ and text find by parts of their values. Each costs an index."}
       version: {$ref: "#/definitions/text", description: A field whose integer column holds the version of the row.}
       group_by:
         description: Makes one document for each group of rows. A key is a column, or a name with a key form such as "day(created_at)".

@@ -167,3 +167,21 @@ func TestUnusedColumnsAreNotRead(t *testing.T) {
 		t.Errorf("the sample is %q", read)
 	}
 }
+
+func TestCostOfContains(t *testing.T) {
+	db := database(t, `CREATE TABLE users (id int PRIMARY KEY, email text);
+		INSERT INTO users SELECT n, left(md5(n::text), 12) || '@example.com' FROM generate_series(1, 5000) n`)
+	const definition = "from: users, fields: [id, email], text: {}"
+	req := request(t, db, nil, definition, definition+", contains: [email]")
+	req.SinksOf = func(*views.View) []string { return []string{sinks.Postgres, sinks.Search} }
+	e := estimate(t, req)
+	for sink, without := range e.Views[0].Bytes {
+		if cost := e.Views[1].ContainsBytes[sink]; cost < 5000*24 {
+			t.Errorf("contains costs %d bytes in %s", cost, sink)
+		}
+		wantAbout(t, "the rest in "+sink, e.Views[1].Bytes[sink]-e.Views[1].ContainsBytes[sink], without)
+	}
+	if strings.Count(e.Text(), "for contains") != 2 {
+		t.Error(e.Text())
+	}
+}

@@ -31,7 +31,11 @@ func (e *Estimate) Text() string {
 			documents += " (rough)"
 		}
 		for _, sink := range slices.Sorted(maps.Keys(v.Bytes)) {
-			fmt.Fprintf(w, "  %s.%s\t%s for %s\n", v.Name, sink, output.Bytes(v.Bytes[sink]), documents)
+			share := ""
+			if size, ok := v.ContainsBytes[sink]; ok {
+				share = fmt.Sprintf(", of which %s for contains", output.Bytes(size))
+			}
+			fmt.Fprintf(w, "  %s.%s\t%s for %s%s\n", v.Name, sink, output.Bytes(v.Bytes[sink]), documents, share)
 		}
 	}
 	growth := "its growth is unknown until the source has a day of statistics"

@@ -37,8 +37,10 @@ type View struct {
 	Name      string           `json:"view"`
 	Documents int64            `json:"documents"`
 	Bytes     map[string]int64 `json:"bytes,omitempty"` // by sink
-	Rough     bool             `json:"rough,omitempty"` // see preview.Documents
-	Error     string           `json:"error,omitempty"`
+	// ContainsBytes is the share of Bytes that the fields of contains add.
+	ContainsBytes map[string]int64 `json:"contains_bytes,omitempty"`
+	Rough         bool             `json:"rough,omitempty"` // see preview.Documents
+	Error         string           `json:"error,omitempty"`
 }
 
 // view returns the size of a view and the time of its build. It samples for about the allowed time.
@@ -49,7 +51,7 @@ func (e *estimator) view(ctx context.Context, v *views.View, allowed time.Durati
 	if len(v.Aliases()) > 0 {
 		return View{Name: v.Name(), Error: "its file names a table or column that was renamed or dropped; correct the file"}, 0
 	}
-	result = View{Name: v.Name(), Bytes: map[string]int64{}}
+	result = View{Name: v.Name(), Bytes: map[string]int64{}, ContainsBytes: map[string]int64{}}
 	sampled, scale := e.largestTenant(v)
 	roots := sampled.RootIndexes()
 	for _, root := range roots {
@@ -62,6 +64,11 @@ func (e *estimator) view(ctx context.Context, v *views.View, allowed time.Durati
 		result.Documents, result.Rough = result.Documents+int64(count), result.Rough || docs.Rough
 		for _, sink := range e.SinksOf(v) {
 			size, err := sizeIn(sink, v, docs.Sample, count)
+			if err == nil && sink != sinks.Cache && len(v.Contains()) > 0 {
+				var without float64
+				without, err = sizeIn(sink, withoutContains{v}, docs.Sample, count)
+				result.ContainsBytes[sink] += int64(size - without)
+			}
 			if err != nil {
 				return View{Name: v.Name(), Error: err.Error()}, 0
 			}
@@ -88,7 +95,7 @@ func (e *estimator) largestTenant(v *views.View) (_ *views.View, scale float64) 
 }
 
 // sizeIn returns the bytes of count documents in a sink.
-func sizeIn(sink string, v *views.View, sample []views.Document, count float64) (float64, error) {
+func sizeIn(sink string, v sizedView, sample []views.Document, count float64) (float64, error) {
 	if sink == sinks.Postgres {
 		return postgres.EstimateSize(v, sample, count)
 	}
@@ -104,5 +111,5 @@ func sizeIn(sink string, v *views.View, sample []views.Document, count float64) 
 	w, _ := flate.NewWriter(&packed, flate.DefaultCompression) // the level is valid
 	_, err := w.Write(text)
 	err = errors.Join(err, w.Close())
-	return scale * (float64(packed.Len())*searchPerFlate + float64(len(text))*searchPerByte), err
+	return scale * (float64(packed.Len())*searchPerFlate + float64(len(text))*searchPerByte + containsInSearch(v, sample)), err
 }

@@ -13,7 +13,7 @@ import (
 // Marker highlights the words of a query in the documents of a view with a text section. It is safe for concurrent use.
 type Marker struct {
 	analyzer terms.Analyzer
-	paths    []string
+	fields   []terms.Field
 	finder   *jsonscan.Paths
 	terms    []string
 	inexact  []*match.Node
@@ -22,27 +22,36 @@ type Marker struct {
 // NewMarker returns a marker of the fields in a scope.
 func NewMarker(query *match.Query, scope match.Scope) *Marker {
 	m := &Marker{analyzer: scope.Settings.Analyzer(), terms: query.Terms(), inexact: query.Inexact()}
-	m.paths = scope.Visible().Paths()
-	m.finder = jsonscan.NewPaths(m.paths)
+	visible := scope.Visible()
+	m.fields, m.finder = visible.Fields, jsonscan.NewPaths(visible.Paths())
 	return m
 }
 
 // Mark returns the fragments of a document by field, or nil if nothing matches.
 func (m *Marker) Mark(document []byte) map[string][]string {
 	var found Fields
-	m.finder.Each(document, func(field int, value []byte) { found.Add(m.paths[field], string(jsonscan.Text(value)), m.spans) })
+	m.finder.Each(document, func(field int, value []byte) {
+		f := m.fields[field]
+		found.Add(f.Path, string(jsonscan.Text(value)), func(text string) []Span { return m.spans(text, f.Parts) })
+	})
 	return found
 }
 
-func (m *Marker) spans(text string) (found []Span) {
+// spans returns the places of the matching words. byParts reports that a word matches if a part of it does.
+func (m *Marker) spans(text string, byParts bool) (found []Span) {
 	mark := func(word terms.Word, variants []terms.Word) {
-		if m.matches(word) || slices.ContainsFunc(append(variants, m.analyzer.Pieces(word.Spelling)...), m.matches) {
+		hasPart := func(leaf *match.Node) bool {
+			return leaf.Kind == match.Part && strings.Contains(word.Spelling, leaf.Words[0])
+		}
+		if m.matches(word) || byParts && slices.ContainsFunc(m.inexact, hasPart) ||
+			slices.ContainsFunc(append(variants, m.analyzer.Pieces(word.Spelling)...), m.matches) {
 			found = append(found, Span{word.From, word.To})
 		}
 	}
 	for word := range m.analyzer.Words(text) {
 		mark(word, m.analyzer.Variants(text[word.From:word.To]).Words(word.Spelling))
 	}
+	byParts = false // joined forms have no parts
 	for word := range m.analyzer.Joined(text) {
 		mark(word, nil)
 	}
@@ -59,6 +68,6 @@ func (m *Marker) matches(word terms.Word) bool {
 		if leaf.Kind == match.Prefix {
 			return strings.HasPrefix(word.Spelling, leaf.Words[0])
 		}
-		return match.Mistakes(leaf.Words[0], word.Spelling) <= leaf.Distance
+		return leaf.Kind == match.Similar && match.Mistakes(leaf.Words[0], word.Spelling) <= leaf.Distance
 	})
 }

@@ -22,6 +22,7 @@ const (
 	Prefix                  // a spelling that begins with the one word
 	Token                   // the one word is a token of names; only scores have it
 	TokenPrefix             // such a token that begins with the one word
+	Part                    // a spelling in one of Fields that contains the one word
 	Similar                 // a spelling that differs from the one word by at most Distance mistakes
 	All                     // every document
 	Not
@@ -36,6 +37,7 @@ type Node struct {
 	Distance int
 	Share    float64 // of its score that each term of Words adds; 0 stands for 1
 	Weighted bool    // a Prefix or Similar looks for terms.WeightMark; only scores of format 1 have it
+	Fields   []int   // that have the tokens of a Part
 	Operands []*Node // one of Not, two or more of And and Or
 }
 
@@ -98,8 +100,15 @@ func (n *Node) Mark() string {
 		return terms.WeightMark
 	case n.Kind == Prefix || n.Kind == Similar:
 		return terms.SpellingMark
+	case n.Kind == Part:
+		return terms.PartMark
 	}
 	return ""
+}
+
+// PartFields returns the fields of a Part that are among some others. nil stands for all.
+func (n *Node) PartFields(among []int) []int {
+	return slices.DeleteFunc(slices.Clone(n.Fields), func(field int) bool { return among != nil && !slices.Contains(among, field) })
 }
 
 // Query is what is searched for, and what counts for scores and highlights.

@@ -21,6 +21,8 @@ const (
 	InexactScore = 1
 	// weightedScore replaces it in a field that weighs more than another one.
 	weightedScore = 3
+	// partWorth is how much a part of a word counts. BM25 gives more to any word that one document in a thousand lacks.
+	partWorth = 1.0 / 4096
 )
 
 // Score describes the score of a document for every engine. It is the highest of the scores of its Names, and of the
@@ -114,7 +116,12 @@ func (q *Query) inexactChoices(scope Scope) (choices []Choice) {
 }
 
 // worth returns how much a leaf counts, where a typed word counts 1.
-func (n *Node) worth() float64 { return min(1, rounded(cmp.Or(n.Share, 1)*float64(len(n.Words)))) }
+func (n *Node) worth() float64 {
+	if n.Kind == Part {
+		return partWorth
+	}
+	return min(1, rounded(cmp.Or(n.Share, 1)*float64(len(n.Words))))
+}
 
 // worths returns the distinct worths of a node's leaves, in descending order.
 func worths(n *Node) (list []float64) {

@@ -24,11 +24,16 @@ func fold(word string) string {
 	if first, _ := utf8.DecodeRuneInString(word); strings.ContainsRune("®™©", first) { // pasted with a brand
 		return ""
 	}
+	return strings.TrimLeft(plainForm(word, isInvisible), SpellingMark+WeightMark)
+}
+
+// plainForm returns a text in lower case, without accents and without the dropped characters.
+func plainForm(text string, dropped func(rune) bool) string {
 	var kept strings.Builder
 	losesMarks := false
-	for _, r := range norm.NFKD.String(word) {
+	for _, r := range norm.NFKD.String(text) {
 		switch {
-		case isInvisible(r):
+		case dropped(r):
 		case unicode.Is(unicode.Mn, r):
 			if !losesMarks {
 				kept.WriteRune(r)
@@ -46,7 +51,7 @@ func fold(word string) string {
 			plain.WriteRune(r)
 		}
 	}
-	return strings.TrimLeft(plain.String(), SpellingMark+WeightMark)
+	return plain.String()
 }
 
 func isInvisible(r rune) bool {

@@ -48,6 +48,8 @@ func FirstFormatWarning(view string) string {
 type Field struct {
 	Path   string `json:"path"`
 	Weight int    `json:"weight"` // how often each of its terms is counted, from 1 to WeightMax
+	// Parts reports that a typed text also finds parts of its words; see parts.go.
+	Parts bool `json:"parts,omitempty"`
 }
 
 // WeightMax is the highest weight of a field.
@@ -90,12 +92,20 @@ type Analyzer struct {
 	first    bool // Settings.IsFirstFormat
 	language string
 	stem     func(word string) string // nil without a language
+
+	partFields []int // the indexes of the fields with Field.Parts
 }
 
 // Analyzer returns the analyzer of the settings' language.
 func (s *Settings) Analyzer() Analyzer {
 	stemmer, _ := stem.For(s.Language) // views and sinks refuse an unknown language
-	return Analyzer{first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
+	a := Analyzer{first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
+	for i, f := range s.Fields {
+		if f.Parts {
+			a.partFields = append(a.partFields, i)
+		}
+	}
+	return a
 }
 
 // Language returns Settings.Language.

@@ -70,7 +70,7 @@ func TestAccentedFormsShareTheirTerm(t *testing.T) {
 }
 
 func TestReaderOrdersValuesByField(t *testing.T) {
-	r := NewReader(&Settings{Fields: []Field{{"name", 3}, {"items.sku", 1}}})
+	r := NewReader(&Settings{Fields: []Field{{Path: "name", Weight: 3}, {Path: "items.sku", Weight: 1}}})
 	const document = `{"items":[{"sku":["a-b",null]},{"sku":7},{"sku":"2.5kg"},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
 	for range 2 {
 		var got []string
@@ -106,7 +106,7 @@ func TestStoredTerms(t *testing.T) {
 	} {
 		for i, want := range c[2:] {
 			var values []string
-			for n, value := range NewReader(&Settings{Format: i + 1, Language: c[0], Fields: []Field{{"a", 1}}}).Read([]byte(`{"a":"` + c[1] + `"}`)) {
+			for n, value := range NewReader(&Settings{Format: i + 1, Language: c[0], Fields: []Field{{Path: "a", Weight: 1}}}).Read([]byte(`{"a":"` + c[1] + `"}`)) {
 				var list []string
 				for _, forms := range value.Words {
 					list = append(list, forms.Term)

@@ -42,6 +42,15 @@ func addForms(text string, words []word, analyzer terms.Analyzer, table *synonym
 	}
 }
 
+// addParts lets words match inside the longer words of the fields that have parts.
+func addParts(words []word, analyzer terms.Analyzer) {
+	for i := range words {
+		if part, fields := analyzer.Part(words[i].Spelling); fields != nil {
+			words[i].forms = append(words[i].forms, &match.Node{Kind: match.Part, Words: []string{part}, Fields: fields})
+		}
+	}
+}
+
 // mayJoin reports whether only a space separates two words that may be one, as in "tooth brush" or "256 GB". Two numbers
 // would become another one.
 func mayJoin(text string, left, right terms.Word) bool {

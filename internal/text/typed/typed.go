@@ -82,6 +82,7 @@ func (in *Input) words(analyzer terms.Analyzer) []word {
 	}
 	if len(list) <= shortWordsMax {
 		addForms(in.Text, list, analyzer, table)
+		addParts(list, analyzer)
 	}
 	return list
 }

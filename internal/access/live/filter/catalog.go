@@ -23,6 +23,7 @@ type field struct {
 	// lengthMax is the longest text that Elasticsearch compares, in UTF-16 code units; negative if it has no limit.
 	lengthMax int
 	wordsOnly bool   // it is a text without an exact form
+	contains  bool   // see views.View.Contains
 	obstacle  string // why a Filter cannot use it, and the fix; "" if it can
 
 	sql     *fieldvalue.Spec // see views.Field.SQL
@@ -50,6 +51,9 @@ func catalogOf(view *views.View, visible func(path string) bool) catalog {
 	c := catalog{}
 	c.add(view.Fields(), mapped, search.Properties(view.Fields(), nil), "")
 	c.refuseCopies(mapped)
+	for _, path := range view.Contains() {
+		c[path].contains = true
+	}
 	if visible != nil {
 		maps.DeleteFunc(c, func(path string, _ *field) bool { return !visible(path) })
 	}
@@ -221,7 +225,7 @@ func (c catalog) searchFields(engine Engine) *query.Catalog {
 	fields := query.CatalogOf(list)
 	for path, f := range c {
 		if known := fields.Fields[path]; known != nil {
-			known.Rounded = f.rounded && engine == Elasticsearch
+			known.Rounded, known.Contains = f.rounded && engine == Elasticsearch, f.contains
 		}
 	}
 	return fields

@@ -8,6 +8,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/text/terms"
 )
 
 // boundBytesMax is the longest prefix or bound that Elasticsearch accepts.
@@ -15,6 +16,9 @@ const boundBytesMax = 1000
 
 // textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
 func textTest(of *field, engine Engine, c query.Filter) (test, error) {
+	if c.Op == query.Contains { // every engine has all values for it
+		return func(value []byte) bool { return strings.Contains(terms.Fold(string(value)), c.Values[0]) }, nil
+	}
 	indexed := func(value []byte) bool { return of.indexesText(value, engine) }
 	bounds := make([][]byte, len(c.Values))
 	for i, value := range c.Values {

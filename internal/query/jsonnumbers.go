@@ -1,0 +1,68 @@
+package query
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// A path in a flattened object has the texts of all its values. A generation with Index.Numbers also has the JSON numbers
+// at each path. A Field that is Keyed and of KindNumber stands for them. A string is never a number.
+
+// IsJSONNumber reports whether the field stands for the numbers at a path in a flattened object.
+func (f *Field) IsJSONNumber() bool { return f.Keyed && f.Kind == KindNumber }
+
+// numbers returns the numbers of a Keyed field.
+func (f *Field) numbers() *Field {
+	numbers := *f
+	numbers.Kind, numbers.Many = KindNumber, f.Nest != ""
+	return &numbers
+}
+
+// withoutNumbers explains why a catalog lacks Index.Numbers.
+func (c *Catalog) withoutNumbers() string {
+	return cmp.Or(c.NumbersObstacle, "an earlier version has built the view; run lanternist rebuild")
+}
+
+// orNumbers replaces a Keyed field by its numbers. It takes the results of a function that finds a field.
+func (c *Catalog) orNumbers(f *Field, err error) (*Field, error) {
+	switch {
+	case err != nil || !f.Keyed:
+		return f, err
+	case !c.Numbers:
+		return nil, fmt.Errorf("the numbers in %q are not indexed, because %s", f.Path, c.withoutNumbers())
+	}
+	return f.numbers(), nil
+}
+
+// noteText adds the note that the numbers in a field are compared as text.
+func (p *Plan) noteText(f *Field, reason string) {
+	note := fmt.Sprintf("the numbers in %q are compared as text, so 10 is less than 9 and 9.0 is not 9, because %s", f.Path, reason)
+	if !slices.Contains(p.Notes, note) {
+		p.Notes = append(p.Notes, note)
+	}
+}
+
+// compareNumbers sets PlannedFilter.Numbers if a filter compares a path with a number.
+func (p *Plan) compareNumbers(f *PlannedFilter) {
+	isOpen := func(open *Field) bool { return open.Path == f.On.Path }
+	switch {
+	case f.Op > Lte || !slices.ContainsFunc(f.Values, isNumber):
+	case f.On.Keyed && p.Fields.Numbers:
+		f.Numbers = &PlannedFilter{Filter: Filter{Field: f.Field, Op: f.Op}, On: f.On.numbers()}
+		f.Numbers.Values = slices.DeleteFunc(slices.Clone(f.Values), func(value string) bool { return !isNumber(value) })
+	case f.On.Keyed:
+		p.noteText(f.On, p.Fields.withoutNumbers())
+	case f.Op != In && slices.ContainsFunc(p.Fields.Open, isOpen):
+		p.noteText(f.On, "it is a whole object; name a path in it")
+	}
+}
+
+// sortNumbers adds the sort key that precedes the texts of a Keyed field.
+func (p *Plan) sortNumbers(s PlannedSort) {
+	if p.Fields.Numbers {
+		p.Sorts = append(p.Sorts, PlannedSort{Sort: s.Sort, On: s.On.numbers(), Ordering: "JSON numbers"})
+	} else {
+		p.noteText(s.On, p.Fields.withoutNumbers())
+	}
+}

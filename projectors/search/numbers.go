@@ -1,0 +1,174 @@
+package search
+
+import (
+	"fmt"
+	"hash/crc64"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// The companion of a flattened object is a nested list, with one element for each path that has JSON numbers. A field for
+// each path would let documents change the mapping, and a server may allow no scripts. An element has these members:
+const (
+	numberPath  = "path"  // a checksum of the path
+	numberKeys  = "key"   // the checksum and the numberKey of each number; filters and sorts compare these exactly
+	numberValue = "value" // the numbers that a double can hold, for statistics
+)
+
+// Limits of the server that the companions count towards.
+const (
+	nestedFieldsMax  = 100
+	nestedObjectsMax = 1_000_000
+)
+
+// numbersCompanions prepares the store for the numbers in its flattened objects.
+func (s *Store) numbersCompanions() (list []companion) {
+	if s.index.own["index.sort.field"] != nil { // most servers then allow no nested field
+		s.fields.NumbersObstacle = "the view has the setting index.sort; remove it, or add the number as a field with cel"
+		return nil
+	}
+	mapping := object{"type": "nested", "include_in_root": false, "properties": properties{
+		numberPath: object{"type": "keyword", "doc_values": false}, numberKeys: object{"type": "keyword"}, numberValue: object{"type": "double", "index": false},
+	}}
+	for _, f := range s.fields.Open {
+		list = append(list, companion{f.Path, mapping, appendNumbers})
+	}
+	if s.fields.Numbers = len(list) > 0; s.fields.Numbers {
+		s.index.setDefault("index.mapping.nested_fields.limit", nestedFieldsMax+len(list))
+		s.index.setDefault("index.mapping.nested_objects.limit", nestedObjectsMax)
+	}
+	return list
+}
+
+var pathTable = crc64.MakeTable(crc64.ECMA)
+
+// findNumbers adds the numbers in the next value, by the checksums of their paths. at is that of the value itself.
+func findNumbers(s *jsonscan.Scanner, at uint64, found map[uint64][]string) {
+	switch first := s.Peek(); {
+	case first == '[':
+		for s.Enter(); s.More(); {
+			findNumbers(s, at, found)
+		}
+	case first == '{':
+		for s.Enter(); s.More(); {
+			findNumbers(s, crc64.Update(at, pathTable, append([]byte("."), jsonscan.Unquote(s.Name())...)), found)
+		}
+	case first == '-' || first >= '0' && first <= '9':
+		found[at] = append(found[at], string(s.Value()))
+	default:
+		s.Value()
+	}
+}
+
+func appendNumbers(dst, value []byte) []byte {
+	found := map[uint64][]string{}
+	findNumbers(new(jsonscan.New(value)), 0, found)
+	for _, at := range slices.Sorted(maps.Keys(found)) {
+		var keys, doubles []string
+		path := fmt.Sprintf("%016x", at)
+		for _, number := range found[at] {
+			keys = append(keys, path+numberKey(number))
+			if double, err := strconv.ParseFloat(number, 64); err == nil {
+				doubles = append(doubles, strconv.FormatFloat(double, 'g', -1, 64))
+			}
+		}
+		dst = fmt.Appendf(dst, `{"`+numberPath+`":"%s","`+numberKeys+`":["%s"],"`+numberValue+`":[%s]},`, path, strings.Join(keys, `","`), strings.Join(doubles, ","))
+	}
+	return dst
+}
+
+// keyDigitsMax keeps a key within the 1,000 bytes that the server accepts as a bound.
+const keyDigitsMax = 900
+
+// numberKey returns a text whose bytes have the order of decimal numbers. It has the sign as a digit from 0 to 2, the
+// position of the point, and the significant digits. The last two are inverted for a negative number.
+func numberKey(number string) string {
+	mantissa, exponent, _ := strings.Cut(strings.ToLower(number), "e")
+	whole, fraction, _ := strings.Cut(strings.TrimLeft(mantissa, "+-"), ".")
+	shift, _ := strconv.ParseInt(exponent, 10, 32) // 0 without one, and the nearest limit for one that is too large
+	significant := strings.TrimLeft(whole+fraction, "0")
+	point, digits := shift+int64(len(significant)-len(fraction)), []byte(strings.TrimRight(significant[:min(len(significant), keyDigitsMax)], "0"))
+	switch {
+	case len(digits) == 0:
+		return "1"
+	case number[0] != '-':
+		return fmt.Sprintf("2%010d%s", 5e9+point, digits)
+	}
+	for i := range digits {
+		digits[i] = '0' + '9' - digits[i]
+	}
+	return fmt.Sprintf("0%010d%s~", 5e9-point, digits)
+}
+
+// jsonNumbers translates the queries on a field with query.Field.IsJSONNumber.
+type jsonNumbers struct {
+	list string // the companion
+	path string // see numberPath
+}
+
+func numbersOf(f *query.Field) jsonNumbers {
+	return jsonNumbers{companionField(f.Object), fmt.Sprintf("%016x", crc64.Checksum([]byte(f.Path[len(f.Object):]), pathTable))}
+}
+
+func (n jsonNumbers) field(member string) string { return n.list + "." + member }
+
+// element returns the query for the element of the path, inside the companion.
+func (n jsonNumbers) element() object { return object{"term": object{n.field(numberPath): n.path}} }
+
+// between returns the query for a number within bounds, which it takes by the names that a range has for them.
+func (n jsonNumbers) between(bounds object) object {
+	keys := object{"gte": n.path, "lt": n.path + "3"}
+	for name, bound := range bounds {
+		delete(keys, map[string]string{"gt": "gte", "lte": "lt"}[name])
+		keys[name] = n.path + numberKey(fmt.Sprint(bound))
+	}
+	return nestedClause(n.list, object{"range": object{n.field(numberKeys): keys}})
+}
+
+// withNumbers returns the query of a filter that has numbers. texts is the one that compares its texts.
+func withNumbers(f *query.PlannedFilter, texts object) object {
+	n, values := numbersOf(f.On), f.Numbers.Values
+	if f.Op == In {
+		keys := make([]string, len(values))
+		for i, value := range values {
+			keys[i] = n.path + numberKey(value)
+		}
+		return object{"bool": object{"should": []object{texts, nestedClause(n.list, object{"terms": object{n.field(numberKeys): keys}})}}}
+	}
+	name := map[Op]string{Gt: "gt", Gte: "gte", Lt: "lt", Lte: "lte"}[f.Op]
+	texts = object{"bool": object{"filter": texts, "must_not": nestedClause(n.list, n.element())}}
+	return object{"bool": object{"should": []object{texts, n.between(object{name: values[0]})}}}
+}
+
+// sortKey returns the sort key of the numbers. order has its options, also those for the selected elements of a list.
+func (n jsonNumbers) sortKey(order object) object {
+	own := object{"path": n.list, "filter": n.element()}
+	if selected, ok := order["nested"].(object); ok { // its filter must not match the document, which has the same values
+		selected["filter"] = object{"bool": object{"filter": []any{selected["filter"], nestedClause(n.list, n.element())}}}
+		selected["nested"] = own
+	} else {
+		order["nested"] = own
+	}
+	return object{n.field(numberKeys): order}
+}
+
+// sortOnlyNumbers removes the sort keys for the texts at a path. OpenSearch would take the first value of the whole object,
+// and fail if that has another path.
+func (p *plan) sortOnlyNumbers() {
+	all := len(p.Sorts)
+	p.Sorts = slices.DeleteFunc(p.Sorts, func(s query.PlannedSort) bool { return s.On != nil && s.On.Keyed && !s.On.IsJSONNumber() })
+	if len(p.Sorts) < all {
+		p.Notes = append(p.Notes, "sort: OpenSearch orders only the numbers at a path in JSON; to order texts, add them to the view as a field with cel")
+	}
+}
+
+// stats returns the aggregation that has the statistics two levels below it, each with the name "inner".
+func (n jsonNumbers) stats() object {
+	stats := object{"inner": object{"stats": object{"field": n.field(numberValue)}}}
+	return object{"nested": object{"path": n.list}, "aggs": object{"inner": object{"filter": n.element(), "aggs": stats}}}
+}
