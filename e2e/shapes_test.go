@@ -138,6 +138,12 @@ var shapes = []shape{
 		sql:   `SELECT product, count(DISTINCT s.id), sum(qty), sum(qty * price) FROM sale_items JOIN sales s ON s.id = sale_id GROUP BY 1 ORDER BY 1`,
 	},
 	{
+		name: "scores in JSON", view: "responses", endUser: true, columns: "count:data.score avg:data.score count:data.speed avg:data.speed",
+		query: "filter=tags:tag1&stats=data.score,data.speed",
+		sql: `SELECT count(data -> 'score'), avg((data -> 'score')::numeric), count(data -> 'speed'), avg((data -> 'speed')::numeric)
+			FROM responses WHERE tenant = 't1' AND 'tag1' = ANY (tags)`,
+	},
+	{
 		name: "ranking by votes and age", view: "posts", columns: "id rank", query: "sort=-rank&fields=id,rank&size=30",
 		sql: `SELECT id, log10(greatest(votes, 1)) + floor(extract(epoch FROM created_at)) / 450000 FROM posts ORDER BY 2 DESC LIMIT 30`,
 	},

@@ -106,6 +106,8 @@ class DaemonTest(unittest.TestCase):
             {"siblings": {"not": {"some": {"id": 3, "name": "Leather sofa"}}}},
         ]
         self.assertEqual([hit["id"] for hit in products.search_all(filter=related, sort="id")], ["1", "3"])
+        parts = products.search_all(filter={"name": {"contains": "N SOF", "not": {"contains": '%, "'}}})
+        self.assertEqual([hit["id"] for hit in parts], ["2"])
         self.assertEqual(products.search(text="sofa table")["matched"], "some")
         self.assertEqual([hit["id"] for hit in products.search_all(text="cafe ta", prefix=True)], ["3"])
         found = products.search(

@@ -131,6 +131,8 @@ test("the search of a shop", async () => {
     sort: ["id"],
   });
   deepEqual(idsOf(related.documents), ["1", "3"]);
+  const parts = await products.search({ filter: { name: { contains: "N SOF", not: { contains: '%, "' } } } });
+  deepEqual(idsOf(parts.documents), ["2"]);
   equal((await products.search({ text: "sofa table" })).matched, "some");
   deepEqual(idsOf(await collect(products.searchAll({ text: "cafe ta", prefix: true }))), ["3"]);
   const page = await products.search({

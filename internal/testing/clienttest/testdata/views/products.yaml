@@ -10,3 +10,4 @@ fields:
   siblings: {many: public.products, on: {brand: brand}, fields: [id, name]}
 search: {mappings: {siblings: {type: nested}}}
 text: {language: english, fields: {name: 3, brand: 1}, synonyms: [[sofa, couch]]}
+contains: [name]
