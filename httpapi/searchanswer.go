@@ -34,6 +34,7 @@ type searchBody struct {
 type searchHit struct {
 	DocumentEntry
 	Score      *float64            `json:"score,omitempty" doc:"Relevance, when documents are ordered by it."`
+	Similarity *float64            `json:"similarity,omitempty" doc:"With meaning: the cosine between the vectors of the text and the document. Absent if the document has no vector."`
 	Distance   *float64            `json:"distance,omitempty" doc:"From the place in near, in metres. Absent if the document has no place."`
 	Highlight  map[string][]string `json:"highlight,omitempty" doc:"Fragments by field. Matches are in <em>, and all other text is escaped for HTML."`
 	NotIndexed []string            `json:"not_indexed,omitempty" doc:"Fields with a value that is in the document but not in the index, because it is too long or the field's type cannot hold it."`
@@ -109,6 +110,7 @@ func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selectio
 		body.Documents[i] = searchHit{
 			DocumentEntry: DocumentEntry{ID: h.ID, Version: h.Version, Document: selection.Project(h.Source)},
 			Score:         h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
+			Similarity: a.Similarity(h.ID),
 		}
 		if q.Near != nil {
 			body.Documents[i].Distance = searchbox.Distance(q.Near, h.Source)

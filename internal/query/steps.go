@@ -39,10 +39,21 @@ type Nearest struct {
 // ExactVectorsMax is how many vectors every engine can compare.
 const ExactVectorsMax = 10_000
 
+// HasManyCopies reports whether half of the nearest documents repeat a score. Equal vectors then fill the candidates of
+// an index, and its search ends before it reaches nearer ones.
+func HasManyCopies(nearest []Hit) bool {
+	distinct := map[float64]bool{}
+	for _, hit := range nearest {
+		distinct[*hit.Score] = true
+	}
+	return 2*len(distinct) <= len(nearest)
+}
+
 // Vectors describes the vectors of the live generation.
 type Vectors struct {
 	Settings *embedding.Settings
-	Pending  int64 // visible documents that wait for their vector, whatever the filters are
+	Text     *terms.Settings // of the same generation
+	Pending  int64           // visible documents that wait for their vector, whatever the filters are
 }
 
 // Words returns what a query searches for in a generation with a text section, and where. The match.Query is nil if the

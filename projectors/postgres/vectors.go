@@ -97,7 +97,7 @@ func (q *request) describeVectors(ctx context.Context, c *Client, r *record, res
 	for i, hit := range result.Hits {
 		ids[i] = hit.ID
 	}
-	result.Vectors = &query.Vectors{Settings: r.Embedding}
+	result.Vectors = &query.Vectors{Settings: r.Embedding, Text: r.Text}
 	var having []string
 	sql := fmt.Sprintf(`SELECT (SELECT count(*) FROM %s), ARRAY(SELECT _id FROM %s WHERE _id = ANY (%s) AND vector IS NOT NULL)`, pending, c.vectors(r), st.list(ids, sqlText))
 	err = c.pool.QueryRow(ctx, sql, st.args...).Scan(&result.Vectors.Pending, &having)
@@ -107,15 +107,15 @@ func (q *request) describeVectors(ctx context.Context, c *Client, r *record, res
 	return err
 }
 
-// nearest answers Query.Nearest. It compares all vectors that pass the filters if the index gives too few, and in a private
-// search, which must not depend on the graph of all documents.
+// nearest answers Query.Nearest. It compares all vectors that pass the filters if the index gives too few or mostly copies,
+// and in a private search, which must not depend on the graph of all documents.
 func (q *request) nearest(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	var hits []query.Hit
 	exact := q.text.scope.Private || q.query.List != nil
 	q.text = nil
 	err := c.pool.transact(ctx, func(tx *pgx.Conn) (err error) {
 		if !exact {
-			if hits, err = q.nearestByIndex(ctx, tx, c, r); err != nil || len(hits) == query.ListSize {
+			if hits, err = q.nearestByIndex(ctx, tx, c, r); err != nil || len(hits) == query.ListSize && !query.HasManyCopies(hits) {
 				return err
 			}
 		}

@@ -63,7 +63,7 @@ func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 		result.Hits[i].NoVector = !slices.Contains(hit.Fields[stateField], statePresent)
 	}
 	pending, err := s.count(ctx, p, p.granting(inState(statePending)), math.MaxInt32)
-	result.Vectors = &Vectors{Settings: p.Fields.Embedding, Pending: pending}
+	result.Vectors = &Vectors{Settings: p.Fields.Embedding, Text: p.Fields.Text, Pending: pending}
 	return result, err
 }
 
@@ -105,7 +105,7 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 			ErrBadQuery, exactVectorsMax)
 	case !p.Scope.Private && n > p.Query.Nearest.ExactMax:
 		result, err := s.nearestAmong(ctx, p, selected, nearestCandidates)
-		if err != nil || len(result.Hits) == ListSize && !hasManyCopies(result.Hits) {
+		if err != nil || len(result.Hits) == ListSize && !query.HasManyCopies(result.Hits) {
 			return result, err
 		}
 	}
@@ -114,16 +114,6 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 		result.Exact = n <= exactVectorsMax
 	}
 	return result, err
-}
-
-// hasManyCopies reports whether half of the nearest documents repeat a score. Equal vectors then fill the candidates of
-// an index, and its search ends before it reaches nearer ones.
-func hasManyCopies(nearest []Hit) bool {
-	distinct := map[float64]bool{}
-	for _, hit := range nearest {
-		distinct[*hit.Score] = true
-	}
-	return 2*len(distinct) <= len(nearest)
 }
 
 // nearestAmong returns the best of a number of candidates that pass a filter.

@@ -93,6 +93,14 @@ func (n *Node) has(leaf *Node) bool {
 // size returns the number of leaves.
 func (n *Node) size() int { return len(slices.Collect(n.Leaves())) }
 
+// Length returns the bytes of the first word, which in a part of a text is the typed one.
+func (n *Node) Length() int {
+	for n.Operands != nil {
+		n = n.Operands[0]
+	}
+	return len(n.Words[0])
+}
+
 // Mark returns what precedes the word of a leaf in its token.
 func (n *Node) Mark() string {
 	switch {

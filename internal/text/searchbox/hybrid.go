@@ -25,6 +25,9 @@ func (s *steps) hybridPage(ctx context.Context, l list, from cursor) (*Answer, e
 		page = s.pageByCursor
 	}
 	result, err := page(ctx, q, from)
+	if err == nil {
+		err = s.addSimilarities(ctx, l, result.Hits)
+	}
 	if err != nil {
 		return nil, err
 	}

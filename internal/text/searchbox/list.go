@@ -16,14 +16,9 @@ import (
 type list struct {
 	entries []query.Ranked
 	nearest []string // the ids of those by vectors
-}
-
-func newList(words, nearest []query.Hit, share float64) list {
-	l := list{entries: mix(words, nearest, share), nearest: make([]string, len(nearest))}
-	for i, hit := range nearest {
-		l.nearest[i] = hit.ID
-	}
-	return l
+	// compared asks for the vectors that are nearest to that of the text, and similarity has the known results by id.
+	compared   *query.Nearest
+	similarity map[string]float64
 }
 
 func scoreOf(hit query.Hit) float64 {
@@ -70,24 +65,24 @@ func (s *steps) mixedList(ctx context.Context) (l list, pending int64, err error
 		if err != nil {
 			return l, 0, err
 		}
-		nearest, err := s.nearest(ctx, words)
+		l, err = s.listOf(ctx, words)
 		if !errors.Is(err, query.ErrOtherEmbedding) || attempt == promotionsMax {
-			return newList(words.Hits, nearest, s.Share), words.Vectors.Pending, err
+			return l, words.Vectors.Pending, err
 		}
 	}
 }
 
-// nearest returns the documents whose vectors are most similar to that of the text. words is the list by words.
-func (s *steps) nearest(ctx context.Context, words *query.Result) ([]query.Hit, error) {
+// listOf adds the documents whose vectors are most similar to that of the text to the list by words.
+func (s *steps) listOf(ctx context.Context, words *query.Result) (l list, err error) {
 	vectors := words.Vectors
 	if s.Embed == nil {
-		return nil, ErrNoVector
+		return l, ErrNoVector
 	}
 	bounded, cancel := leavingTime(ctx)
 	defer cancel()
 	vector, err := s.Embed(bounded, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
+		return l, fmt.Errorf("%w: %w", ErrNoVector, err)
 	}
 	q := s.query(typed.AllWords)
 	q.Nearest = &query.Nearest{Vector: vector, Embedding: vectors.Settings.Hash(), ExactMax: query.ExactVectorsMax}
@@ -96,10 +91,38 @@ func (s *steps) nearest(ctx context.Context, words *query.Result) ([]query.Hit, 
 		result.Hits, err = s.alsoComparing(ctx, q, result.Hits, words.Hits)
 	}
 	if err != nil {
-		return nil, err
+		return l, err
 	}
-	least := s.Tuning.MinSimilarity
-	return slices.DeleteFunc(result.Hits, func(hit query.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
+	l = list{nearest: []string{}, compared: q.Nearest, similarity: map[string]float64{}}
+	for _, hit := range result.Hits {
+		l.similarity[hit.ID] = scoreOf(hit)
+		if least := s.Tuning.MinSimilarity; least <= 0 || scoreOf(hit) >= least {
+			l.nearest = append(l.nearest, hit.ID)
+		}
+	}
+	coverage, err := s.coverage(ctx, words)
+	l.entries = mix(words.Hits, result.Hits[:len(l.nearest)], coverage, s.Share)
+	return l, err
+}
+
+// addSimilarities completes list.similarity for the hits of a page that have a vector.
+func (s *steps) addSimilarities(ctx context.Context, l list, hits []query.Hit) error {
+	unknown := slices.DeleteFunc(slices.Clone(hits), func(hit query.Hit) bool { _, known := l.similarity[hit.ID]; return known })
+	for some := range slices.Chunk(unknown, query.ListSize) {
+		q := s.listing(some)
+		q.Nearest = l.compared
+		result, err := s.Engine(ctx, q)
+		if errors.Is(err, query.ErrOtherEmbedding) { // their vectors are now those of another model
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for _, hit := range result.Hits {
+			l.similarity[hit.ID] = scoreOf(hit)
+		}
+	}
+	return nil
 }
 
 // alsoComparing returns the nearest of the hits of an index and of the best documents by words. In the graph of an index,
@@ -128,39 +151,4 @@ func leavingTime(ctx context.Context) (context.Context, context.CancelFunc) {
 		return context.WithTimeout(ctx, time.Until(deadline)*3/4)
 	}
 	return context.WithCancel(ctx)
-}
-
-// mix scales the scores of each list to the range from 0 to 1, and adds them by share. A document without a vector gets its
-// score of words for both parts, so that it is not lost while it waits.
-func mix(words, nearest []query.Hit, share float64) []query.Ranked {
-	scores := map[string]float64{}
-	for i, score := range scaled(nearest) {
-		scores[nearest[i].ID] = share * score
-	}
-	for i, score := range scaled(words) {
-		switch hit := words[i]; {
-		case hit.NoVector:
-			scores[hit.ID] = score
-		case share < 1:
-			scores[hit.ID] += (1 - share) * score
-		}
-	}
-	entries := make([]query.Ranked, 0, len(scores))
-	for id, score := range scores {
-		entries = append(entries, query.Ranked{ID: id, Score: score})
-	}
-	slices.SortFunc(entries, func(a, b query.Ranked) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID)) })
-	return entries
-}
-
-// scaled maps the scores of hits in descending order to the range from 0 to 1. Equal scores all become 1.
-func scaled(hits []query.Hit) []float64 {
-	scores := make([]float64, len(hits))
-	for i, hit := range hits {
-		best, worst := scoreOf(hits[0]), scoreOf(hits[len(hits)-1])
-		if scores[i] = 1; best > worst {
-			scores[i] = (scoreOf(hit) - worst) / (best - worst)
-		}
-	}
-	return scores
 }

@@ -12,6 +12,7 @@ package searchbox
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/geo"
@@ -70,6 +71,14 @@ func (a *Answer) SetHits(hits []query.Hit) {
 		documents[i] = hit.Source
 	}
 	a.Hits, a.Corrected = hits, a.input.Reading.Corrected(a.input, documents)
+}
+
+// Similarity returns the cosine between the vectors of the text and of a hit, or nil if one of them has none.
+func (a *Answer) Similarity(id string) *float64 {
+	if cosine, ok := a.list.similarity[id]; ok {
+		return new(math.Round(cosine*1e4) / 1e4) // the engines differ in later digits
+	}
+	return nil
 }
 
 // Search answers a request. Its errors are those of Engine, or wrap query.ErrBadQuery or ErrNoVector.

@@ -88,7 +88,7 @@ func (r *reader) rarest(ctx context.Context, parts []*match.Node, single []group
 	case n == len(single), selected >= selectedMin && r.limit >= selectedEnough:
 		return single[:n], nil
 	case r.limit == frequentMin: // counting further would take long, and a longer word is usually rarer
-		longest := slices.MaxFunc(single[n:], func(a, b group) int { return lengthOf(parts[a.parts[0]]) - lengthOf(parts[b.parts[0]]) })
+		longest := slices.MaxFunc(single[n:], func(a, b group) int { return parts[a.parts[0]].Length() - parts[b.parts[0]].Length() })
 		return append(single[:n], longest), nil
 	}
 	r.counter = counter{index: r.index, limit: frequentMin}
@@ -97,14 +97,6 @@ func (r *reader) rarest(ctx context.Context, parts []*match.Node, single []group
 		return nil, err
 	}
 	return r.rarest(ctx, parts, single)
-}
-
-// lengthOf returns the length of a part's own word.
-func lengthOf(part *match.Node) int {
-	for part.Operands != nil {
-		part = part.Operands[0]
-	}
-	return len(part.Words[0])
 }
 
 func partsIn(groups []group) (list [][]int) {
