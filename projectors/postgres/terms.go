@@ -60,20 +60,20 @@ func (l *wordList) addTokens(mark string, tokens []string) bool {
 
 // addOfField enters a value for _words, and returns the result of addSpelled.
 func (l *wordList) addOfField(settings *terms.Settings, value terms.Value) bool {
-	first, whole := settings.IsFirstFormat(), true
+	first, start := settings.IsFirstFormat(), l.at
 	if !first {
 		l.label = labelOf(settings, value.Field)
 	}
-	if l.label == sharedLabel {
-		at, length := l.at, l.length
-		l.prefix, l.labelled = ownMark(value.Field), false
-		whole = l.addSpelled(value.Words, false)
-		l.at, l.length = at, length
-	}
 	l.prefix, l.labelled = "", !first
-	whole = l.addSpelled(value.Words, first && settings.IsWeighted(value.Field)) && whole
+	whole := l.addSpelled(value.Words, first && settings.IsWeighted(value.Field))
 	for range settings.Fields[value.Field].Weight - 1 {
 		l.addTerms(value.Words) // a position that is lost here only lowers the score
+	}
+	if l.label == sharedLabel { // last, so that the copies of a long value leave room for its words
+		at, length := l.at, l.length
+		l.at, l.prefix, l.labelled = start, ownMark(value.Field), false
+		whole = l.addSpelled(value.Words, false) && whole
+		l.at, l.length = at, length
 	}
 	return whole
 }
