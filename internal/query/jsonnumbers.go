@@ -9,6 +9,13 @@ import (
 // A path in a flattened object has the texts of all its values. A generation with Index.Numbers also has the JSON numbers
 // at each path. A Field that is Keyed and of KindNumber stands for them. A string is never a number.
 
+// A bound that is a number applies only to the texts from NumericTextsFrom to below NumericTextsTo. These begin with a digit
+// or a sign, as "2026-01-31" does. By their bytes, "skipped" would be greater than any number, and "" less.
+const (
+	NumericTextsFrom = "+"
+	NumericTextsTo   = ":"
+)
+
 // IsJSONNumber reports whether the field stands for the numbers at a path in a flattened object.
 func (f *Field) IsJSONNumber() bool { return f.Keyed && f.Kind == KindNumber }
 

@@ -19,6 +19,7 @@ type condition struct {
 	column       *column       // nil for a group
 	alternatives [][]condition // of a group
 	numbers      *condition    // see query.PlannedFilter.Numbers
+	numericTexts bool          // see query.NumericTextsFrom
 }
 
 // sql returns the condition on the table t.
@@ -180,6 +181,8 @@ func (c *condition) compareText(s *statement, value string) string {
 		return "false"
 	case c.Op == query.Prefix:
 		return "pg_catalog.starts_with(" + value + ", " + s.arg(bound) + ")"
+	case c.numericTexts:
+		return fmt.Sprintf("%s%s%s AND %[1]s >= '%[4]s' AND %[1]s < '%[5]s'", value, comparisons[c.Op], s.arg(bound), query.NumericTextsFrom, query.NumericTextsTo)
 	case hasNUL && c.Op == query.Gte:
 		return value + " > " + s.arg(bound)
 	case hasNUL && c.Op == query.Lt:

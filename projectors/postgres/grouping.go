@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -206,11 +207,11 @@ func (r *groupedRows) aggregates(c *column) [4]string {
 
 func aggregatesOf(c *column, value string) (list [4]string) {
 	finite, summed := "", ""
-	switch c.Type {
-	case sqlNumeric: // NaN and infinity have no scale, which is cheaper to find than two bounds
+	switch {
+	case c.Type == sqlNumeric && !c.many(): // NaN and infinity have no scale, which is cheaper to find than two bounds
 		finite = " FILTER (WHERE pg_catalog.scale(" + value + ") IS NOT NULL)"
-	case sqlFloat: // a sum of doubles can overflow
-		finite, summed = " FILTER (WHERE pg_catalog.abs("+value+") < 'Infinity')", "::numeric"
+	case c.hasNaN(): // a sum of doubles can overflow
+		finite, summed = fmt.Sprintf(" FILTER (WHERE pg_catalog.abs(%s) <= %s)", value, inputText(math.MaxFloat64)), "::numeric"
 	}
 	if c.Narrow {
 		value = c.ordered(value)

@@ -25,7 +25,7 @@ func (c *condition) holdsWithNumbers(s *statement, r *record, now time.Time) (st
 // textsOrNumbers combines the conditions on both; see query.PlannedFilter.Numbers. object is _packed or an element in it,
 // and holds returns a condition on that.
 func (c *condition) textsOrNumbers(s *statement, object string, holds func(*condition) (string, error)) (string, error) {
-	texts, err := holds(&condition{Filter: c.Filter, column: c.column})
+	texts, err := holds(&condition{Filter: c.Filter, column: c.column, numericTexts: true})
 	if err != nil {
 		return "", err
 	}

@@ -25,7 +25,11 @@ func (p *plan) addAggregations(body object) {
 		all[statsName(i)] = statsBody(f)
 	}
 	for i, f := range p.Ranges {
-		all[rangesName(i)] = p.ofSelected(f, object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}})
+		ranges := object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}}
+		if p.Selection(f.Nest) != nil {
+			ranges = p.ofSelected(f, ofDocuments(ranges))
+		}
+		all[rangesName(i)] = ranges
 	}
 	if p.Grouping != nil {
 		p.grouping().addTo(all)
@@ -35,7 +39,8 @@ func (p *plan) addAggregations(body object) {
 
 func statsBody(f *query.Field) object {
 	if f.IsJSONNumber() {
-		return numbersOf(f).stats()
+		n := numbersOf(f)
+		return n.inside(object{"stats": object{"field": n.field(numberValue)}})
 	}
 	return object{"stats": object{"field": f.Exact}}
 }
@@ -43,10 +48,16 @@ func statsBody(f *query.Field) object {
 // facetBody returns the aggregation of a facet. terms has further options of it.
 func (p *plan) facetBody(f *query.Field, terms object) object {
 	terms["field"], terms["size"] = f.Exact, p.Query.FacetSize
-	if p.Selection(f.Nest) != nil {
-		terms["size"], terms["order"] = selectedValuesMax, []object{{"documents": "desc"}, {"_key": "asc"}}
+	texts := p.textsOf(f)
+	if p.Selection(f.Nest) == nil && texts == nil {
+		return object{"terms": terms}
 	}
-	return p.ofSelected(f, object{"terms": terms})
+	terms["size"], terms["order"] = selectedValuesMax, []object{{"documents": "desc"}, {"_key": "asc"}}
+	if texts == nil {
+		return p.ofSelected(f, ofDocuments(object{"terms": terms}))
+	}
+	terms["field"] = texts.field(pathTexts)
+	return p.ofSelected(f, texts.inside(ofDocuments(object{"terms": terms})))
 }
 
 // rangeClauses returns a query for each range. The aggregation "range" would compare large integers as doubles.

@@ -15,7 +15,7 @@ import (
 //
 // If a key has more, the root becomes a composite aggregation. That is up to five times slower, but needs memory only for
 // the groups that it returns. Two kinds of keys stay levels below it: it cannot read the elements of a nested list together
-// with their document, and in OpenSearch it counts a number or a time as often as a list has it.
+// with their document, and in OpenSearch it fails on lists of numbers or times, and on paths in JSON.
 //
 // The names of the aggregations are:
 const (
@@ -41,7 +41,7 @@ var errManyValues = errors.New("a key of the groups has many values")
 // grouping translates the groups of a plan.
 type grouping struct {
 	*query.PlannedGrouping
-	selection         *query.PlannedFilter
+	plan              *plan
 	composite, levels []int // positions of keys; those of the nested list are the last levels
 	best              bool  // the only key is a level that the engine orders by the measure
 	all               bool  // every group is read
@@ -49,26 +49,26 @@ type grouping struct {
 }
 
 func (p *plan) grouping() *grouping {
-	g := &grouping{PlannedGrouping: p.Grouping, selection: p.Selection(p.Grouping.Nest)}
+	g := &grouping{PlannedGrouping: p.Grouping, plan: p}
 	order := g.Order
 	// The engine would order a group without values first: its minimum is infinity, and its maximum -infinity.
 	emptyFirst := order.By == query.ByMin && order.Descending || order.By == query.ByMax && !order.Descending
-	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst
+	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst && p.textsOf(g.KeyFields[0]) == nil
 	if len(g.Keys) > 1 && !g.ManyValues && p.Query.Cursor == "" { // a failed page ends its cursor
 		g.few = fewValues(g.Keys)
 	}
-	var ofDocuments []int
+	var outer []int
 	for i, f := range g.KeyFields {
 		switch {
 		case f.Nest != "":
 			g.levels = append(g.levels, i)
-		case len(g.Keys) == 1 || g.few > 0 || f.Many && f.Kind != query.KindString:
-			ofDocuments = append(ofDocuments, i)
+		case len(g.Keys) == 1 || g.few > 0 || f.Many && f.Kind != query.KindString || f.Keyed:
+			outer = append(outer, i)
 		default:
 			g.composite = append(g.composite, i)
 		}
 	}
-	g.levels = append(ofDocuments, g.levels...)
+	g.levels = append(outer, g.levels...)
 	g.all = !g.best && (g.NeedsAll() || order.By != query.ByKey || len(g.levels) > 0 && len(g.Keys) > 1)
 	return g
 }
@@ -161,16 +161,23 @@ func (g *grouping) tree(levels []int, inElements bool) object {
 		body["shard_size"] = max(bestShardSize, 2*g.Size)
 		body["order"] = []object{{g.measure(inElements): direction(g.Order.Descending)}, {"_key": "asc"}}
 	}
-	return object{
-		valuesName + strconv.Itoa(i): object{kind: body, "aggs": below},
-		nullName + strconv.Itoa(i):   object{"missing": object{"field": g.KeyFields[i].Exact}, "aggs": below},
+	values, null := object{kind: body, "aggs": below}, object{"missing": object{"field": g.KeyFields[i].Exact}, "aggs": below}
+	if texts := g.plan.textsOf(g.KeyFields[i]); texts != nil {
+		back := object{}
+		if inElements {
+			back["path"] = g.Nest
+		}
+		body["field"], values["aggs"] = texts.field(pathTexts), object{"inner": object{"reverse_nested": back, "aggs": below}}
+		values = texts.inside(values)
+		null = object{"filter": object{"bool": object{"must_not": nestedClause(texts.list, texts.element())}}, "aggs": below}
 	}
+	return object{valuesName + strconv.Itoa(i): values, nullName + strconv.Itoa(i): null}
 }
 
 func (g *grouping) intoElements(aggs object) object {
 	selected := object{"match_all": object{}}
-	if g.selection != nil {
-		selected = groupClause(g.selection, true)
+	if braces := g.plan.Selection(g.Nest); braces != nil {
+		selected = groupClause(braces, true)
 	}
 	return object{elementsName: object{"nested": object{"path": g.Nest}, "aggs": object{elementsName: object{"filter": selected, "aggs": aggs}}}}
 }

@@ -43,6 +43,14 @@ func (n groupNode) child(name string) groupNode {
 	return child
 }
 
+// innermost skips the steps into a companion, and out of it.
+func (n groupNode) innermost() groupNode {
+	if inner := n.child("inner"); inner != nil {
+		return inner.innermost()
+	}
+	return n
+}
+
 // elements returns the aggregation that grouping.intoElements has added.
 func (n groupNode) elements() groupNode { return n.child(elementsName).child(elementsName) }
 
@@ -118,9 +126,9 @@ func (r *groupReader) walk(bucket groupNode, levels []int, inElements bool) {
 		r.walk(bucket.elements(), levels, true)
 	default:
 		i := levels[0]
-		for _, inner := range r.buckets(bucket.child(valuesName + strconv.Itoa(i))) {
+		for _, inner := range r.buckets(bucket.child(valuesName + strconv.Itoa(i)).innermost()) {
 			r.setKey(i, inner["key"])
-			r.walk(inner, levels[1:], inElements)
+			r.walk(inner.innermost(), levels[1:], inElements)
 		}
 		r.setKey(i, nil)
 		r.walk(bucket.child(nullName+strconv.Itoa(i)), levels[1:], inElements)
@@ -154,9 +162,7 @@ func (r *groupReader) add(documents, elements groupNode) {
 		if f.Nest != "" {
 			n = elements.child(statsName(i))
 		}
-		if f.IsJSONNumber() {
-			n = n.child("inner").child("inner")
-		}
+		n = n.innermost()
 		row.Stats = append(row.Stats, rounded(f, Stats{
 			Field: r.Stats[i], Count: int64(n.number("count")), Min: n.number("min"), Max: n.number("max"), Sum: n.number("sum"),
 		}))

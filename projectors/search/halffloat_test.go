@@ -17,7 +17,7 @@ func TestHalfFloatIsSortedAsADouble(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "[map[h:map[missing:_last numeric_type:double order:asc]] map[f:map[missing:_last order:asc]]]"
-	if got := fmt.Sprint((&plan{p}).sortBody()); got != want {
+	if got := fmt.Sprint((&plan{Plan: p}).sortBody()); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

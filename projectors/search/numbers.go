@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"fmt"
 	"hash/crc64"
 	"maps"
@@ -20,6 +21,13 @@ const (
 	numberValue = "value" // the numbers that a double can hold, for statistics
 )
 
+// OpenSearch can neither sort nor count the values at one path of a flat_object. There, each path has a second element.
+// Its path begins with textsMark, and its member pathTexts has all values as texts.
+const (
+	textsMark = "t"
+	pathTexts = "text"
+)
+
 // Limits of the server that the companions count towards.
 const (
 	nestedFieldsMax  = 100
@@ -34,9 +42,10 @@ func (s *Store) numbersCompanions() (list []companion) {
 	}
 	mapping := object{"type": "nested", "include_in_root": false, "properties": properties{
 		numberPath: object{"type": "keyword", "doc_values": false}, numberKeys: object{"type": "keyword"}, numberValue: object{"type": "double", "index": false},
+		pathTexts: object{"type": "keyword", "index": false, "ignore_above": keywordIgnoreAbove},
 	}}
 	for _, f := range s.fields.Open {
-		list = append(list, companion{f.Path, mapping, appendNumbers})
+		list = append(list, companion{f.Path, mapping, s.appendPaths})
 	}
 	if s.fields.Numbers = len(list) > 0; s.fields.Numbers {
 		s.index.setDefault("index.mapping.nested_fields.limit", nestedFieldsMax+len(list))
@@ -47,39 +56,55 @@ func (s *Store) numbersCompanions() (list []companion) {
 
 var pathTable = crc64.MakeTable(crc64.ECMA)
 
-// findNumbers adds the numbers in the next value, by the checksums of their paths. at is that of the value itself.
-func findNumbers(s *jsonscan.Scanner, at uint64, found map[uint64][]string) {
-	switch first := s.Peek(); {
-	case first == '[':
+// findValues adds the JSON of the scalars in the next value, by the checksums of their paths. at is that of the value itself.
+func findValues(s *jsonscan.Scanner, at uint64, found map[uint64][][]byte) {
+	switch s.Peek() {
+	case '[':
 		for s.Enter(); s.More(); {
-			findNumbers(s, at, found)
+			findValues(s, at, found)
 		}
-	case first == '{':
+	case '{':
 		for s.Enter(); s.More(); {
-			findNumbers(s, crc64.Update(at, pathTable, append([]byte("."), jsonscan.Unquote(s.Name())...)), found)
+			findValues(s, crc64.Update(at, pathTable, append([]byte("."), jsonscan.Unquote(s.Name())...)), found)
 		}
-	case first == '-' || first >= '0' && first <= '9':
-		found[at] = append(found[at], string(s.Value()))
-	default:
+	case 'n':
 		s.Value()
+	default:
+		found[at] = append(found[at], s.Value())
 	}
 }
 
-func appendNumbers(dst, value []byte) []byte {
-	found := map[uint64][]string{}
-	findNumbers(new(jsonscan.New(value)), 0, found)
+// appendPaths is companion.elements.
+func (s *Store) appendPaths(dst, value []byte) []byte {
+	found := map[uint64][][]byte{}
+	findValues(new(jsonscan.New(value)), 0, found)
 	for _, at := range slices.Sorted(maps.Keys(found)) {
 		var keys, doubles []string
 		path := fmt.Sprintf("%016x", at)
-		for _, number := range found[at] {
-			keys = append(keys, path+numberKey(number))
-			if double, err := strconv.ParseFloat(number, 64); err == nil {
+		for _, scalar := range found[at] {
+			if !strings.ContainsRune("-0123456789", rune(scalar[0])) {
+				continue
+			}
+			keys = append(keys, path+numberKey(string(scalar)))
+			if double, err := strconv.ParseFloat(string(scalar), 64); err == nil {
 				doubles = append(doubles, strconv.FormatFloat(double, 'g', -1, 64))
 			}
 		}
-		dst = fmt.Appendf(dst, `{"`+numberPath+`":"%s","`+numberKeys+`":["%s"],"`+numberValue+`":[%s]},`, path, strings.Join(keys, `","`), strings.Join(doubles, ","))
+		if keys != nil {
+			dst = fmt.Appendf(dst, `{"`+numberPath+`":"%s","`+numberKeys+`":["%s"],"`+numberValue+`":[%s]},`, path, strings.Join(keys, `","`), strings.Join(doubles, ","))
+		}
+		if s.storesPathTexts() {
+			dst = fmt.Appendf(dst, `{"`+numberPath+`":"`+textsMark+`%s","`+pathTexts+`":[%s]},`, path, bytes.Join(found[at], []byte(",")))
+		}
 	}
 	return dst
+}
+
+// storesPathTexts reports whether the companions have pathTexts. The client has met the server when it has opened or
+// found an index.
+func (s *Store) storesPathTexts() bool {
+	server := s.client.product.Load()
+	return server != nil && server.openSearch && s.fields.Numbers
 }
 
 // keyDigitsMax keeps a key within the 1,000 bytes that the server accepts as a bound.
@@ -109,10 +134,21 @@ func numberKey(number string) string {
 type jsonNumbers struct {
 	list string // the companion
 	path string // see numberPath
+	// member is what sorts compare.
+	member string
 }
 
 func numbersOf(f *query.Field) jsonNumbers {
-	return jsonNumbers{companionField(f.Object), fmt.Sprintf("%016x", crc64.Checksum([]byte(f.Path[len(f.Object):]), pathTable))}
+	return jsonNumbers{companionField(f.Object), fmt.Sprintf("%016x", crc64.Checksum([]byte(f.Path[len(f.Object):]), pathTable)), numberKeys}
+}
+
+// textsOf returns the texts at the path of a field, or nil if the field itself serves to sort and to count them.
+func (p *plan) textsOf(f *query.Field) *jsonNumbers {
+	if !p.pathTexts || !f.Keyed {
+		return nil
+	}
+	n := numbersOf(f)
+	return &jsonNumbers{n.list, textsMark + n.path, pathTexts}
 }
 
 func (n jsonNumbers) field(member string) string { return n.list + "." + member }
@@ -130,18 +166,22 @@ func (n jsonNumbers) between(bounds object) object {
 	return nestedClause(n.list, object{"range": object{n.field(numberKeys): keys}})
 }
 
-// withNumbers returns the query of a filter that has numbers. texts is the one that compares its texts.
-func withNumbers(f *query.PlannedFilter, texts object) object {
+// withNumbers returns the query of a filter that has numbers.
+func withNumbers(f *query.PlannedFilter) object {
 	n, values := numbersOf(f.On), f.Numbers.Values
 	if f.Op == In {
 		keys := make([]string, len(values))
 		for i, value := range values {
 			keys[i] = n.path + numberKey(value)
 		}
-		return object{"bool": object{"should": []object{texts, nestedClause(n.list, object{"terms": object{n.field(numberKeys): keys}})}}}
+		return object{"bool": object{"should": []object{operatorClause(f), nestedClause(n.list, object{"terms": object{n.field(numberKeys): keys}})}}}
 	}
 	name := map[Op]string{Gt: "gt", Gte: "gte", Lt: "lt", Lte: "lte"}[f.Op]
-	texts = object{"bool": object{"filter": texts, "must_not": nestedClause(n.list, n.element())}}
+	bounds := object{name: values[0], "gte": query.NumericTextsFrom}
+	if f.Op == Gt || f.Op == Gte {
+		bounds = object{name: values[0], "lt": query.NumericTextsTo}
+	}
+	texts := object{"bool": object{"filter": object{"range": object{f.On.Exact: bounds}}, "must_not": nestedClause(n.list, n.element())}}
 	return object{"bool": object{"should": []object{texts, n.between(object{name: values[0]})}}}
 }
 
@@ -154,21 +194,10 @@ func (n jsonNumbers) sortKey(order object) object {
 	} else {
 		order["nested"] = own
 	}
-	return object{n.field(numberKeys): order}
+	return object{n.field(n.member): order}
 }
 
-// sortOnlyNumbers removes the sort keys for the texts at a path. OpenSearch would take the first value of the whole object,
-// and fail if that has another path.
-func (p *plan) sortOnlyNumbers() {
-	all := len(p.Sorts)
-	p.Sorts = slices.DeleteFunc(p.Sorts, func(s query.PlannedSort) bool { return s.On != nil && s.On.Keyed && !s.On.IsJSONNumber() })
-	if len(p.Sorts) < all {
-		p.Notes = append(p.Notes, "sort: OpenSearch orders only the numbers at a path in JSON; to order texts, add them to the view as a field with cel")
-	}
-}
-
-// stats returns the aggregation that has the statistics two levels below it, each with the name "inner".
-func (n jsonNumbers) stats() object {
-	stats := object{"inner": object{"stats": object{"field": n.field(numberValue)}}}
-	return object{"nested": object{"path": n.list}, "aggs": object{"inner": object{"filter": n.element(), "aggs": stats}}}
+// inside returns an aggregation that has another one two levels below it, each with the name "inner".
+func (n jsonNumbers) inside(aggregation object) object {
+	return object{"nested": object{"path": n.list}, "aggs": object{"inner": object{"filter": n.element(), "aggs": object{"inner": aggregation}}}}
 }

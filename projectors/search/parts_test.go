@@ -33,7 +33,7 @@ CREATE FUNCTION piece() RETURNS text VOLATILE RETURN pick('Globex', 'obe', 'bex'
   'イヤホン', 'ワイ', '手机', '🍕', '', 'x@y.org');
 CREATE FUNCTION phrase() RETURNS text VOLATILE RETURN piece() || concat(piece(), piece());
 CREATE FUNCTION scalar() RETURNS jsonb VOLATILE RETURN pick('9', '9.0', '10', '2', '-3', '-20', '-3.5', '0', '0.05', '9.5', '100', '9007199254740993',
-  '9007199254740992', '1e30', '-1e30', '1e400', '1e-30', '"9"', '"10"', '"2026-01-31"', '"skipped"', 'true', 'null')::jsonb;
+  '9007199254740992', '1e30', '-1e30', '1e400', '1e-30', '"9"', '"10"', '"2026-01-31"', '"skipped"', '""', 'true', 'null')::jsonb;
 CREATE FUNCTION answers() RETURNS jsonb VOLATILE RETURN CASE WHEN random() < 0.9 THEN jsonb_build_object('score', scalar(),
   'page', jsonb_build_object('all', jsonb_build_array(scalar(), scalar())), 'n', pick('1', '2.5', '10', '-4')::numeric,
   'twice', jsonb_build_array(pick('5', '7')::int, 5, '5'::text)) END;
@@ -48,7 +48,8 @@ CREATE FUNCTION at(jsonb, text) RETURNS TABLE (number numeric, text text) LANGUA
 CREATE FUNCTION compares(jsonb, text, op text, bound text) RETURNS bool RETURN (SELECT CASE
   WHEN op = ':' THEN bool_or(number = bound::numeric OR text = bound)
   ELSE coalesce(bool_or(CASE sign(number - bound::numeric) WHEN 1 THEN op ^@ '>' WHEN -1 THEN op ^@ '<' WHEN 0 THEN op LIKE '_=' END),
-    bool_or(CASE WHEN text COLLATE "C" > bound THEN op ^@ '>' WHEN text COLLATE "C" < bound THEN op ^@ '<' WHEN text = bound THEN op LIKE '_=' END)) END FROM at($1, $2))`
+    bool_or(CASE WHEN text COLLATE "C" > bound THEN op ^@ '>' WHEN text COLLATE "C" < bound THEN op ^@ '<' WHEN text = bound THEN op LIKE '_=' END)
+      FILTER (WHERE text ~ '^[0-9-]')) END FROM at($1, $2))`
 
 const contactsDocuments = `SELECT id::text, (to_jsonb(c) || jsonb_build_object('calls', ARRAY(
   SELECT to_jsonb(l) - 'id' - 'contact_id' FROM calls AS l WHERE contact_id = c.id)))::text FROM contacts AS c ORDER BY id`
@@ -249,22 +250,30 @@ FROM unnest('{"(,-3)","[-3,9)","[9,10)","[10,)"}'::numrange[]) AS part`))
 	}
 }
 
-// countedPaths checks a facet and groups on a path. OpenSearch refuses them.
+// countedPaths compares facets, groups and the order of texts on paths.
 func (c *contacts) countedPaths() {
-	want := c.column("SELECT count(DISTINCT data -> 'n') FILTER (WHERE data ->> 'n' IS NOT NULL)::text FROM contacts")[0]
-	groups := &query.Grouping{Keys: []query.GroupKey{{Field: "data.n"}}, Order: query.GroupOrder{By: query.ByKey}}
-	for _, q := range []query.Query{{Facets: []string{"data.n"}}, {Grouping: groups}} {
-		q.Filters = c.parse("data.n>=-4")
-		switch result, err := c.engine.Searcher.Search(c.Context(), q); {
-		case errors.Is(err, query.ErrBadQuery) && strings.Contains(err.Error(), "OpenSearch cannot count"):
-		case err != nil:
-			c.Error(err)
-		case q.Grouping != nil:
-			c.want("groups", len(result.Grouped.Groups), want)
-		default:
-			c.want("facet", len(result.Facets[0].Buckets), want)
+	for _, p := range [][3]string{
+		{"", "data.n", "contacts AS c LEFT JOIN at(data, 'n') ON true"},
+		{"", "data.twice", "contacts AS c LEFT JOIN at(data, 'twice') ON text IS NOT NULL"},
+		{"", "calls.data.n", "contacts AS c JOIN calls ON contact_id = c.id LEFT JOIN at(calls.data, 'n') ON true"},
+		{"calls.line:1", "calls.data.n", "contacts AS c JOIN calls ON contact_id = c.id AND line = 1 LEFT JOIN at(calls.data, 'n') ON true"},
+	} {
+		groups := &query.Grouping{Keys: []query.GroupKey{{Field: p[1]}}, Order: query.GroupOrder{By: query.ByKey}}
+		_, result := c.find(query.Query{Filters: c.parse(p[0]), NoHits: true, Facets: []string{p[1]}, Grouping: groups})
+		var grouped, counted []string
+		for _, group := range result.Grouped.Groups {
+			grouped = append(grouped, fmt.Sprintf("%s %d", group.Key[0], group.Count))
 		}
+		for _, bucket := range result.Facets[0].Buckets {
+			counted = append(counted, fmt.Sprintf("%s %d", bucket.Value, bucket.Count))
+		}
+		sql := "SELECT coalesce(to_json(text)::text, 'null') || ' ' || count(DISTINCT c.id) FROM " + p[2] + " GROUP BY text "
+		c.want(p, grouped, c.column(sql+"ORDER BY text::numeric"))
+		c.want(p, counted, c.column(sql+`HAVING text IS NOT NULL ORDER BY count(DISTINCT c.id) DESC, text COLLATE "C"`))
 	}
+	ids, _ := c.find(query.Query{Filters: c.parse(`data.score:skipped,true,2026-01-31`), Sort: []query.Sort{{Field: "data.score"}, {Field: "id"}}, Size: 7})
+	c.want("the order of texts", ids, c.column(`SELECT id::text FROM contacts WHERE data ->> 'score' IN ('skipped', 'true', '2026-01-31')
+ORDER BY data ->> 'score' COLLATE "C", id`))
 }
 
 // compareParts compares ~ and the numbers in JSON with SQL.

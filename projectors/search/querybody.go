@@ -11,7 +11,10 @@ import (
 type object = map[string]any
 
 // plan translates a checked query into the parts of requests.
-type plan struct{ *query.Plan }
+type plan struct {
+	*query.Plan
+	pathTexts bool // see Store.storesPathTexts
+}
 
 // plan checks a query against the mapping of the store's definition.
 func (s *Store) plan(q Query) (*plan, error) {
@@ -19,10 +22,7 @@ func (s *Store) plan(q Query) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{checked}
-	if server := s.client.product.Load(); server != nil && server.openSearch && s.fields.Numbers {
-		p.sortOnlyNumbers()
-	}
+	p := &plan{checked, s.storesPathTexts()}
 	return p, p.checkNestedKeys()
 }
 
@@ -89,7 +89,7 @@ func filterClause(f *query.PlannedFilter) object {
 		return operatorClause(f)
 	}
 	if f.Numbers != nil {
-		return withNumbers(f, operatorClause(f))
+		return withNumbers(f)
 	}
 	return ofThisField(f.On, operatorClause(f))
 }
@@ -181,6 +181,10 @@ func (p *plan) sortBody() []any {
 		}
 		if s.On.IsJSONNumber() {
 			keys = append(keys, numbersOf(s.On).sortKey(p.bySelected(s.On, order)))
+			continue
+		}
+		if texts := p.textsOf(s.On); texts != nil {
+			keys = append(keys, texts.sortKey(p.bySelected(s.On, order)))
 			continue
 		}
 		field := s.On.Exact

@@ -19,9 +19,14 @@ func (p *plan) ofSelected(f *query.Field, aggregation object) object {
 	if braces == nil {
 		return aggregation
 	}
-	aggregation["aggs"] = object{"documents": object{"reverse_nested": object{}}}
 	selected := object{"filter": groupClause(braces, true), "aggs": object{"inner": aggregation}}
 	return object{"nested": object{"path": f.Nest}, "aggs": object{"inner": selected}}
+}
+
+// ofDocuments makes the buckets of an aggregation on elements count their documents, too.
+func ofDocuments(aggregation object) object {
+	aggregation["aggs"] = object{"documents": object{"reverse_nested": object{}}}
+	return aggregation
 }
 
 // unwrapped returns the answer to the aggregation that ofSelected got. Its buckets count documents.
