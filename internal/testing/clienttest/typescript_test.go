@@ -35,6 +35,8 @@ func TestTypeScript(t *testing.T) {
 		run(t, app, nil, "node", filepath.Join(source, "node_modules", "typescript", "bin", "tsc"))
 		d.run(t, app, "node", "program.js")
 
+		run(t, app, nil, "node", "--input-type=module", "-e", `import { searchClient } from "@lanternist/client/instantsearch"`)
+
 		// The application has needed no React so far.
 		copyFolder(t, filepath.Join(source, "node_modules", "react"), filepath.Join(app, "node_modules", "react"))
 		run(t, app, nil, "node", "--input-type=module", "-e", `import { useLive } from "@lanternist/client/react"`)

@@ -1,0 +1,141 @@
+import type { PathOf, SearchQuery } from "../queries.js";
+import { type Clause, facetClauses, filterOf, numericClauses, textClauses } from "./clauses.js";
+
+type AnyPaths = Record<string, "any">;
+
+/** A search of a view without generated types. */
+export type AnyQuery = SearchQuery<AnyPaths>;
+
+/** The settings for one view. S has the kind of each path. */
+export interface ViewOptions<S = AnyPaths> {
+  /** The numbers that range widgets show. They get their least and greatest value, instead of a list of values. */
+  ranges?: readonly PathOf<S, "number">[] | undefined;
+  /** The share of the vector score, from 0 to 1. Default: 0. */
+  meaning?: number | undefined;
+  /** A number that raises the score, such as the sales. Default: that of the view. */
+  boost?: SearchQuery<S>["boost"];
+  /** Count beyond 10,000 matches. Default: true. */
+  exactTotal?: boolean | undefined;
+}
+
+/** One request of InstantSearch. */
+export interface SearchRequest {
+  indexName: string;
+  params?: object | undefined;
+  /** "facet" searches the values of `facet`. */
+  type?: string | undefined;
+  facet?: string | undefined;
+}
+
+/** The texts around a highlighted match. */
+export interface Tags {
+  pre: string;
+  post: string;
+}
+
+/** A search for the values of a field that contain a text. */
+export interface ValuesOf {
+  field: string;
+  text: string;
+  size: number;
+}
+
+/** A request after its check. */
+export interface Search {
+  index: string;
+  view: string;
+  options: ViewOptions;
+  sort: string[] | undefined;
+  text: string;
+  searched: string[];
+  clauses: Clause[];
+  facets: string[];
+  facetSize: number;
+  /** From 0. */
+  page: number;
+  size: number;
+  tags: Tags;
+  /** The paths that a hit has. With none, it has the whole document. */
+  retrieved: string[];
+  /** The paths that get a _highlightResult. "*" stands for all. */
+  highlighted: string[];
+  /** InstantSearch has added the request to count the alternatives of a choice, and reads only its facets. */
+  auxiliary: boolean;
+  valuesOf: ValuesOf | undefined;
+}
+
+/** The most values of a facet that the daemon returns. */
+export const facetSizeMax = 1000;
+
+/** The most hits of a page. */
+const sizeMax = 1000;
+
+/** Checks a request. It throws a TypeError for a parameter that it cannot serve. */
+export function readRequest({ indexName, params = {}, type, facet }: SearchRequest, views: ReadonlyMap<string, ViewOptions>): Search {
+  const [, view, sort] = /^([^:]+)(?::(.+))?$/s.exec(indexName) ?? [];
+  if (view === undefined) throw new TypeError(`instantsearch: the index is "${indexName}"; want a view, or a view with a sort, such as products:-price,id`);
+  const {
+    query = "", restrictSearchableAttributes = [], filters = "", facetFilters = [], numericFilters = [], facets = [], maxValuesPerFacet = 10,
+    page = 0, hitsPerPage = 20, highlightPreTag = "<em>", highlightPostTag = "</em>", attributesToHighlight = ["*"],
+    attributesToRetrieve = ["*"], facetQuery = "", maxFacetHits = 10, ...rest
+  } = params as Record<string, unknown>;
+  refuseOthers(rest);
+  const search: Search = {
+    index: indexName,
+    view,
+    options: views.get(view) ?? {},
+    sort: sort?.split(","),
+    text: text("query", query),
+    searched: texts("restrictSearchableAttributes", restrictSearchableAttributes),
+    clauses: [...textClauses(text("filters", filters)), ...facetClauses(facetFilters), ...numericClauses(numericFilters)],
+    facets: [...new Set(texts("facets", typeof facets === "string" ? [facets] : facets))],
+    facetSize: count("maxValuesPerFacet", maxValuesPerFacet, 1, facetSizeMax),
+    page: count("page", page, 0, Number.MAX_SAFE_INTEGER),
+    size: count("hitsPerPage", hitsPerPage, 0, sizeMax),
+    tags: { pre: text("highlightPreTag", highlightPreTag), post: text("highlightPostTag", highlightPostTag) },
+    retrieved: retrievedPaths(texts("attributesToRetrieve", attributesToRetrieve)),
+    highlighted: texts("attributesToHighlight", attributesToHighlight),
+    auxiliary: hitsPerPage === 0 && rest.analytics === false,
+    valuesOf:
+      type === "facet"
+        ? { field: text("facet", facet), text: text("facetQuery", facetQuery), size: count("maxFacetHits", maxFacetHits, 1, facetSizeMax) }
+        : undefined,
+  };
+  if (search.facets.includes("*")) throw new TypeError('instantsearch: facets: "*" is not supported; name the attributes, and do not use DynamicWidgets');
+  return search;
+}
+
+/** Returns the parameters that select the documents of a search. */
+export function matchesOf({ text, searched, clauses, options }: Search): AnyQuery {
+  const words = text.trim() === "" ? {} : { text, prefix: true, in: searched, meaning: options.meaning, boost: options.boost };
+  return { ...words, filter: filterOf(clauses) };
+}
+
+function retrievedPaths(attributes: string[]): string[] {
+  const paths = attributes.filter((name) => name !== "objectID"); // every hit has it
+  if (paths.length === 0) throw new TypeError("instantsearch: attributesToRetrieve: want at least one path of the view");
+  return paths.includes("*") ? [] : paths;
+}
+
+/** The parameters of features that the daemon lacks, with the value that turns each off. */
+const turnedOff = new Map<string, unknown>([["analytics", false], ["clickAnalytics", false], ["tagFilters", ""]]);
+
+function refuseOthers(parameters: Record<string, unknown>): void {
+  const names = Object.keys(parameters).filter((name) => parameters[name] !== undefined && parameters[name] !== turnedOff.get(name));
+  if (names.length > 0) throw new TypeError(`instantsearch: Lanternist does not support ${names.join(", ")}; remove the widget or the setting that sends it`);
+}
+
+function text(name: string, value: unknown): string {
+  if (typeof value !== "string") throw new TypeError(`instantsearch: ${name}: want a string`);
+  return value;
+}
+
+function texts(name: string, value: unknown): string[] {
+  if (!Array.isArray(value) || !value.every((one) => typeof one === "string")) throw new TypeError(`instantsearch: ${name}: want a list of strings`);
+  return value;
+}
+
+function count(name: string, value: unknown, least: number, most: number): number {
+  if (typeof value === "number" && Number.isInteger(value) && value >= least && value <= most) return value;
+  throw new RangeError(`instantsearch: ${name} is ${JSON.stringify(value)}; want a whole number from ${least} to ${most}`);
+}
