@@ -8,6 +8,7 @@ fields:
   status: {as: keyword}
   margin:
 search: {}
+text: {}
 postgres: {indexes: [[customer_id, id]]}
 access:
   - rule: customer
