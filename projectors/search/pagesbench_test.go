@@ -44,9 +44,17 @@ var pageCases = []pageCase{
 	{"one tenant", "tenant:7", byMonth, "", sqlByMonth + " WHERE tenant = 7 GROUP BY 1, 2 ORDER BY 1, 2", `"query":{"term":{"tenant":7}},` + aggByMonth},
 	{"a million groups", "", "id,customer", "", "SELECT id, customer, " + sqlStats + " GROUP BY 1, 2 ORDER BY 1, 2 LIMIT 1000",
 		`"aggs":{"g":{"composite":{"size":1000,"sources":[{"a":{"terms":{"field":"id"}}},{"b":{"terms":{"field":"customer"}}}]},` + aggStats + `}}`},
+	partCase("obex"), partCase("vik123"), partCase("mar777@sven"),
 }
 
-func benchedView(b *testing.B) *views.View {
+// partCase returns the first page of ~ with its total. The baseline is ILIKE with an index of pg_trgm.
+func partCase(part string) pageCase {
+	matches := " FROM trigrams WHERE email ILIKE '%" + part + "%'"
+	return pageCase{name: "part " + part, filter: "email~" + part,
+		sql: "SELECT (SELECT count(*) FROM (SELECT" + matches + " LIMIT 10001) AS counted), document" + matches + " ORDER BY _id LIMIT 20"}
+}
+
+func benchedView(b *testing.B, sections string) *views.View {
 	b.Helper()
 	column := storetest.Column
 	return storetest.Compile(b, `
@@ -55,6 +63,7 @@ from: public.orders
 fields: {id: , tenant: , customer: , country: {as: keyword}, email: {as: keyword}, total: , placed_at: }
 search: {settings: {index.requests.cache.enable: false}}
 postgres: {indexes: [tenant]}
+`+sections+`
 `, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "orders", Key: []int{0}, Identity: 'd', Columns: []row.Column{
 		column("id", "integer", row.Int), column("tenant", "integer", row.Int), column("customer", "integer", row.Int), column("country", "text", row.String),
 		column("email", "text", row.String), column("total", "numeric", row.Numeric), column("placed_at", "timestamp with time zone", row.TimestampTZ),
@@ -93,9 +102,9 @@ func fillOrders(b *testing.B, store projectors.Store, view *views.View) {
 }
 
 // compareTimes alternates between each search and its baseline, and reports the medians and their ratio.
-func compareTimes(b *testing.B, find func(context.Context, query.Query) (*query.Result, error), baseline func(*testing.B, pageCase)) {
+func compareTimes(b *testing.B, cases []pageCase, find func(context.Context, query.Query) (*query.Result, error), baseline func(*testing.B, pageCase)) {
 	b.Helper()
-	for _, c := range pageCases {
+	for _, c := range cases {
 		b.Run(c.name, func(b *testing.B) {
 			filters, err := query.ParseFilters(c.filter)
 			succeed(b, err)
@@ -122,7 +131,7 @@ func compareTimes(b *testing.B, find func(context.Context, query.Query) (*query.
 }
 
 func BenchmarkPagesInPostgres(b *testing.B) {
-	database, view := devstack.Postgres(b), benchedView(b)
+	database, view := devstack.Postgres(b), benchedView(b, "contains: [email]")
 	client, err := postgres.NewClient(postgres.Config{URL: database.URL()}, slog.New(slog.DiscardHandler))
 	succeed(b, err)
 	defer func() { succeed(b, client.Close()) }()
@@ -134,19 +143,21 @@ func BenchmarkPagesInPostgres(b *testing.B) {
 		succeed(b, err)
 	}
 	run(b, "SET work_mem = '16MB'; SET jit = off") // as in the sessions of the daemon
+	run(b, `CREATE EXTENSION pg_trgm; CREATE TABLE trigrams AS SELECT _id, email, document FROM lanternist_views.orders;
+CREATE UNIQUE INDEX ON trigrams (_id); CREATE INDEX ON trigrams USING gin (email gin_trgm_ops)`)
 	run(b, "VACUUM ANALYZE")
-	compareTimes(b, store.Searcher().Search, func(b *testing.B, c pageCase) { b.Helper(); run(b, c.sql) })
+	compareTimes(b, pageCases, store.Searcher().Search, func(b *testing.B, c pageCase) { b.Helper(); run(b, c.sql) })
 }
 
 func BenchmarkPagesInElasticsearch(b *testing.B) {
-	cluster, view := devstack.Elasticsearch(b), benchedView(b)
+	cluster, view := devstack.Elasticsearch(b), benchedView(b, "")
 	client, err := search.NewClient(search.Config{URLs: []string{cluster.URL()}, Prefix: cluster.Prefix()})
 	succeed(b, err)
 	defer func() { succeed(b, client.Close(context.Background())) }()
 	store := client.Store(view)
 	fillOrders(b, store, view)
 	defer http.DefaultClient.CloseIdleConnections()
-	compareTimes(b, store.Search, func(b *testing.B, c pageCase) {
+	compareTimes(b, slices.DeleteFunc(slices.Clone(pageCases), func(c pageCase) bool { return c.direct == "" }), store.Search, func(b *testing.B, c pageCase) {
 		b.Helper()
 		request, err := http.NewRequestWithContext(b.Context(), http.MethodPost, cluster.URL()+"/"+cluster.Prefix()+"orders/_search",
 			strings.NewReader(`{"size":0,`+c.direct+`}`))
