@@ -64,7 +64,7 @@ func (g *grouping) sql(st *statement, base matches, now time.Time) (string, erro
 		values = append(values, sendable(fmt.Sprintf("g.c%d", len(columns)), typ))
 	}
 	for i, c := range g.keys {
-		key := ""
+		var key string
 		if c.Nest == "" {
 			key = documents.key(c, g.Keys[i])
 		} else {
