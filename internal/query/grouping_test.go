@@ -78,7 +78,7 @@ func TestGroupingIsRefused(t *testing.T) {
 func TestGroupsAreOrderedBeyondDoublesAndFourDigitYears(t *testing.T) {
 	for key, ordered := range map[string][]string{
 		"at":    {`"-infinity"`, `"-0044-03-15"`, `"2026-01-01T00:00:00.000Z"`, `"2026-01-01T00:00:00.0001Z"`, `"+12026-01-01"`, `"infinity"`, `null`},
-		"total": {`"-Infinity"`, `-1`, `9007199254740992`, `9007199254740993`, `"Infinity"`, `null`},
+		"total": {`"-Infinity"`, `-1`, `9007199254740992`, `9007199254740993`, `1e400`, `"Infinity"`, `null`},
 	} {
 		g, err := planGroups(key, "", "", 0)
 		if err != nil {

@@ -85,6 +85,8 @@ func (c *Catalog) singleNumber(path, what string) (*Field, error) {
 		return nil, err
 	case !f.isNumber():
 		return nil, fmt.Errorf("%q is not a number; count its values with facets", path)
+	case f.Nest != "" && what == "summed":
+		return nil, fmt.Errorf("%q is in a list; add group_by to the search, or a field with its min, max or sum to the view", path)
 	case f.Many:
 		return nil, fmt.Errorf("%q is in a list; add a field with its min, max or sum to the view, and name that", path)
 	}

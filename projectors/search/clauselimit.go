@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // maxClauses finds the number of clauses that a query may have, in the reason of its refusal.
@@ -31,8 +34,16 @@ func (s *Store) tooManyClauses(err error) error {
 	return fmt.Errorf("%w: q has too many words: Elasticsearch looks for at most %d in the %d fields of this view that have words", ErrBadQuery, max(1, clauses/fields), fields)
 }
 
-// hasTooManyBuckets reports whether the engine has refused a search for the number or the memory of its buckets.
-func hasTooManyBuckets(err error) bool {
+// refusedGroups returns the reader's error if the engine has refused groups for their number, their memory or their time
+// zone, and otherwise nil.
+func refusedGroups(err error) error {
 	status, ok := errors.AsType[*statusError](err)
-	return ok && tooManyBuckets.MatchString(status.reason+" "+status.root)
+	switch {
+	case !ok:
+	case tooManyBuckets.MatchString(status.reason + " " + status.root):
+		return query.ErrTooManyGroups
+	case strings.Contains(status.reason+" "+status.root, "Unknown time-zone ID"):
+		return fmt.Errorf("%w: group_by: the search engine does not know this time zone; name an older one with the same rules", ErrBadQuery)
+	}
+	return nil
 }

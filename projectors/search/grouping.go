@@ -110,11 +110,17 @@ func (g *grouping) addTo(aggs object) {
 		root = object{"composite": object{"size": g.size(), "sources": sources}}
 	}
 	root["aggs"], aggs[groupsName] = g.tree(g.levels, false), root
-	var indexed []string
+	var ignored []object
 	for _, f := range g.KeyFields {
-		indexed = append(indexed, f.Exact)
+		clause := object{"term": object{query.IgnoredField: f.Exact}}
+		if f.Keyed && g.plan.Fields.Numbers {
+			n := numbersOf(f)
+			n.path = longMark + n.path
+			clause = nestedClause(n.list, n.element())
+		}
+		ignored = append(ignored, clause)
 	}
-	aggs[ignoredName] = object{"filter": object{"terms": object{query.IgnoredField: indexed}}}
+	aggs[ignoredName] = object{"filter": object{"bool": object{"should": ignored}}}
 }
 
 func direction(descending bool) string {

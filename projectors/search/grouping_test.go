@@ -337,7 +337,7 @@ func TestManyGroups(t *testing.T) {
 	for i := range query.GroupsMax + 1000 {
 		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"name":"n%[1]d","votes":%[1]d,"paid":true,"tags":["a","b","c"],"items":[{"qty":1}]}`, i)})
 	}
-	docs = append(docs, idAndBody{"long", fmt.Appendf(nil, `{"country":%q}`, strings.Repeat("x", 2000))})
+	docs = append(docs, idAndBody{"long", fmt.Appendf(nil, `{"country":%q,"data":{"k":%[1]q},"sold_at":"1947-07-15T12:00:00Z"}`, strings.Repeat("x", 9000))})
 	for name, open := range map[string]func(*testing.T, *views.View) storetest.Engine{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
 		t.Run(name, func(t *testing.T) {
 			view := salesView(t)
@@ -350,6 +350,9 @@ func TestManyGroups(t *testing.T) {
 				{"id,paid", "-sum(votes)", "[20999 true] more", "refused"},
 				{"id,items.qty", "key", "[0 1] more", "refused"},
 				{"country", "-count", "[null] more", "[null] approximate"},
+				{"data.k", "-count", "[null] more", "[null] approximate"},
+				// Builds of the IANA database differ in this zone before 1970.
+				{"month(sold_at,Europe/Stockholm)", "key", `["1947-07-01"] more`, `["1947-07-01"] more`},
 			} {
 				result, err := searchGroups(t, engine, &groupRequest{keys: []string{c.keys}, order: c.order, size: 1})
 				got := "refused"

@@ -142,7 +142,11 @@ func (r *groupReader) setKey(i int, value any) {
 	case isNumber && r.KeyFields[i].Kind == query.KindDate:
 		var milliseconds int64
 		milliseconds, err = number.Int64()
-		r.key[i] = r.Keys[i].TimeValue(r.KeyFields[i], time.UnixMilli(milliseconds).In(r.Zones[i]))
+		t := time.UnixMilli(milliseconds).In(r.Zones[i])
+		if period := r.Keys[i].Period; period != "" && period != query.Hour {
+			t = t.Add(12 * time.Hour) // by the engine's rules of the zone, the day may begin at another time
+		}
+		r.key[i] = r.Keys[i].TimeValue(r.KeyFields[i], t)
 	case isNumber && r.KeyFields[i].Kind == query.KindBool:
 		r.key[i], err = json.Marshal(number != "0")
 	default:

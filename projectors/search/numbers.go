@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
 	"github.com/lanternist/lanternist/internal/query"
@@ -27,6 +28,10 @@ const (
 	textsMark = "t"
 	pathTexts = "text"
 )
+
+// longMark begins the path of a further element if a text at the path is too long to be indexed. The server does not name
+// such a path in _ignored.
+const longMark = "l"
 
 // Limits of the server that the companions count towards.
 const (
@@ -82,6 +87,9 @@ func (s *Store) appendPaths(dst, value []byte) []byte {
 		var keys, doubles []string
 		path := fmt.Sprintf("%016x", at)
 		for _, scalar := range found[at] {
+			if len(scalar) > keywordIgnoreAbove && len(utf16.Encode(bytes.Runes(jsonscan.Text(scalar)))) > keywordIgnoreAbove {
+				dst = fmt.Appendf(dst, `{"`+numberPath+`":"`+longMark+`%s"},`, path)
+			}
 			if !strings.ContainsRune("-0123456789", rune(scalar[0])) {
 				continue
 			}

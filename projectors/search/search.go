@@ -240,8 +240,8 @@ func (s *Store) send(ctx context.Context, body object, indices ...string) (*sear
 	if err == nil {
 		err = answer.Shards.complete(answer.TimedOut)
 	}
-	if aggs, _ := body["aggs"].(object); aggs[groupsName] != nil && hasTooManyBuckets(err) {
-		return nil, query.ErrTooManyGroups
+	if aggs, _ := body["aggs"].(object); aggs[groupsName] != nil && refusedGroups(err) != nil {
+		return nil, refusedGroups(err)
 	}
 	if err != nil {
 		return nil, readError(err)

@@ -33,6 +33,9 @@ func (r Request) checkOwnFilters() error {
 			unused = append(unused, fmt.Sprintf("%.64q", field))
 		}
 	}
+	if len(unused) > 0 && r.Grouping != nil {
+		return fmt.Errorf("%w: ignore_own_filter does not apply to groups; leave out %s, or its filter", query.ErrBadQuery, strings.Join(unused, ", "))
+	}
 	if len(unused) > 0 {
 		return fmt.Errorf("%w: ignore_own_filter: facets, stats and ranges do not have %s; add it there, or leave it out", query.ErrBadQuery, strings.Join(unused, ", "))
 	}
