@@ -89,7 +89,7 @@ func TestTextAndEmbeddingRefused(t *testing.T) {
 		searched + "text: {fields: [price]}":                        `"price" is of the type numeric, which has no words`,
 		searched + "text: {synonyms: [sofa, couch]}":                "must be a list of groups",
 		searched + "text: {synonyms: [[sofa]]}":                     "must have 2 to 32 words or phrases, and has 1",
-		searched + "text: {synonyms: [[and, '&']]}":                 `"&" has 0 words`,
+		searched + "text: {synonyms: [[and, '+']]}":                 `"+" has 0 words`,
 		searched + "text: {synonyms: [[c++, cpp]]}":                 `"c++" would find every "c"`,
 		searched + "text: {synonyms: [[null, zero]]}":               "put a word such as null in quotes",
 		searched + "text: {language: English}":                      `did you mean "english"?`,

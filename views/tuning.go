@@ -127,7 +127,7 @@ func (p *parser) synonymGroup(group *yaml.Node) (entries []string) {
 		switch words := analysis.Count(entry.Value); {
 		case !yamlfile.IsText(entry):
 			p.fail(entry, "a synonym must be a word or a phrase; put a word such as null in quotes")
-		case words == 0 || words > synonymWordsMax:
+		case words == 0 && entry.Value != "&" || words > synonymWordsMax:
 			p.fail(entry, "text.synonyms: %.64q has %d words, want 1 to %d", entry.Value, words, synonymWordsMax)
 		case letterWithSigns.MatchString(entry.Value):
 			p.fail(entry, "text.synonyms: signs are not part of words, so %.64q would find every %q; leave it out", entry.Value, entry.Value[:1])

@@ -58,7 +58,7 @@ func TestFirstFormatOfTerms(t *testing.T) {
 	// Earlier versions refuse a format above 5.
 	var formats string
 	err = db.Conn(t.Context()).QueryRow(t.Context(), `SELECT string_agg(layout->>'format', ' ' ORDER BY number) FROM lanternist_views._generations`).Scan(&formats)
-	if err != nil || formats != "4 6" {
+	if err != nil || formats != "4 7" {
 		t.Errorf("the generations have the formats %q, %v", formats, err)
 	}
 }

@@ -23,7 +23,8 @@ const (
 	keyedFormat = 5
 	// secondTermsFormat is keyedFormat with a text section whose terms have format 2.
 	secondTermsFormat = 6
-	// partsFormat is that of new generations with contains or with a flattened object; see contains.go and numbers.go.
+	// partsFormat is that of new generations with contains, with a flattened object, or with terms of format 3; see
+	// contains.go and numbers.go.
 	partsFormat = 7
 )
 
@@ -93,7 +94,7 @@ func layoutOf(view View) layout {
 	if l.Text != nil && !l.Text.IsFirstFormat() {
 		l.Format = secondTermsFormat
 	}
-	if slices.ContainsFunc(l.Columns, func(c column) bool { return c.As == asFlattened }) {
+	if l.Text != nil && l.Text.Format == terms.Format || slices.ContainsFunc(l.Columns, func(c column) bool { return c.As == asFlattened }) {
 		l.Format = partsFormat
 	}
 	l.placeColumns(2 * len(containsOf(view)))

@@ -10,15 +10,15 @@ import (
 // written by it, until the view is rebuilt.
 const (
 	metaFormat = 1
-	// secondTermsFormat is that of new indices with a text section. Their terms have format 2.
+	// secondTermsFormat is that of indices whose terms have format 2.
 	secondTermsFormat = 2
-	// companionsFormat is that of new indices with contains or with a flattened object; see companions.go.
+	// companionsFormat is that of new indices with companions (see companions.go), or with terms of format 3.
 	companionsFormat = 3
 )
 
 // format returns the format of the store's indices.
 func (s *Store) format() int {
-	if s.companions != nil {
+	if s.companions != nil || s.fields.Text != nil && s.fields.Text.Format == terms.Format {
 		return companionsFormat
 	}
 	if s.fields.Text == nil || s.fields.Text.IsFirstFormat() {

@@ -17,7 +17,7 @@ func TestFirstFormatOfTerms(t *testing.T) {
 		return storetest.Engine{Store: s, Searcher: s}
 	})
 	// Earlier versions refuse any other format than 1.
-	if old, rebuilt := search.StoredFormat(t, s, 1), search.StoredFormat(t, s, 2); old != 1 || rebuilt != 2 {
+	if old, rebuilt := search.StoredFormat(t, s, 1), search.StoredFormat(t, s, 2); old != 1 || rebuilt != 3 {
 		t.Errorf("the generations have the formats %d and %d", old, rebuilt)
 	}
 }

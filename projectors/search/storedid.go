@@ -26,8 +26,8 @@ const (
 func defined(c *Client, view *views.View) *Store {
 	s := definedWith(c, view, view.Text())
 	s.addCompanions(view)
-	if s.companions != nil {
-		s.addEarlier(definedWith(c, view, view.Text()))
+	if s.format() == companionsFormat {
+		s.addEarlier(definedWith(c, view, view.Text().InSecondFormat()))
 	}
 	if view.Text() != nil {
 		s.addEarlier(definedWith(c, view, view.Text().InFirstFormat()))

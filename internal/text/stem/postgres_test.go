@@ -67,6 +67,9 @@ func formsOf(a terms.Analyzer, group []string) (list []forms) {
 			continue
 		}
 		f := forms{word: text, all: []string{words[0].Term}, plain: a.Terms(words[0].Spelling)}
+		for _, same := range a.Variants(words[0].Spelling).Same {
+			f.plain = append(f.plain, same.Term)
+		}
 		for _, same := range a.Variants(text).Same {
 			f.all = append(f.all, same.Term)
 		}
@@ -110,7 +113,7 @@ func agreement(t *testing.T, settings *terms.Settings, groups [][]string) (writt
 	return written / words, plain / words, missed
 }
 
-// Words to which Postgres gives one stem find each other. -v prints the figures of both formats.
+// Words to which Postgres gives one stem find each other. -v prints the figures of the first and the current format.
 func TestStemsAgreeWithPostgres(t *testing.T) {
 	conn := devstack.Postgres(t, devstack.Version("14")).Conn(t.Context()) // releases differ in their stemmers
 	for _, language := range stem.Languages() {

@@ -14,11 +14,19 @@ var accentedEndings = map[string][][2]string{
 }
 
 // withAccents returns a spelling with the ending that the stemmer expects.
-func withAccents(language, spelling string) string {
-	for _, ending := range accentedEndings[language] {
+func (a Analyzer) withAccents(spelling string) string {
+	if base, found := strings.CutSuffix(spelling, "ه"); found && a.restoresTehMarbuta() {
+		return base + "ة"
+	}
+	for _, ending := range accentedEndings[a.language] {
 		if base, found := strings.CutSuffix(spelling, ending[0]); found && base != "" {
 			spelling = base + ending[1]
 		}
 	}
 	return spelling
+}
+
+// restoresTehMarbuta reports whether a last ه of a spelling is stemmed as ة, which it is more often.
+func (a Analyzer) restoresTehMarbuta() bool {
+	return a.language == "arabic" && a.format >= scriptsFormat
 }

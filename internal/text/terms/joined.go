@@ -98,11 +98,14 @@ func (j *joiner) keep(form analysis.Word, ok bool) {
 func (j *joiner) end() []analysis.Word {
 	j.keep(j.compound.end())
 	j.keep(j.serial.end())
-	return j.forms
+	if j.stored { // once is enough, and Postgres has few positions
+		return append(j.forms, j.analyzer.spelledOut(j.text, 1)...)
+	}
+	return append(j.forms, j.analyzer.spelledOut(j.text, -1)...)
 }
 
-// Joined returns the joined forms of a text: its compounds, long numbers and names without their punctuation, and its
-// words with their signs.
+// Joined returns the joined forms of a text: its compounds, long numbers and names without their punctuation, its
+// words with their signs, and the words for its ampersands.
 func (a Analyzer) Joined(text string) iter.Seq[Word] {
 	return func(yield func(Word) bool) {
 		j := joiner{analyzer: a, text: text}

@@ -76,21 +76,29 @@ func nameTokens(values []Value) (tokens []string) {
 		if names, length = names+1, length+n; names > nameValuesMax || n > nameWordsMax {
 			return []string{LongToken}
 		}
-		for i, forms := range v.Words {
-			for _, word := range forms.inNames() {
-				if i == 0 {
-					tokens = append(tokens, FirstToken(word))
-				} else {
-					tokens = append(tokens, PairToken(v.Words[i-1].Term, word))
-				}
-			}
+		tokens = appendOrder(tokens, v.Words)
+		for _, words := range v.spelledOut {
+			tokens = appendOrder(tokens, words)
 		}
-		tokens = append(tokens, LastToken(n, v.Words[n-1].Term))
 	}
 	if length <= LengthMax {
 		tokens = append(tokens, LengthToken(length))
 	}
 	return tokens
+}
+
+// appendOrder appends the tokens for the order of a value's words.
+func appendOrder(tokens []string, words []*Forms) []string {
+	for i, forms := range words {
+		for _, word := range forms.inNames() {
+			if i == 0 {
+				tokens = append(tokens, FirstToken(word))
+			} else {
+				tokens = append(tokens, PairToken(words[i-1].Term, word))
+			}
+		}
+	}
+	return append(tokens, LastToken(len(words), words[len(words)-1].Term))
 }
 
 // inNames returns the term and the spellings of a word.

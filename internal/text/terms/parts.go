@@ -16,7 +16,7 @@ func Fold(text string) string {
 	if text = strings.ReplaceAll(text, "\x00", ""); isASCII(text) {
 		return strings.ToLower(text)
 	}
-	return plainForm(text, func(r rune) bool { return unicode.In(r, unicode.Cf, unicode.Variation_Selector) })
+	return foldScripts(plainForm(unify(text), func(r rune) bool { return unicode.In(r, unicode.Cf, unicode.Variation_Selector) }))
 }
 
 // The shortest part that an index finds has three characters, or two in a script such as Japanese.

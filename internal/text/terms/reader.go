@@ -29,6 +29,8 @@ type Value struct {
 	Words []*Forms
 	// Derived is set if Words has other forms of the words in the last value without it, such as their pieces.
 	Derived bool
+
+	spelledOut [][]*Forms // Words with conjunctions in place of the ampersands between them
 }
 
 // Reader finds the words of documents. It is not safe for concurrent use.
@@ -66,6 +68,7 @@ func (r *Reader) add(field int, text string) {
 	var characters []string
 	var pairs []*Forms
 	var before Word
+	var afterAmpersand []int
 	j := joiner{analyzer: r.analyzer, text: text, stored: true}
 	for word := range r.analyzer.split(text) {
 		j.add(word)
@@ -76,6 +79,9 @@ func (r *Reader) add(field int, text string) {
 		if pair := analysis.Characters(word.Text); len(pair) > 1 {
 			characters = append(characters, pair...)
 		}
+		if 0 < before.To && before.To < word.From && isAmpersand(text[before.To:word.From]) {
+			afterAmpersand = append(afterAmpersand, len(r.words)-from-1)
+		}
 		now := Word{Spelling: forms.Spelled[len(SpellingMark):], From: word.From, To: word.To}
 		if pair := r.analyzer.Pair(before, now); pair != "" { // it adds no spelling
 			pairs = append(pairs, &Forms{Term: pair, Spelled: forms.Spelled, Weighted: forms.Weighted})
@@ -84,7 +90,7 @@ func (r *Reader) add(field int, text string) {
 	}
 	own := r.words[from:]
 	if len(own) > 0 {
-		r.values = append(r.values, Value{Field: field, Words: own})
+		r.values = append(r.values, Value{Field: field, Words: own, spelledOut: r.withConjunctions(own, afterAmpersand)})
 	}
 	r.texts++
 	for _, forms := range own {
@@ -122,6 +128,15 @@ func (r *Reader) deriveFrom(field int, words ...string) {
 
 // addWord enters a word and returns its forms, or nil if it has no spelling.
 func (r *Reader) addWord(word string) *Forms {
+	forms := r.formsOf(word)
+	if forms != nil {
+		r.words = append(r.words, forms)
+	}
+	return forms
+}
+
+// formsOf is addWord without entering the word.
+func (r *Reader) formsOf(word string) *Forms {
 	forms, known := r.known[word]
 	if !known {
 		if len(r.known) == knownMax {
@@ -138,9 +153,6 @@ func (r *Reader) addWord(word string) *Forms {
 			}
 		}
 		r.known[word] = forms
-	}
-	if forms != nil {
-		r.words = append(r.words, forms)
 	}
 	return forms
 }

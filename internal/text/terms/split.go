@@ -10,7 +10,13 @@ import (
 // split is analysis.Paired, but also splits a word such as "Dr.Martens" at its full stops, colons and underscores. A
 // number such as 3.14 stays whole, and so does "C++".
 func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
-	return func(yield func(analysis.Word) bool) {
+	return func(visit func(analysis.Word) bool) {
+		yield := func(word analysis.Word) bool {
+			if a.format >= scriptsFormat { // here, so that all digits are joined and grouped alike
+				word.Text = unify(word.Text)
+			}
+			return word.Text == "" || visit(word)
+		}
 		for word := range analysis.Paired(text) {
 			from := word.From
 			for at := from; at < word.To; at++ {
@@ -28,7 +34,7 @@ func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
 			if signed, ok := withSigns(text, word); ok && !a.first && isSignedLetter(signed.Text) {
 				word = signed
 			}
-			if word.Text != "" && !yield(word) {
+			if !yield(word) {
 				return
 			}
 		}

@@ -27,7 +27,10 @@ type Settings struct {
 }
 
 // Format is Settings.Format of new generations.
-const Format = 2
+const Format = scriptsFormat
+
+// scriptsFormat adds the rules in scripts.go, bases.go and ampersands.go.
+const scriptsFormat = 3
 
 // IsFirstFormat reports whether the generation has the tokens of format 1.
 func (s *Settings) IsFirstFormat() bool { return s.Format < 2 }
@@ -37,6 +40,16 @@ func (s *Settings) InFirstFormat() *Settings {
 	first := *s
 	first.Format = 0
 	return &first
+}
+
+// InSecondFormat returns the settings as a generation of format 2 has them. s may be nil.
+func (s *Settings) InSecondFormat() *Settings {
+	if s == nil {
+		return nil
+	}
+	second := *s
+	second.Format = 2
+	return &second
 }
 
 // FirstFormatWarning returns the warning about a view whose live generation has format 1.
@@ -89,6 +102,7 @@ type Word struct {
 
 // Analyzer finds the words of texts in one language. It is safe for concurrent use.
 type Analyzer struct {
+	format   int
 	first    bool // Settings.IsFirstFormat
 	language string
 	stem     func(word string) string // nil without a language
@@ -99,7 +113,7 @@ type Analyzer struct {
 // Analyzer returns the analyzer of the settings' language.
 func (s *Settings) Analyzer() Analyzer {
 	stemmer, _ := stem.For(s.Language) // views and sinks refuse an unknown language
-	a := Analyzer{first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
+	a := Analyzer{format: s.Format, first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
 	for i, f := range s.Fields {
 		if f.Parts {
 			a.partFields = append(a.partFields, i)
@@ -111,8 +125,8 @@ func (s *Settings) Analyzer() Analyzer {
 // Language returns Settings.Language.
 func (a Analyzer) Language() string { return a.language }
 
-// IsFirstFormat returns Settings.IsFirstFormat.
-func (a Analyzer) IsFirstFormat() bool { return a.first }
+// Format returns Settings.Format.
+func (a Analyzer) Format() int { return a.format }
 
 // Words returns the words of a text, from left to right.
 func (a Analyzer) Words(text string) iter.Seq[Word] {
@@ -144,7 +158,7 @@ func (a Analyzer) Term(spelling string) string {
 	if a.stem == nil {
 		return spelling
 	}
-	return cmp.Or(fold(a.stem(withAccents(a.language, spelling))), spelling)
+	return cmp.Or(a.fold(a.stem(a.withAccents(spelling))), spelling)
 }
 
 // spelling returns the spelling of a word in lower case. It is "" if the word has only invisible characters.
@@ -152,7 +166,7 @@ func (a Analyzer) spelling(word string) string {
 	if analysis.IsUnspaced(word) {
 		return word
 	}
-	if word = fold(word); !a.first {
+	if word = a.fold(word); !a.first {
 		word = strings.ReplaceAll(word, ",", ".") // only a number has a comma
 	}
 	return shorten(stem.TrimApostrophes(a.language, word))

@@ -105,34 +105,103 @@ func TestStoredTerms(t *testing.T) {
 		{"swedish", "Sa\u030angen", "sang", "sang|sång"},
 	} {
 		for i, want := range c[2:] {
-			var values []string
-			for n, value := range NewReader(&Settings{Format: i + 1, Language: c[0], Fields: []Field{{Path: "a", Weight: 1}}}).Read([]byte(`{"a":"` + c[1] + `"}`)) {
-				var list []string
-				for _, forms := range value.Words {
-					list = append(list, forms.Term)
-				}
-				if values = append(values, strings.Join(list, " ")); value.Derived != (n > 0) {
-					t.Errorf("%q: value %d is derived: %t", c[1], n, value.Derived)
-				}
+			wantStored(t, i+1, c[0], c[1], want)
+		}
+		wantStored(t, 3, c[0], c[1], strings.Replace(c[3], "手 机 壳 ね こ|", "手 机 壳 ね こ|机'|", 1))
+	}
+}
+
+// Each row has a text, and its terms in format 2 and in format 3.
+func TestStoredTermsOfScripts(t *testing.T) {
+	for _, c := range [][4]string{
+		{"", "A & B＆C", "a b c", "a b c|and"},
+		{"german", "H&M", "h m|hm", "h m|hm|and|und"},
+		{"", "a&nbsp;b ?c=1&d=2", "a nbsp b c 1 d 2|anbsp|1d", "a nbsp b c 1 d 2|anbsp|1d"},
+		{"", "کتابی ـ قـهوة", "کتابی ـ قـهوة", "كتابي قهوه|قهوة"},
+		{"", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 𝟗", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 9", "10.000 2.5 12 9|10000"},
+		{"", "گل\u200cها", "گلها", "گلها|گل|ها"},
+		{"", "手機", "手 機|手機", "手 机|機|手机"},
+		{"", "책을", "책을|ㅊㅐㄱㅇㅡㄹ", "책을|책|ㅊㅐㄱㅇㅡㄹ"},
+		{"turkish", "CANTASI canta", "cantasi ca", "cantasi ca|ca|cantas"},
+	} {
+		wantStored(t, 2, c[0], c[1], c[2])
+		wantStored(t, 3, c[0], c[1], c[3])
+	}
+}
+
+func wantStored(t *testing.T, format int, language, text, want string) {
+	t.Helper()
+	var values []string
+	for n, value := range NewReader(&Settings{Format: format, Language: language, Fields: []Field{{Path: "a", Weight: 1}}}).Read([]byte(`{"a":"` + text + `"}`)) {
+		var list []string
+		for _, forms := range value.Words {
+			list = append(list, forms.Term)
+		}
+		if values = append(values, strings.Join(list, " ")); value.Derived != (n > 0) {
+			t.Errorf("%q: value %d is derived: %t", text, n, value.Derived)
+		}
+	}
+	if got := strings.Join(values, "|"); got != want {
+		t.Errorf("%q in format %d: got %q, want %q", text, format, got, want)
+	}
+}
+
+// Each pair has a word and a form of it.
+func TestFormsFindEachOther(t *testing.T) {
+	for language, pairs := range map[string]string{
+		"turkish": "çanta:çantası masa:masası lamba:lambası kutu:kutusu makine:makinesi elbise:elbisesi ayakkabı:ayakkabısı havlu:havlusu " +
+			"tava:tavası şişe:şişesi örtü:örtüsü kitap:kitabı bardak:bardağı ağaç:ağacı kağıt:kağıdı renk:rengi saat:saati kalem:kalemi et:eti " +
+			"su:suyu çanta:çantaları çanta:çantalar çanta:çantasında halı:HALISI fırça:FIRÇASI",
+		"arabic": "شاي:الشاى يد:اليد بيت:والبيت ماء:بالماء طفل:للطفل سيارة:السياره",
+		"":       "노트북:노트북은 의자:의자가 서울:서울로 부산:부산으로 학교:학교에서는 친구:친구들과 고양이:고양이랑 차:차를 집:집에 tv:TV는",
+	} {
+		a := (&Settings{Format: Format, Language: language}).Analyzer()
+		termsOf := func(word string) []string {
+			list := a.Terms(word)
+			for _, same := range a.Variants(word).Same {
+				list = append(list, same.Term)
 			}
-			if got := strings.Join(values, "|"); got != want {
-				t.Errorf("%q in format %d: got %q, want %q", c[1], i+1, got, want)
+			return list
+		}
+		for pair := range strings.FieldsSeq(pairs) {
+			word, form, _ := strings.Cut(pair, ":")
+			if !slices.ContainsFunc(termsOf(word), func(term string) bool { return slices.Contains(termsOf(form), term) }) {
+				t.Errorf("%s has the terms %q, and %s %q", word, termsOf(word), form, termsOf(form))
 			}
+		}
+	}
+}
+
+func TestKoreanNounsKeepTheirEnds(t *testing.T) {
+	for word := range strings.FieldsSeq("사과 포도 종이 마을 가을 국가 도로 회의 어린이날 전문가") {
+		if bases := koreanBases(word); bases != nil {
+			t.Errorf("%s has the bases %q", word, bases)
+		}
+	}
+}
+
+func TestFoldedCharactersAreFinal(t *testing.T) {
+	for from, to := range plainCharacters() {
+		if got := Fold(string(to)); got != string(to) {
+			t.Errorf("%c becomes %c, and then %s", from, to, got)
 		}
 	}
 }
 
 // FuzzWords checks what the engines rely on: a token is one short text that cannot be taken for a marked one.
 func FuzzWords(f *testing.F) {
-	for _, text := range []string{"ﷺ ™ ½ ¨a a\u200db", strings.Repeat("é", 300), strings.Repeat("ﷺ", 100), "a\xffb \x00", "'s ’ l' ゛", "c#\ufe0f\u20e3 a+++++ 1-ไทย 1,000 ʼ ʼʼs ï ŉ", strings.Repeat("뷁", 99)} {
+	for _, text := range []string{"ﷺ ™ ½ ¨a a\u200db", strings.Repeat("é", 300), strings.Repeat("ﷺ", 100), "a\xffb \x00", "'s ’ l' ゛", "c#\ufe0f\u20e3 a+++++ 1-ไทย 1,000 ʼ ʼʼs ï ŉ", strings.Repeat("뷁", 99),
+		"& &amp; ـ ـَ الـ ال\u200c\u200cه ٫ ۱ـ٬ 機\ufe00 a을 ᄀ을 ʻʻlar ŉsı ﹱ ʼlar", strings.Repeat("ŉ", 200) + "lar"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		a := (&Settings{Format: Format, Language: "french"}).Analyzer()
-		words := slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text))
-		for _, word := range words {
-			words = append(words, a.Pieces(word.Spelling)...)
-			words = append(words, a.Variants(text[word.From:word.To]).Words(word.Spelling)...)
+		var words []Word
+		for _, language := range []string{"french", "arabic", "turkish"} {
+			a := (&Settings{Format: Format, Language: language}).Analyzer()
+			for _, word := range slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text)) {
+				words = append(append(words, word), a.Pieces(word.Spelling)...)
+				words = append(words, a.Variants(text[word.From:word.To]).Words(word.Spelling)...)
+			}
 		}
 		for _, word := range words {
 			for _, token := range []string{word.Spelling, word.Term} {

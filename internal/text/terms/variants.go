@@ -14,6 +14,10 @@ import (
 type Variants struct {
 	// Same has the words that stand for the word: with the stem that its accents lead to, and with "ue" for "ü".
 	Same []Word
+	// Bases has those of Same that lack an article, a particle or an ending. Their synonyms count too.
+	Bases []Word
+	// Halves has the parts of a Persian word. They find the word, but it does not find them.
+	Halves []Word
 	// Accented has terms with the accents of the word. They rank "Sång" before "Säng".
 	Accented []string
 	// Keys is the spelling of a Korean word as it is typed, or "".
@@ -29,16 +33,41 @@ var digraphs = map[string]*strings.Replacer{
 
 // Variants returns the variants of a word, which is given as it is written.
 func (a Analyzer) Variants(written string) (v Variants) {
-	if a.first || isASCII(written) || analysis.IsUnspaced(written) {
+	scripts := a.format >= scriptsFormat
+	if a.first || isASCII(written) && (!scripts || a.language != "turkish") || analysis.IsUnspaced(written) {
 		return v
 	}
 	written = strings.ToLower(written)
 	spelling, accented := a.spelling(written), shorten(stem.TrimApostrophes(a.language, keepAccents(written)))
-	if v.Keys = keystrokes(spelling); spelling == "" || !hasAccents(accented) {
+	if scripts {
+		accented = unify(accented)
+	}
+	if v.Keys = keystrokes(spelling); spelling == "" || accented == "" {
 		return v
 	}
+	if a.hasAccents(accented) || a.restoresTehMarbuta() {
+		a.addAccents(&v, accented, spelling)
+	}
+	if !scripts {
+		return v
+	}
+	if isSharedCharacter(accented) {
+		v.Accented = append(v.Accented, accented+"'") // the character alone is also the term of its traditional forms
+	}
+	for _, base := range a.bases(accented, spelling) {
+		isKnown := base.Term == a.Term(spelling) && strings.HasPrefix(spelling, base.Spelling)
+		if base.Term != "" && !isKnown && !slices.Contains(v.Same, base) {
+			v.Same, v.Bases = append(v.Same, base), append(v.Bases, base)
+		}
+	}
+	v.Halves = a.halves(written)
+	return v
+}
+
+// addAccents adds the variants that follow from the accents of a word.
+func (a Analyzer) addAccents(v *Variants, accented, spelling string) {
 	root := a.stemOf(accented)
-	if term := shorten(fold(root)); term != a.Term(spelling) && term != "" {
+	if term := shorten(a.fold(root)); term != a.Term(spelling) && term != "" {
 		v.Same = append(v.Same, Word{Spelling: spelling, Term: term})
 	}
 	if letters := digraphs[a.language]; letters != nil {
@@ -46,18 +75,17 @@ func (a Analyzer) Variants(written string) (v Variants) {
 			v.Same = append(v.Same, Word{Spelling: other, Term: a.Term(other)})
 		}
 	}
-	if hasAccents(root) {
+	if a.hasAccents(root) {
 		v.Accented = append(v.Accented, root)
 	}
-	if hasAccents(strings.TrimPrefix(accented, root)) { // "pâté" has the stem of "pâte"
+	if a.hasAccents(strings.TrimPrefix(accented, root)) { // "pâté" has the stem of "pâte"
 		v.Accented = append(v.Accented, accented)
 	}
-	return v
 }
 
 // Words returns all variants of the word with a spelling, as they are stored.
 func (v Variants) Words(spelling string) []Word {
-	words := slices.Clone(v.Same)
+	words := slices.Concat(v.Same, v.Halves)
 	for _, term := range v.Accented {
 		words = append(words, Word{Spelling: spelling, Term: term})
 	}
@@ -103,4 +131,4 @@ func keepAccents(word string) string {
 	}, strings.ToLower(norm.NFKC.String(word))), SpellingMark+WeightMark)
 }
 
-func hasAccents(word string) bool { return fold(word) != word }
+func (a Analyzer) hasAccents(word string) bool { return a.fold(word) != word }

@@ -18,8 +18,8 @@ type Synonyms struct {
 
 // tableKey identifies the rules of an analyzer.
 type tableKey struct {
-	language    string
-	firstFormat bool
+	language string
+	format   int
 }
 
 // NewSynonyms returns the synonyms of a view.
@@ -37,7 +37,7 @@ func (s *Synonyms) in(analyzer terms.Analyzer) *synonymTable {
 	if s == nil {
 		return &synonymTable{}
 	}
-	key := tableKey{analyzer.Language(), analyzer.IsFirstFormat()}
+	key := tableKey{analyzer.Language(), analyzer.Format()}
 	table, known := s.tables.Load(key)
 	if !known {
 		table, _ = s.tables.LoadOrStore(key, newSynonymTable(s.groups, analyzer))
@@ -49,7 +49,11 @@ func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
 	t := &synonymTable{alternatives: map[string][]*match.Node{}}
 	for _, group := range groups {
 		var entries [][]string
+		var texts []string
 		for _, text := range group {
+			texts = append(texts, analyzer.Wordings(text)...)
+		}
+		for _, text := range texts {
 			if list := analyzer.Terms(text); len(list) > 0 {
 				entries, t.wordsMax = append(entries, list), max(t.wordsMax, len(list))
 			}

@@ -72,7 +72,7 @@ func (in *Input) words(analyzer terms.Analyzer) []word {
 	list, table := in.typedWords(analyzer), in.Synonyms.in(analyzer)
 	for i := range list {
 		w := &list[i]
-		w.addVariants(in.Text, analyzer)
+		w.addVariants(in.Text, analyzer, table, len(list))
 		if d, ok := in.Reading.doubtAt(i); ok {
 			w.correct(d, analyzer, table)
 		}
@@ -80,7 +80,7 @@ func (in *Input) words(analyzer terms.Analyzer) []word {
 			w.forms = append(w.forms, table.completions(w.Word)...)
 		}
 	}
-	if len(list) <= shortWordsMax {
+	if len(list) > 0 && len(list) <= shortWordsMax {
 		addForms(in.Text, list, analyzer, table)
 		addParts(list, analyzer)
 	}

@@ -10,11 +10,17 @@ import (
 )
 
 // addVariants gives a word the forms that follow from how it is written in the text; see terms.Variants.
-func (w *word) addVariants(text string, analyzer terms.Analyzer) {
+func (w *word) addVariants(text string, analyzer terms.Analyzer, table *synonymTable, words int) {
 	variants := analyzer.Variants(text[w.From:w.To])
-	for _, same := range variants.Same {
-		form := word{Word: same, incomplete: w.incomplete && same.Spelling != w.Spelling}
+	for _, same := range variants.Same[:min(len(variants.Same), max(2, termsMax/words-1))] { // a long text must fit
+		lacksEnd := slices.Contains(variants.Bases, same) && !strings.HasSuffix(w.Spelling, same.Spelling)
+		form := word{Word: same, incomplete: w.incomplete && same.Spelling != w.Spelling && !lacksEnd}
 		w.forms = append(w.forms, form.node())
+	}
+	for _, base := range variants.Bases {
+		for _, synonym := range table.alternatives[base.Term] {
+			w.forms = append(w.forms, scaled(synonym, rarerShare))
+		}
 	}
 	if w.incomplete && variants.Keys != "" {
 		w.forms = append(w.forms, &match.Node{Kind: match.Prefix, Words: []string{variants.Keys}})
