@@ -37,6 +37,9 @@ func fileLimits() []limitRow {
 	return []limitRow{
 		probed("Keys of group_by", "8",
 			inFile("view", 8, withItems(view+"fields: {n: {count: rows}}, group_by: {§}}", "k#: 'json(attrs, k#)'", ",\n"))),
+		probed("Fields in a view's contains", "16", inFile("view", 16, func(n int) string {
+			return view + "fields: {" + numberedList(n, "f#: {column: body}", ",\n") + "}, contains: [" + numberedList(n, "f#", ", ") + "]}"
+		})),
 		probed("Branches of a union", "1,000",
 			large(inFile("view", 1000, withItems("{view: v, search: {}, union: {§}}", "b#: {from: t, fields: [id]}", ",\n"))),
 			large(limitProbe{size: 1000, times: 2, within: "^accepted", beyond: "^refused.* 1000;", try: tryTenants})),

@@ -37,6 +37,14 @@ func requestLimits() []limitRow {
 			return search + "stats=id&ranges=price:1&facets=" + strings.Repeat("id,", max(n-19, 0)) + numberedList(min(n-2, 17), "f#", ",")
 		})),
 		probed("Bounds of one ranges", "64", inRequest(64, withItems(search+"ranges=id:§", "#", ","))),
+		probed("A search's keys in group_by", "4, and 16",
+			inRequest(4, withItems(search+"group_by=§", "f#", ",")), inRequest(16, withItems(search+"group_by=id&stats=§", "f#", ","))),
+		probed("group_size", "10,000", inRequest(10_000, withNumber(search+"group_by=id&group_size=§"))),
+		testedBy("Groups that the daemon must order", "20,000, and 32 MiB from Postgres",
+			"projectors/search.TestManyGroups", "projectors/search.TestGroupsInPostgresAreExactAndLimited"),
+		probed("Paths in fields", "100, of 256 bytes each",
+			inRequest(100, withItems(search+"fields=§", "attrs.#", ",")), inRequest(256, withPadding(search+"fields=attrs.§", "a", 6))),
+		probed("The value of a filter with ~", "1,000 bytes", inRequest(1000, withPadding(search+"filter=word~§", "a", 0))),
 		probed("Documents that page reaches", "10,000", inRequest(10_000, withNumber(search+"size=1&page=§"))),
 		probed("filter after values", "1 MiB", inRequest(1<<20, func(n int) string {
 			values := (n + 16383) / 16384

@@ -37,7 +37,7 @@ func startLimitSite(t *testing.T, setup func(*limitSite)) *limitSite {
 // addItems adds one row, two views and a queue.
 func (s *limitSite) addItems() {
 	s.Exec("INSERT INTO t (id, body) VALUES (1, 'lamp')")
-	s.put("v", "{view: v, from: t, search: {}, fields: [id, body, code, at, price, {word: {column: body, as: keyword}}, "+
+	s.put("v", "{view: v, from: t, search: {}, contains: [word], fields: [id, body, attrs, code, at, price, {word: {column: body, as: keyword}}, "+
 		numberedList(17, "{f#: {column: id}}", ", ")+"]}")
 	s.write("views/padded.yaml", []byte("view: padded\nfrom: t\nsearch: {}\nfields: [code]\n"+comparesTexts))
 	s.edit("events: {", "events: {consumers: {q: {queue: {}}}, ")

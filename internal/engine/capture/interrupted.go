@@ -41,7 +41,7 @@ func MetMigration(ctx context.Context, s *Source, err error) bool {
 	}
 	if !cdc.MetMigration(err) {
 		// If the source does not answer, the error of the start stands.
-		if now, failed := s.digestTables(ctx); failed != nil || now == s.tablesDigest {
+		if now, failed := digestTables(ctx, s); failed != nil || now == s.tablesDigest {
 			return false
 		}
 	}
@@ -49,7 +49,7 @@ func MetMigration(ctx context.Context, s *Source, err error) bool {
 }
 
 // digestTables returns a text that changes with each migration of a table, a column or a schema. A start causes none.
-func (s *Source) digestTables(ctx context.Context) (digest string, err error) {
+func digestTables(ctx context.Context, s *Source) (digest string, err error) {
 	conn, err := cdc.Connect(ctx, SourceConfig(s.cfg))
 	if err != nil {
 		return "", err

@@ -50,7 +50,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	var losses catalogLosses
 	unexamined := s.lookAtIdleSource(ctx, facts) // the report may explain it better
 	if unexamined == nil {
-		s.tablesDigest, unexamined = s.digestTables(ctx)
+		s.tablesDigest, unexamined = digestTables(ctx, s)
 	}
 	if unexamined == nil {
 		losses, unexamined = (catalogCheck{s}).findLosses(ctx, facts)
