@@ -92,6 +92,8 @@ type Hit struct {
 	Document
 	Score    float64  `json:"score"`    // relevance, when documents are ordered by it
 	Distance *float64 `json:"distance"` // from Query.Near, in metres; nil if the document has no place
+	// Similarity is the cosine between the vectors of the text and the document; nil if one of them has none.
+	Similarity *float64 `json:"similarity"`
 	// Highlight has fragments by field. Matches are in <em>, and all other text is escaped for HTML.
 	Highlight map[string][]string `json:"highlight"`
 }

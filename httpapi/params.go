@@ -284,7 +284,7 @@ func parseValue(text string, schema *huma.Schema) (any, error) {
 		}
 		return nil, errors.New("want a whole number")
 	case huma.TypeNumber:
-		if n, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(n) {
+		if n, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(n) && !math.IsInf(n, 0) {
 			return n, nil
 		}
 		return nil, errors.New("want a number, such as 0.5")

@@ -71,6 +71,7 @@ var expectations = map[string]expectation{
 	"limit":                                {valid: "5", wrong: "5.5", empty: taken},
 	"/v1/live/{view} limit":                {valid: "5", quote: taken}, // it may be the field of a lookup
 	"/v1/live/{view} sort":                 {valid: "-id", quote: taken},
+	"meaning":                              {valid: "0", wrong: "Inf", empty: taken},
 	"min_row_version":                      {valid: "0", wrong: "v3"},
 	"min_version":                          {valid: "131072", wrong: "0/20"},
 	"projector":                            {valid: "orders.cache", empty: taken, quote: taken},

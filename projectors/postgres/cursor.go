@@ -66,7 +66,7 @@ func (q *request) decodeCursor(text string) error {
 	case c.After == nil: // of Elasticsearch, which served the view before
 		return fmt.Errorf("%w: the view is served by another sink now", query.ErrCursorExpired)
 	case string(c.Query) == string(q.fingerprint()) && c.Orders != nil && !slices.Equal(c.Orders, q.orderings()):
-		return fmt.Errorf("%w: the type or the order of a sort field has changed", query.ErrCursorExpired)
+		return fmt.Errorf("%w: the type or the order of a sort field, or the format of the words, has changed", query.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
 		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 	}
@@ -84,6 +84,9 @@ func (q *request) orderings() []string {
 		if list[i] = key.ordering(); key.column == nil && q.ranksNames() {
 			list[i] += " of names" // a rebuild from format 1 changes the scale
 		}
+	}
+	if q.text != nil && q.text.scope.Settings != nil && q.text.scope.Settings.Format > 2 { // earlier releases have no such entry
+		list = append(list, fmt.Sprint("words ", q.text.scope.Settings.Format))
 	}
 	return list
 }

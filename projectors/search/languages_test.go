@@ -36,11 +36,11 @@ var languageCases = []struct {
 		"Fish&nbsp;chips ?a=1&b=2", "Black & White", "Monochrome", "Rock and roll", "Rockabilly"},
 	synonyms: [][]string{{"and", "&", "plus"}, {"black and white", "monochrome"}, {"rock & roll", "rockabilly"}},
 	found: map[string]string{
-		"salt and pepper": "3>2>1", "salt and pep*": "3>2>1", "salt an*": "1 2 3", "salt & pepper": "1 2 3 4", "salt and peper": "1 2 3",
+		"salt and pepper": "2>3>1", "salt and pep*": "2>3>1", "salt an*": "1 2", "an*": "1 2 10", "salt & pepper": "1 2 3 4", "salt and peper": "1 2 3",
 		"salt plus pepper": "1 2 3", "r and b": "5", "rb": "5", "fish and chips": "6", "&": "", "q=salt and pepper": "1 2 3", `q="salt pepper"`: "3 4",
 		"monochrome": "8 9", "black & white": "8 9", "rock and roll": "10 11", "rockabilly": "10 11",
 	},
-	marked: map[string]string{"salt and pepper": "<em>Salt</em> <em>&amp;</em> <em>Pepper</em>"},
+	marked: map[string]string{"r and b": "<em>R</em><em>&amp;</em><em>B</em> hits"},
 }, {
 	language: "german",
 	names:    []string{"Salz & Pfeffer", "Salz und Pfeffer", "Salz, Pfeffer", "Black＆Decker", "Black Decker"},
@@ -70,13 +70,13 @@ var languageCases = []struct {
 	sections: "contains: [brand]\n",
 	names: []string{"كتاب عربي", "کتاب فارسی", "کتاب\u200cها", "آیفون ۱۳", "ايفون ١٣", "۱۰٬۰۰۰ تومان", "۲٫۵ لیتر", "خانۀ", "१२३",
 		"노트북을 샀다", "노트북", "노트북에서도", "책을", "포도", "마을", "iPhone을", "고양이가", "고양시", "랩탑",
-		"手機殼", "手机壳", "洗濯機", "机", "電話"},
+		"手機殼", "手机壳", "洗濯機", "机", "電話", "마이크", "마이크로 SD"},
 	synonyms: [][]string{{"노트북", "랩탑"}, {"座机", "电话"}},
 	found: map[string]string{
 		"کتاب": "1 2 3", "كتاب": "1 2 3", "کتا*": "1 2 3", "فارسي": "2", "فاريس": "2", "کتابها": "3", "کتاب ها": "3", "کتاب\u200cها": "3", "13": "4 5", "آيفون ١٣": "4 5",
 		"10000": "6", "2.5": "7", "خانه": "8", "123": "9", `q="کتاب عربی"`: "1", "brand~کتاب": "1 2 3", "brand~13": "4 5",
 		"노트북": "10 11 12 19", "노트북이": "10 11 12 19", "랩탑을": "10 11 12 19", "노트북 샀*": "10", "책": "13", "포": "", "마": "", "iphone": "16",
-		"고양이": "17", "고양이*": "17", "q=노트북": "10 11 12",
+		"마이크로": "26>25", "고양이": "17", "고양이*": "17", "q=노트북": "10 11 12",
 		"手机壳": "21>20", "手機殼": "20>21", "手机*": "20 21", "座機": "24", `q="手机壳"`: "20 21", "brand~机壳": "20 21",
 	},
 	marked: map[string]string{"노트북 샀다": "<em>노트북을</em> <em>샀다</em>", "电话": "<em>電</em><em>話</em>", "عربی": "كتاب <em>عربي</em>"},
@@ -152,7 +152,15 @@ func (s *nameShop) rebuildForTerms() {
 	s.version = 1
 	s.write(g, names, len(secondTermsNames))
 	s.want(second)
+	q := query.Query{Typed: &typed.Input{Text: "کتاب"}, Sort: []query.Sort{{Field: "id"}}, Size: 1, After: s.version}
+	first, err := s.Searcher.Search(s.Context(), q)
+	s.must(err)
 	s.build(2, names)
+	q.Cursor = first.Cursor // Elasticsearch continues in its snapshot
+	_, inPostgres := s.Store.(*postgres.Store)
+	if _, err := s.Searcher.Search(s.Context(), q); inPostgres != errors.Is(err, query.ErrCursorExpired) {
+		s.Errorf("a cursor of the earlier format: %v", err)
+	}
 	s.want(map[string]string{"salt and pepper": "1 2", "كتاب": "3 9", "شاى": "4", "حاس*": "5", "노트북": "6", "手机": "7", "13": "8"})
 	s.must(s.Store.Promote(s.Context(), 1))
 	s.version--

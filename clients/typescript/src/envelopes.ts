@@ -73,6 +73,8 @@ export interface SearchPage<D> {
 export interface Hit<D> extends Entry<D> {
   /** Present if the results are ordered by relevance. */
   score?: number;
+  /** With meaning: the cosine between the vectors of the text and the document. Absent if the document has no vector. */
+  similarity?: number;
   /** With near: the distance in metres. Absent if the document has no place. */
   distance?: number;
   /** Fragments by field. Matches are in `<em>`, and all other text is escaped for HTML. */

@@ -95,6 +95,7 @@ test("what cannot be served is refused before any request", async () => {
   ]) {
     await assert.rejects(search({}, params), message);
   }
+  await assert.rejects(search({ filters: "objectID:2" }), /cannot use objectID/);
   await assert.rejects(client.search([{ indexName: "products:" }]), /want a view, or a view with a sort/);
   assert.throws(() => searchClient(api, { ranges: ["price"] }), /want options by view/);
   assert.throws(() => searchClient(api, { products: { range: [] } }), /unknown option "range"/);

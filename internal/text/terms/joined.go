@@ -98,8 +98,8 @@ func (j *joiner) keep(form analysis.Word, ok bool) {
 func (j *joiner) end() []analysis.Word {
 	j.keep(j.compound.end())
 	j.keep(j.serial.end())
-	if j.stored { // once is enough, and Postgres has few positions
-		return append(j.forms, j.analyzer.spelledOut(j.text, 1)...)
+	if j.stored { // Reader.add enters the conjunctions
+		return j.forms
 	}
 	return append(j.forms, j.analyzer.spelledOut(j.text, -1)...)
 }

@@ -91,6 +91,10 @@ func (r *Reader) add(field int, text string) {
 	own := r.words[from:]
 	if len(own) > 0 {
 		r.values = append(r.values, Value{Field: field, Words: own, spelledOut: r.withConjunctions(own, afterAmpersand)})
+		// Once is enough, and Postgres has few positions. Without a spelling, no prefix and no typo finds the sign.
+		for _, conjunction := range r.analyzer.spelledOut(text, 1) {
+			r.derive(field, []*Forms{{Term: r.formsOf(conjunction.Text).Term, Spelled: own[0].Spelled, Weighted: own[0].Weighted}})
+		}
 	}
 	r.texts++
 	for _, forms := range own {

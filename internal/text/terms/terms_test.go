@@ -115,7 +115,7 @@ func TestStoredTerms(t *testing.T) {
 func TestStoredTermsOfScripts(t *testing.T) {
 	for _, c := range [][4]string{
 		{"", "A & B＆C", "a b c", "a b c|and"},
-		{"german", "H&M", "h m|hm", "h m|hm|and|und"},
+		{"german", "H&M", "h m|hm", "h m|and|und|hm"},
 		{"", "a&nbsp;b ?c=1&d=2", "a nbsp b c 1 d 2|anbsp|1d", "a nbsp b c 1 d 2|anbsp|1d"},
 		{"", "کتابی ـ قـهوة", "کتابی ـ قـهوة", "كتابي قهوه|قهوة"},
 		{"", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 𝟗", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 9", "10.000 2.5 12 9|10000"},

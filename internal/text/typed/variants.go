@@ -15,7 +15,11 @@ func (w *word) addVariants(text string, analyzer terms.Analyzer, table *synonymT
 	for _, same := range variants.Same[:min(len(variants.Same), max(2, termsMax/words-1))] { // a long text must fit
 		lacksEnd := slices.Contains(variants.Bases, same) && !strings.HasSuffix(w.Spelling, same.Spelling)
 		form := word{Word: same, incomplete: w.incomplete && same.Spelling != w.Spelling && !lacksEnd}
-		w.forms = append(w.forms, form.node())
+		if lacksEnd { // so that the typed word comes first
+			w.forms = append(w.forms, scaled(form.node(), rarerShare))
+		} else {
+			w.forms = append(w.forms, form.node())
+		}
 	}
 	for _, base := range variants.Bases {
 		for _, synonym := range table.alternatives[base.Term] {

@@ -55,6 +55,7 @@ class Hit(Entry[Document]):
     """A document that a search has found."""
 
     score: NotRequired[float]
+    similarity: NotRequired[float]
     distance: NotRequired[float]
     highlight: NotRequired[dict[str, list[str]]]
     not_indexed: NotRequired[list[str]]

@@ -101,6 +101,9 @@ export function readRequest({ indexName, params = {}, type, facet }: SearchReque
         ? { field: text("facet", facet), text: text("facetQuery", facetQuery), size: count("maxFacetHits", maxFacetHits, 1, facetSizeMax) }
         : undefined,
   };
+  if (search.clauses.some(({ terms }) => terms.some(({ field }) => field === "objectID"))) {
+    throw new TypeError("instantsearch: a filter cannot use objectID; name a field of the view, such as id");
+  }
   if (search.facets.includes("*")) throw new TypeError('instantsearch: facets: "*" is not supported; name the attributes, and do not use DynamicWidgets');
   return search;
 }
