@@ -54,21 +54,21 @@ func (s *steps) listing(hits []query.Hit) query.Query {
 }
 
 // mix scales the scores of each list to the range from 0 to 1, weighs those of words by their coverage, and adds them by
-// share. A document without a vector gets its score of words for both parts, so that it is not lost while it waits.
+// share. A part of the text counts half unless the vector agrees. A document without a vector gets its score of words for
+// both parts, so that it is not lost while it waits.
 func mix(words, nearest []query.Hit, coverage map[string]float64, share float64) []query.Ranked {
 	between := func(value, from, to float64) float64 { return min(1, max(0, (value-from)/(to-from))) }
-	scores := map[string]float64{}
+	scores, near := map[string]float64{}, map[string]float64{}
 	for i, score := range scaled(nearest) {
-		scores[nearest[i].ID] = share * score
+		scores[nearest[i].ID], near[nearest[i].ID] = share*score, score
 	}
 	for i, score := range scaled(words) {
-		hit := words[i]
-		weighed := score*between(coverage[hit.ID], weakCoverage, strongCoverage) + between(coverage[hit.ID], wholeCoverage, 1)
-		switch {
-		case hit.NoVector:
-			scores[hit.ID] = share*score + (1-share)*weighed
-		case share < 1:
-			scores[hit.ID] += (1 - share) * weighed
+		id := words[i].ID
+		if words[i].NoVector {
+			scores[id], near[id] = share*score, score
+		}
+		if whole := between(coverage[id], wholeCoverage, 1); share < 1 {
+			scores[id] += (1 - share) * (score*between(coverage[id], weakCoverage, strongCoverage)*max(whole, (1+near[id])/2) + whole)
 		}
 	}
 	entries := make([]query.Ranked, 0, len(scores))
