@@ -5,32 +5,43 @@ import (
 	"github.com/lanternist/lanternist/internal/text/match"
 )
 
-// Coverage returns a function that tells which share of a query's words a document has, from 0 to 1. It needs no
-// statistics. Short words are frequent in every language, so a word weighs the square of its length. One long word, such as
-// "something", is not most of a text either, so the share is at most that of the words with more than one letter.
-func Coverage(query *match.Query, scope match.Scope) func(document []byte) float64 {
+// Coverage is how much of a query a document has. It needs no statistics: short words are frequent in every language, so a
+// word weighs the square of its length.
+type Coverage struct {
+	// Share is the part of the whole weight, from 0 to 1. One long word, such as "something", is not most of a text, so
+	// it is at most the part of the words that have more than one letter.
+	Share float64
+	// Words counts each word of longWordBytes or more as 1, and a shorter one by its weight.
+	Words float64
+}
+
+const longWordBytes = 6
+
+// CoverageOf returns a function that reads the coverage of a document.
+func CoverageOf(query *match.Query, scope match.Scope) func(document []byte) Coverage {
 	parts := query.Parts[:len(query.Parts)-query.Extras]
-	whole, markers, weights, total := NewMarker(query, scope), make([]*Marker, len(parts)), make([]float64, len(parts)), 0.0
-	words := 0.0
+	whole, markers, weights := NewMarker(query, scope), make([]*Marker, len(parts)), make([]float64, len(parts))
+	var total, words float64
 	for i, part := range parts {
 		markers[i], weights[i] = NewMarker(&match.Query{Parts: []*match.Node{part}}, scope), float64(part.Length()*part.Length())
 		total, words = total+weights[i], words+min(1, weights[i]-1)
 	}
-	return func(document []byte) (share float64) {
+	return func(document []byte) (c Coverage) {
 		found, count := make([]bool, len(parts)), 0.0
 		whole.finder.Each(document, func(field int, value []byte) {
 			text, byParts := string(jsonscan.Text(value)), whole.fields[field].Parts
 			for _, span := range whole.spans(text, byParts) {
 				for i, m := range markers {
 					if !found[i] && m.spans(text[span.From:span.To], byParts) != nil {
-						found[i], share, count = true, share+weights[i], count+min(1, weights[i]-1)
+						found[i], count = true, count+min(1, weights[i]-1)
+						c.Share, c.Words = c.Share+weights[i]/total, c.Words+min(1, weights[i]/(longWordBytes*longWordBytes))
 					}
 				}
 			}
 		})
-		if share /= max(1, total); words > 0 {
-			share = min(share, count/words)
+		if words > 0 {
+			c.Share = min(c.Share, count/words)
 		}
-		return share
+		return c
 	}
 }

@@ -17,9 +17,15 @@ const (
 	wholeCoverage  = 0.8 // from here on, the document rises above those that only their vector has found
 )
 
-// coverage returns the share of the text that each of the best documents by words has, by id.
-func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]float64, error) {
-	shares := map[string]float64{}
+// No document has most of a sentence. Its words count in full if it has severalWords long ones, and in part from fewWords.
+const (
+	fewWords     = 1.5
+	severalWords = 2.5
+)
+
+// coverage returns how much of the text each of the best documents by words has, by id.
+func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]highlight.Coverage, error) {
+	shares := map[string]highlight.Coverage{}
 	if s.NoHits || len(words.Hits) == 0 {
 		return shares, nil
 	}
@@ -35,7 +41,7 @@ func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]f
 	if err != nil {
 		return nil, err
 	}
-	of := highlight.Coverage(wanted, scope)
+	of := highlight.CoverageOf(wanted, scope)
 	for _, hit := range result.Hits {
 		shares[hit.ID] = of(hit.Source)
 	}
@@ -56,7 +62,7 @@ func (s *steps) listing(hits []query.Hit) query.Query {
 // mix scales the scores of each list to the range from 0 to 1, weighs those of words by their coverage, and adds them by
 // share. A part of the text counts half unless the vector agrees. A document without a vector gets its score of words for
 // both parts, so that it is not lost while it waits.
-func mix(words, nearest []query.Hit, coverage map[string]float64, share float64) []query.Ranked {
+func mix(words, nearest []query.Hit, coverage map[string]highlight.Coverage, share float64) []query.Ranked {
 	between := func(value, from, to float64) float64 { return min(1, max(0, (value-from)/(to-from))) }
 	scores, near := map[string]float64{}, map[string]float64{}
 	for i, score := range scaled(nearest) {
@@ -67,8 +73,11 @@ func mix(words, nearest []query.Hit, coverage map[string]float64, share float64)
 		if words[i].NoVector {
 			scores[id], near[id] = share*score, score
 		}
-		if whole := between(coverage[id], wholeCoverage, 1); share < 1 {
-			scores[id] += (1 - share) * (score*between(coverage[id], weakCoverage, strongCoverage)*max(whole, (1+near[id])/2) + whole)
+		c := coverage[id]
+		whole := between(c.Share, wholeCoverage, 1)
+		weight := max(whole, between(c.Words, fewWords, severalWords), between(c.Share, weakCoverage, strongCoverage)*(1+near[id])/2)
+		if share < 1 {
+			scores[id] += (1 - share) * (weight*score + whole)
 		}
 	}
 	entries := make([]query.Ranked, 0, len(scores))
