@@ -13,7 +13,7 @@ import (
 
 func TestAway(t *testing.T) {
 	for err, away := range map[error]bool{
-		errOutage: true, io.EOF: true, context.DeadlineExceeded: true, &pgconn.PgError{Code: "57P01"}: true,
+		errOutage: true, io.EOF: true, pgconn.ErrConnClosed: true, context.DeadlineExceeded: true, &pgconn.PgError{Code: "57P01"}: true,
 		&pgconn.PgError{Code: "42501"}: false, errors.New("no such column"): false,
 	} {
 		got := Away(errors.Join(fmt.Errorf("source: %w", err), err))

@@ -66,7 +66,7 @@ func isConnectionError(err error) bool {
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return strings.HasPrefix(refusal.Code, "57P") // the server stops or starts
 	}
-	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*pgconn.ConnectError)) || isAny(err, io.ErrUnexpectedEOF, cdc.ErrSourceChanged)
+	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*pgconn.ConnectError)) || isAny(err, io.ErrUnexpectedEOF, pgconn.ErrConnClosed, cdc.ErrSourceChanged)
 }
 
 // hasNewOutage reports whether the next start would be detached.
