@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -123,6 +124,10 @@ const allowWorkers = `SET LOCAL max_parallel_workers_per_gather TO DEFAULT; SET 
 // run runs the statement of a search. One that reads the whole table for its summaries may do so in parallel. Its page is
 // ordered by one sort, so workers cannot mix it. Groups without a page may be computed in parallel, too.
 func (q *request) run(ctx context.Context, c *Client, sql string, args []any) (answer []searchRow, err error) {
+	if anyColumn(q.conditions, func(c *column) bool { return c.KeyRules == partsRules }) {
+		// After some frequent values, a prepared statement would get a plan that reads the table for a rare one, too.
+		args = slices.Insert(args, 0, any(pgx.QueryExecModeCacheDescribe))
+	}
 	dense := q.sample != nil && q.sample.dense && q.query.HasSummaries()
 	if !dense && (q.grouping == nil || !q.query.NoHits) {
 		return readSearchRows(ctx, c.pool, sql, args)
