@@ -33,6 +33,8 @@ const (
 	denseMin = 20_000
 	// denseShareMin replaces it for summaries, which need all matches. From this share on, most pages have one.
 	denseShareMin = 0.125
+	// With fewer than denseMatchesMin matches, the index is faster unless most documents match.
+	denseMatchesMin = 100_000
 	// popularMax keeps sample.popular within a bigint.
 	popularMax = 1e15
 	// roundingShare exceeds the error of a score, which is a real.
@@ -46,9 +48,10 @@ func (q *request) ranksNames() bool {
 	return q.text != nil && q.text.ranking != nil && len(q.text.ranking.names) > 0
 }
 
-// canSample reports whether the best names come first. An exact total reads all matches anyway.
+// canSample reports whether the best names come first. An exact total alone reads all matches anyway. Beside summaries,
+// which also do, a sample still saves their scores.
 func (q *request) canSample() bool {
-	return q.ranksNames() && q.query.List == nil && !q.query.ExactTotal &&
+	return q.ranksNames() && q.query.List == nil && (!q.query.ExactTotal || q.query.HasSummaries()) &&
 		len(q.sorts) > 0 && q.sorts[0].column == nil && q.sorts[0].descending
 }
 
@@ -78,7 +81,7 @@ func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
 	}
 	s.dense, s.popular = share*share*documents >= denseMin, min(math.Ceil(s.popular), popularMax)
 	if q.query.HasSummaries() {
-		s.dense = share >= denseShareMin
+		s.dense = share >= 0.5 || share >= denseShareMin && share*documents >= denseMatchesMin
 	}
 	if least := q.text.ranking.mostOfWords() * q.factorOf(s.popular) * (1 + 2*roundingShare); s.score < least {
 		s.score, s.id = least, "" // only names can be found by their score
