@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
@@ -144,9 +146,10 @@ func (d *Deployment) runAndClose(ctx context.Context, n *Daemon) error {
 	return errors.Join(d.resumable(ctx, stores.ExplainDamage(d.cfg, err)), d.closeUnlessStuck())
 }
 
-// resumable returns capture.ErrResumable for an error that follows from a restart of the state's server.
+// resumable returns capture.ErrResumable for an error that follows from a restart of the state's server, or from a
+// connection to Postgres that was closed while a part used it.
 func (d *Deployment) resumable(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() != nil || !d.options.serving || !d.StateRestarted() {
+	if err == nil || ctx.Err() != nil || !d.options.serving || !d.StateRestarted() && !errors.Is(err, pgconn.ErrConnClosed) {
 		return err
 	}
 	return capture.Resume(ctx, err)
