@@ -47,6 +47,9 @@ type generation struct {
 	// dictionary is known to have all writes.
 	changed   atomic.Int64
 	uncounted atomic.Bool
+
+	unmerged    atomic.Int64 // documents written since mergePending was last due
+	mergeFailed atomic.Bool  // a failure of it was logged
 }
 
 var (
@@ -196,7 +199,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 	return cp, true, nil
 }
 
-// SaveCheckpoint implements projectors.Generation. It also removes deletions that are old enough.
+// SaveCheckpoint implements projectors.Generation. It also removes old deletions, and merges pending lists.
 func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoint) error {
 	if g.lost.Load() {
 		return g.lose()
@@ -225,6 +228,7 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 	if err := g.forget(ctx); err != nil {
 		return fmt.Errorf("remove old deletions of %s: %w", g.store.view, classifyWrite(err))
 	}
+	g.mergePending(ctx)
 	return nil
 }
 

@@ -81,6 +81,7 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 		return nil, fmt.Errorf("write %d documents of %s: %w", len(order), g.store.view, classifyWrite(err))
 	}
 	g.changed.Add(int64(len(order)))
+	g.unmerged.Add(int64(len(order)))
 	g.uncounted.Store(true)
 	return b.failures, nil
 }
