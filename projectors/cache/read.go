@@ -210,7 +210,7 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 	}
 	found.of = p
 	trust := s.lossCheck(ctx, p)
-	answer, err := s.readLookup(ctx, p, lookup, value, after, limit)
+	answer, err := s.pages.Read(ctx, p, pageRequest{lookup, value, after, limit}, s.readLookups)
 	if err != nil {
 		return found, err
 	}
@@ -232,6 +232,35 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 	}
 	found.Page, err = s.page(ctx, p, index, value, answer[2:])
 	return found, err
+}
+
+// pageRequest names a page of a lookup.
+type pageRequest struct {
+	lookup, value, after string
+	limit                int
+}
+
+// lookupCall returns the call of the script that reads a page.
+func (s *Store) lookupCall(r pageRequest) call {
+	return call{lookupScript, []string{s.liveKey(), s.absentKey()}, []any{s.key, r.lookup, r.value, r.after, r.limit, PageBytes}}
+}
+
+// readLookups returns the answer of the lookup script for each page, in one round trip.
+func (s *Store) readLookups(ctx context.Context, p *pointer, pages []pageRequest) (answers [][]any, err error) {
+	answers = make([][]any, len(pages))
+	if len(pages) == 1 {
+		answers[0], err = s.readLookup(ctx, p, pages[0])
+		return answers, err
+	}
+	calls := make([]call, len(pages))
+	for i, page := range pages {
+		calls[i] = s.lookupCall(page)
+	}
+	commands, err := pipeline(ctx, s.client, calls, false)
+	for i := 0; i < len(commands) && err == nil; i++ {
+		answers[i], err = commands[i].Slice()
+	}
+	return answers, err
 }
 
 // page decodes the answer of the lookup script. If the document of an id has another value now, the id is left out and

@@ -36,16 +36,17 @@ func (s *Store) readEach(ctx context.Context, keys ...string) ([]any, error) {
 }
 
 // readLookup returns the answer of the lookup script. While the slot is moved, it reads the keys one by one.
-func (s *Store) readLookup(ctx context.Context, p *pointer, lookup, value, after string, limit int) ([]any, error) {
-	answer, err := runScript(ctx, s.client, lookupScript, []string{s.liveKey(), s.absentKey()}, s.key, lookup, value, after, limit, PageBytes).Slice()
+func (s *Store) readLookup(ctx context.Context, p *pointer, r pageRequest) ([]any, error) {
+	c := s.lookupCall(r)
+	answer, err := runScript(ctx, s.client, c.script, c.keys, c.args...).Slice()
 	if !isMigrating(err) {
 		return answer, err
 	}
 	from := "-"
-	if after != "" {
-		from = "(" + after
+	if r.after != "" {
+		from = "(" + r.after
 	}
-	ids, err := commandsOf(s.client).Do(ctx, "zrangebylex", p.keys.lookups+lookup+":"+value, from, "+", "limit", 0, limit+1).StringSlice()
+	ids, err := commandsOf(s.client).Do(ctx, "zrangebylex", p.keys.lookups+r.lookup+":"+r.value, from, "+", "limit", 0, r.limit+1).StringSlice()
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (s *Store) readLookup(ctx context.Context, p *pointer, lookup, value, after
 			return nil, err
 		}
 		text, _ := doc[0].(string)
-		if bytes += len(text); i == limit || i > 0 && bytes > PageBytes {
+		if bytes += len(text); i == r.limit || i > 0 && bytes > PageBytes {
 			page[0] = int64(1)
 			break
 		}

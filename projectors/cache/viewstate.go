@@ -13,7 +13,8 @@ type viewState struct {
 	// peeked is set if another process writes the view: see PeekCheckpoint.
 	peeked atomic.Bool
 	term   atomic.Uint64 // see UseTerm
-	byID   sharedread.Group[*pointer, fetched]
+	byID   sharedread.Group[*pointer, string, fetched]
+	pages  sharedread.Group[*pointer, pageRequest, []any]
 
 	checked  atomic.Pointer[evictionCheck] // the last one; nil before the first
 	checking chan struct{}                 // has an element while a check runs

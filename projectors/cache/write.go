@@ -87,7 +87,7 @@ func batchLen(docs []views.Document, most, mostBytes int) int {
 	return len(docs)
 }
 
-// call is one call of the write script.
+// call is one call of a script.
 type call struct {
 	script script
 	keys   []string

@@ -31,7 +31,7 @@ type Store struct {
 	section     *views.PostgresOptions // not nil
 	*shared
 
-	byID sharedread.Group[*record, *stored]
+	byID sharedread.Group[*record, string, *stored]
 }
 
 // shared is what the stores of one view have in common, whatever the definition of each.

@@ -49,24 +49,3 @@ func TestAbandonedPageKeepsItsCursor(t *testing.T) {
 		}
 	}
 }
-
-func TestSharedGetOutlivesItsFirstCaller(t *testing.T) {
-	t.Parallel()
-	ctx, leave := context.WithCancel(t.Context())
-	defer leave()
-	left := make(chan struct{})
-	c := serverOf(t, func(*http.Request) string {
-		leave()
-		<-left
-		return `{"docs": [{"_id": "1"}, {"_id": "2"}]}`
-	})
-	other := &joined[getKey, getResult]{item: getKey{"orders", "1"}, done: make(chan struct{})}
-	c.gets.waiting = append(c.gets.waiting, other)
-	if _, err := c.gets.do(ctx, getKey{"orders", "2"}); !errors.Is(err, context.Canceled) {
-		t.Errorf("the caller that left got %v", err)
-	}
-	close(left)
-	if <-other.done; other.err != nil {
-		t.Errorf("the other caller got %v", other.err)
-	}
-}

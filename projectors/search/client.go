@@ -39,7 +39,6 @@ type Client struct {
 	settings  *joiner[indexSettings, struct{}]
 	aliases   *joiner[[]aliasAction, []aliasResult]
 	terms     *joiner[string, struct{}]
-	gets      *joiner[getKey, getResult]
 	closing   sync.Once
 	closed    error // what Close returned
 
@@ -68,7 +67,6 @@ func NewClient(cfg Config) (*Client, error) {
 	c.settings = &joiner[indexSettings, struct{}]{client: c, send: c.changeSettings}
 	c.aliases = &joiner[[]aliasAction, []aliasResult]{client: c, send: c.changeAliases}
 	c.terms = &joiner[string, struct{}]{client: c, send: c.createTermsOnce}
-	c.gets = &joiner[getKey, getResult]{client: c, send: c.getSeveral}
 	urls := make([]*url.URL, len(cfg.URLs))
 	names := make([]string, len(cfg.URLs))
 	for i, text := range cfg.URLs {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/elastic/go-elasticsearch/v8/esapi"
-
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
@@ -90,21 +88,6 @@ type stored struct {
 	Found   bool            `json:"found"`
 	Source  json.RawMessage `json:"_source"`
 	Error   *cause          `json:"error"`
-}
-
-// get reads one document by id, refreshed or not. The id is in the body, where no proxy unescapes it.
-func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
-	var answer struct {
-		Docs []stored `json:"docs"`
-	}
-	body := map[string]any{"ids": []string{id}}
-	if err := c.do(ctx, esapi.MgetRequest{Index: alias, Body: jsonBody{body}}, &answer); err != nil {
-		return stored{}, err
-	}
-	if len(answer.Docs) != 1 {
-		return stored{}, fmt.Errorf("answer has %d documents, want 1", len(answer.Docs))
-	}
-	return answer.Docs[0], answer.Docs[0].failure()
 }
 
 // failure returns the error that the answer has instead of the document, or nil.

@@ -3,21 +3,19 @@ package search
 import (
 	"context"
 	"fmt"
+
+	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
 // Get reads one document of the live generation by id, as it was written last, visible to searches or not. It returns
-// false if there is none. Hit has neither score nor highlight.
+// false if there is none. Hit has neither score nor highlight. Concurrent calls share a request.
 func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
-	return s.getBy(ctx, id, s.client.get)
-}
-
-func (s *Store) getBy(ctx context.Context, id string, get func(ctx context.Context, alias, id string) (stored, error)) (Hit, bool, error) {
 	if id == "" || id == checkpointID || len(id) > idBytesMax {
 		return Hit{}, false, nil
 	}
 	var doc stored
 	err := s.client.cfg.Circuit.Read(ctx, func() (err error) {
-		doc, err = get(ctx, s.names.alias, id)
+		doc, err = s.gets.Read(ctx, s.names.alias, id, s.client.getAll)
 		return err
 	})
 	if err != nil {
@@ -27,4 +25,35 @@ func (s *Store) getBy(ctx context.Context, id string, get func(ctx context.Conte
 		return Hit{}, false, nil
 	}
 	return Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
+}
+
+// GetShared is the same as Get.
+func (s *Store) GetShared(ctx context.Context, id string) (Hit, bool, error) { return s.Get(ctx, id) }
+
+// get reads one document by id, refreshed or not.
+func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
+	docs, err := c.getAll(ctx, alias, []string{id})
+	if err != nil {
+		return stored{}, err
+	}
+	return docs[0], nil
+}
+
+// getAll reads documents by id, and fails if one cannot be read. The ids are in the body, where no proxy unescapes them.
+func (c *Client) getAll(ctx context.Context, alias string, ids []string) ([]stored, error) {
+	var answer struct {
+		Docs []stored `json:"docs"`
+	}
+	if err := c.do(ctx, esapi.MgetRequest{Index: alias, Body: jsonBody{map[string]any{"ids": ids}}}, &answer); err != nil {
+		return nil, err
+	}
+	if len(answer.Docs) != len(ids) {
+		return nil, fmt.Errorf("answer has %d documents, want %d", len(answer.Docs), len(ids))
+	}
+	for i := range answer.Docs {
+		if err := answer.Docs[i].failure(); err != nil {
+			return nil, err
+		}
+	}
+	return answer.Docs, nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/base/sharedread"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -20,6 +21,7 @@ type sharedState struct {
 	promoting sync.Mutex
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
+	gets      sharedread.Group[string, string, stored]
 	ranks     sync.Map // of type ranks, by index
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]

@@ -1,4 +1,4 @@
-// Package sharedread lets concurrent reads by id share one query.
+// Package sharedread lets concurrent reads share one query. An id names what a read asks for, such as a document.
 //
 // A read only joins a query that has not begun, so it sees every write that was finished before the read was called.
 // Only results are shared. If a shared query fails or is slow, each of its reads makes its own, and gets that error.
@@ -21,18 +21,18 @@ const (
 )
 
 // Query returns one result for each id, in their order. An id can occur twice.
-type Query[S, T any] func(ctx context.Context, source S, ids []string) ([]T, error)
+type Query[S, K, T any] func(ctx context.Context, source S, ids []K) ([]T, error)
 
 // Group combines reads of the same source. The zero value is ready, and safe for concurrent use.
-type Group[S comparable, T any] struct {
+type Group[S comparable, K, T any] struct {
 	mu   sync.Mutex
-	last *batch[S, T] // the newest batch, until its query has ended
+	last *batch[S, K, T] // the newest batch, until its query has ended
 }
 
 // batch is the reads of one query. The first of them runs it, so a Group has no goroutine.
-type batch[S, T any] struct {
+type batch[S, K, T any] struct {
 	source  S
-	ids     []string
+	ids     []K
 	open    bool // further reads may join
 	done    chan struct{}
 	results []T // set before done is closed; nil if the query has failed
@@ -40,7 +40,7 @@ type batch[S, T any] struct {
 
 // Read returns the result for an id. It calls query at once unless another read is under way. All callers must pass
 // the same query.
-func (g *Group[S, T]) Read(ctx context.Context, source S, id string, query Query[S, T]) (none T, _ error) {
+func (g *Group[S, K, T]) Read(ctx context.Context, source S, id K, query Query[S, K, T]) (none T, _ error) {
 	b, place, earlier := g.join(source, id)
 	if place == 0 {
 		if err := g.run(ctx, b, earlier, query); err != nil && len(b.ids) == 1 {
@@ -56,7 +56,7 @@ func (g *Group[S, T]) Read(ctx context.Context, source S, id string, query Query
 	if b.results != nil {
 		return b.results[place], nil
 	}
-	own, err := query(ctx, source, []string{id})
+	own, err := query(ctx, source, []K{id})
 	if err != nil {
 		return none, err
 	}
@@ -64,11 +64,11 @@ func (g *Group[S, T]) Read(ctx context.Context, source S, id string, query Query
 }
 
 // join adds an id to the open batch, or begins a batch. earlier is the batch that a new one waits for, and may be nil.
-func (g *Group[S, T]) join(source S, id string) (b *batch[S, T], place int, earlier *batch[S, T]) {
+func (g *Group[S, K, T]) join(source S, id K) (b *batch[S, K, T], place int, earlier *batch[S, K, T]) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if b = g.last; b == nil || !b.open || b.source != source || len(b.ids) == idsMax {
-		earlier, b = b, &batch[S, T]{source: source, open: b != nil, done: make(chan struct{})}
+		earlier, b = b, &batch[S, K, T]{source: source, open: b != nil, done: make(chan struct{})}
 		g.last = b
 	}
 	b.ids = append(b.ids, id)
@@ -76,7 +76,7 @@ func (g *Group[S, T]) join(source S, id string) (b *batch[S, T], place int, earl
 }
 
 // run gathers reads while an earlier batch is under way, and then runs their query.
-func (g *Group[S, T]) run(ctx context.Context, b, earlier *batch[S, T], query Query[S, T]) error {
+func (g *Group[S, K, T]) run(ctx context.Context, b, earlier *batch[S, K, T], query Query[S, K, T]) error {
 	defer g.end(b) // also after a panic
 	if earlier != nil {
 		select {
@@ -104,7 +104,7 @@ func (g *Group[S, T]) run(ctx context.Context, b, earlier *batch[S, T], query Qu
 	return err
 }
 
-func (g *Group[S, T]) end(b *batch[S, T]) {
+func (g *Group[S, K, T]) end(b *batch[S, K, T]) {
 	g.mu.Lock()
 	if g.last == b {
 		g.last = nil

@@ -39,7 +39,7 @@ func (s *searchSink) Redefined(store projectors.Store, v *views.View) projectors
 
 func (s *searchSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
 	return func(ctx context.Context, id string) (verify.Held, error) {
-		hit, _, err := store.(*search.Store).GetShared(ctx, id)
+		hit, _, err := store.(*search.Store).Get(ctx, id)
 		return verify.Held{Body: hit.Source, Version: hit.Version}, err
 	}
 }
