@@ -111,7 +111,9 @@ func (g *gate) boundBody(next http.Handler) http.Handler {
 				return
 			}
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, size)
+		if r.Body != http.NoBody {
+			r.Body = http.MaxBytesReader(w, r.Body, size)
+		}
 		next.ServeHTTP(w, r)
 	})
 }

@@ -91,6 +91,8 @@ func apiConfig(cfg *Config) huma.Config {
 	conf.DocsPath, conf.SchemasPath = "", ""
 	conf.OnAddOperation = append(conf.OnAddOperation, describeDocumentID, describeAnswers)
 	conf.Transformers = append(conf.Transformers, finishProblem)
+	format := huma.Format{Marshal: marshalJSON, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
+	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	conf.CreateHooks = nil // no $schema in bodies
 	if cfg.Prefix != "" {
 		conf.Servers = []*huma.Server{{URL: cfg.Prefix}}

@@ -122,3 +122,19 @@ func Unquote(quoted []byte) []byte {
 	}
 	return []byte(text)
 }
+
+// AppendCompact appends a JSON text without the white space between its tokens.
+func AppendCompact(dst, text []byte) []byte {
+	from, quoted := 0, false
+	for at := 0; at < len(text); at++ {
+		switch c := text[at]; {
+		case c == '"':
+			quoted = !quoted
+		case c == '\\':
+			at++
+		case c <= ' ' && !quoted:
+			dst, from = append(dst, text[from:at]...), at+1
+		}
+	}
+	return append(dst, text[from:]...)
+}
