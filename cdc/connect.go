@@ -3,7 +3,6 @@ package cdc
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -121,7 +120,7 @@ func checkSystem(ctx context.Context, conn *pgx.Conn, wanted string) error {
 // have it.
 func controlID(ctx context.Context, conn *pgx.Conn) (id string, err error) {
 	err = conn.QueryRow(ctx, `SELECT system_identifier::text FROM pg_control_system()`).Scan(&id)
-	if _, refused := errors.AsType[*pgconn.PgError](err); refused {
+	if isRefusal(err) {
 		return "", nil
 	}
 	if err != nil {

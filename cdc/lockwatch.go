@@ -115,8 +115,8 @@ func readOnly(ctx context.Context, conn *pgx.Conn, wait time.Duration, read func
 	return pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{BeginQuery: begin}, func(pgx.Tx) error { return read() })
 }
 
-// isRefusal reports whether the server has refused a statement for another reason than a lock.
+// isRefusal reports whether the server has refused a statement for another reason than a lock or the end of the session.
 func isRefusal(err error) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && refusal.Code != "55P03" // lock_not_available
+	return ok && refusal.SeverityUnlocalized != "FATAL" && refusal.Code != "55P03" // lock_not_available
 }

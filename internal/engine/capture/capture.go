@@ -135,7 +135,9 @@ func (c *Capture) read(ctx context.Context, hooks Hooks) error {
 		return c.loader.Run(ctx)
 	})
 	g.Go(func() error {
-		if err := c.Tables.Start(ctx); err != nil {
+		if err := c.Tables.Start(ctx); isConnectionError(err) {
+			return fmt.Errorf("%w: %w", errUnexamined, err)
+		} else if err != nil {
 			return err
 		}
 		return c.Tables.Watch(ctx, ingest.WatchConfig{
