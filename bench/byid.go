@@ -15,11 +15,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// idClients is the number of connections that read by id.
+// idClients is the number of connections that read by id or by a lookup.
 const idClients = 32
 
-// measureByID measures reads by id. A request needs the sink and an HTTP server, which share the processors, so the
-// limit adds their times.
+// measureByID measures reads by id.
 func (r *round) measureByID(ctx context.Context, sink string, server *redis.Client) ([]sample, error) {
 	d, err := r.ordersIn(ctx, sink)
 	if err != nil {
@@ -27,8 +26,14 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 	}
 	from, stride := r.place(sink, orders), strideFor(r.options.orders)
 	id := func(n int) string { return strconv.Itoa(1 + n*stride%r.options.orders) }
-	read := func(n int) ([]byte, error) { return server.Get(ctx, from.at+id(n)).Bytes() }
-	if sink == sinkPostgres {
+	read := func(n int) error { return server.Get(ctx, from.at+id(n)).Err() }
+	switch sink {
+	case sinkElasticsearch:
+		read = func(n int) error {
+			_, err := fetch(ctx, from.at+"/_source/"+id(n))
+			return err
+		}
+	case sinkPostgres:
 		cfg, err := pgxpool.ParseConfig(from.url)
 		if err != nil {
 			return nil, err
@@ -39,12 +44,24 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 			return nil, err
 		}
 		defer pool.Close()
-		read = func(n int) (body []byte, err error) {
-			err = pool.QueryRow(ctx, from.at, id(n)).Scan(&body)
-			return body, err
-		}
+		read = func(n int) error { return pool.QueryRow(ctx, from.at, id(n)).Scan(new([]byte)) }
 	}
-	body, err := read(0)
+	return d.measureReads(ctx, "get "+sink, func(n int) string { return "/" + id(n) }, read)
+}
+
+// fetch returns the body of an answer with status 200.
+func fetch(ctx context.Context, url string) ([]byte, error) {
+	body, code, err := get(ctx, url)
+	if err != nil || code != http.StatusOK {
+		return nil, refused(url, body, code, err)
+	}
+	return body, nil
+}
+
+// measureReads measures requests for a path below that of the orders. read asks the sink for the same. A request needs
+// the sink and an HTTP server, which share the processors, so the limit adds their times.
+func (d *daemon) measureReads(ctx context.Context, name string, path func(n int) string, read func(n int) error) ([]sample, error) {
+	body, err := fetch(ctx, d.base+"/v1/views/"+orders.Name+path(0))
 	if err != nil {
 		return nil, err
 	}
@@ -53,23 +70,24 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 		w.Write(body)
 	}))
 	defer bare.Close()
-	stored, sinkErr := r.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) {
-		_, err := read(n)
-		return 0, err
-	})
-	served, bareErr := r.getOrders(ctx, bare.URL, id)
+	if d.sink == sinkElasticsearch { // its JVM compiles the path first
+		if _, err := d.getOrders(ctx, d.base, path); err != nil {
+			return nil, err
+		}
+	}
+	stored, sinkErr := d.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) { return 0, read(n) })
+	served, bareErr := d.getOrders(ctx, bare.URL, path)
 	watch, err := d.watch()
 	if err := errors.Join(sinkErr, bareErr, err); err != nil {
 		return nil, err
 	}
-	own, err := r.getOrders(ctx, d.base, id)
+	own, err := d.getOrders(ctx, d.base, path)
 	if err != nil {
 		return nil, err
 	}
 	used, err := watch.stop("", 0)
 	own.usage, own.Latency = used.usage, nil // rates are compared
 	ofSink, ofServer := sample{phase: stored}.rate(), sample{phase: served}.rate()
-	name := "get " + sink
 	return []sample{
 		{
 			Name: "limit " + name, Sink: name, Limit: "limit", Apart: true, phase: phase{Operations: 1, Seconds: 1/ofSink + 1/ofServer},
@@ -80,7 +98,7 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 }
 
 // getOrders reads orders from an HTTP server as fast as possible.
-func (r *round) getOrders(ctx context.Context, base string, id func(n int) string) (p phase, err error) {
+func (r *round) getOrders(ctx context.Context, base string, path func(n int) string) (p phase, err error) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	connections := make([]*connection, idClients)
@@ -90,7 +108,7 @@ func (r *round) getOrders(ctx context.Context, base string, id func(n int) strin
 		}
 	}
 	return r.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) {
-		res, err := connections[n%idClients].get("/v1/views/"+orders.Name+"/"+id(n), "")
+		res, err := connections[n%idClients].get("/v1/views/"+orders.Name+path(n), "")
 		if err != nil {
 			return 0, err
 		}
