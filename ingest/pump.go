@@ -59,6 +59,7 @@ type Pump struct {
 	mirror  *mirror.Mirror
 	control control.Store
 	log     *slog.Logger
+	stages  stages
 
 	turn     chan struct{} // held by a delivery, or by a function of Do
 	failed   error         // of a delivery; guarded by turn
@@ -85,7 +86,7 @@ type Pump struct {
 
 // NewPump returns a pump that uses these components. The journal, the mirror and the control store are open.
 func NewPump(cfg PumpConfig, reader *cdc.Reader, j *journal.Journal, m *mirror.Mirror, c control.Store, log *slog.Logger) *Pump {
-	p := &Pump{cfg: cfg, reader: reader, journal: j, mirror: m, control: c, log: log, turn: make(chan struct{}, 1)}
+	p := &Pump{cfg: cfg, reader: reader, journal: j, mirror: m, control: c, log: log, stages: newStages(), turn: make(chan struct{}, 1)}
 	p.look, p.withheld, p.partial = func() {}, map[uint32]*withheld{}, map[uint32]bool{}
 	p.SetCaptures(nil)
 	if cfg.Captures != nil {
@@ -195,7 +196,7 @@ func (p *Pump) take(ctx context.Context, d *cdc.Delivery) error {
 // write performs the four steps of the package comment. The transactions are complete, or there is only one, which may
 // be a part.
 func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
-	last := &txs[len(txs)-1]
+	last, began := &txs[len(txs)-1], time.Now()
 	parts := p.parts(txs)
 	if len(parts) == 0 {
 		return p.idle(ctx, last.EndLSN, false)
@@ -226,7 +227,7 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 		p.emptied = &parts[0]
 		return p.idle(ctx, last.EndLSN, false)
 	}
-	err := p.commit(ctx, txs, parts, batch)
+	err := p.commit(ctx, txs, parts, batch, began)
 	if p.mirror.Forsook() != failures {
 		p.look()
 	}
@@ -234,7 +235,7 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 }
 
 // commit is the part of write that follows the staging of parts.
-func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journal.Part, batch *mirror.Batch) error {
+func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journal.Part, batch *mirror.Batch, began time.Time) error {
 	last := &txs[len(txs)-1]
 	faultpoint.Hit("ingest", "staged")
 	if sabotage.Off(sabotage.AppendFirst) && last.Last {
@@ -242,7 +243,7 @@ func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journa
 	}
 	faultpoint.Hit("ingest", "append")
 	var offset event.Offset
-	batches := split(parts, p.cfg.MaxBatch)
+	batches, staged := split(parts, p.cfg.MaxBatch), time.Now()
 	for i, some := range batches {
 		if open := &some[len(some)-1]; !open.Complete {
 			open.Through = through(txs, batches, i)
@@ -254,11 +255,13 @@ func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journa
 		}
 		p.reportJournaled(ctx, offset.Sequence())
 	}
+	appending := time.Since(staged)
 	faultpoint.Hit("ingest", "journaled")
 	if err := batch.Commit(offset, last.EndLSN, last.Last); err != nil {
 		return fmt.Errorf("advance mirror to %v: %w", offset, err)
 	}
 	faultpoint.Hit("ingest", "mirrored")
+	p.stages.observe(parts[0].CommitTime, began, appending)
 	for i := range parts {
 		p.events.Add(uint64(len(parts[i].Events)))
 	}

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -12,8 +14,10 @@ import (
 type counters struct {
 	documents, deletes, batches, rounds, retries, parked atomic.Uint64
 
-	rate    meter
-	seconds histogram // of the calls of Write that the sink answered
+	rate   meter
+	writes histogram // of the calls of Write that the sink answered
+	delays histogram // of live rounds with documents, from the append of their oldest batch
+	saves  histogram // of the checkpoints that were saved
 }
 
 // wrote counts one answered Write, and returns how many documents it put and deleted.
@@ -33,7 +37,7 @@ func (c *counters) wrote(took time.Duration, documents []views.Document, failure
 	c.deletes.Add(uint64(deletes))
 	c.documents.Add(uint64(applied - deletes))
 	c.rate.add(applied, time.Now())
-	c.seconds.observe(took)
+	c.writes.observe(took)
 	return applied - deletes, deletes
 }
 
@@ -103,15 +107,15 @@ func (h *histogram) observe(d time.Duration) {
 	}
 }
 
-// cumulative returns the histogram's state. Each bucket counts all durations up to its bound.
-func (h *histogram) cumulative() (count uint64, sum float64, buckets map[float64]uint64) {
+// metric returns the histogram's state. Each bucket counts all durations up to its bound.
+func (h *histogram) metric(desc *prometheus.Desc, labels ...string) prometheus.Metric {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	buckets = make(map[float64]uint64, len(histogramBounds))
+	buckets := make(map[float64]uint64, len(histogramBounds))
 	total := uint64(0)
 	for i, bound := range histogramBounds {
 		total += h.counts[i]
 		buckets[bound] = total
 	}
-	return h.count, h.sum, buckets
+	return prometheus.MustNewConstHistogram(desc, h.count, h.sum, buckets, labels...)
 }

@@ -61,6 +61,8 @@ var (
 	stateDesc  = prometheus.NewDesc("lanternist_projector_state", "1 for the state that the projector is in.", append(metricLabels, "state"), nil)
 	pausedDesc = prometheus.NewDesc("lanternist_projector_paused", "1 for each reason why the projector is paused: file and line of the view, and what of a table has changed.", append(metricLabels, "reason"), nil)
 	writeDesc  = describe("write_seconds", "Time the sink took to answer a write.")
+	roundDesc  = describe("round_seconds", "Time from the journal's write of the oldest change of a round until the sink has all its documents.")
+	saveDesc   = describe("checkpoint_seconds", "Time the sink took to save a checkpoint.")
 	states     = []State{StateStopped, StateStarting, StateWaiting, StateBuilding, StateRunning, StateRetrying, StatePaused}
 )
 
@@ -83,6 +85,8 @@ func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 	out <- parkedDesc
 	out <- stateDesc
 	out <- writeDesc
+	out <- roundDesc
+	out <- saveDesc
 	out <- pausedDesc
 }
 
@@ -102,8 +106,10 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 		for _, reason := range s.Paused {
 			out <- prometheus.MustNewConstMetric(pausedDesc, prometheus.GaugeValue, 1, s.Projector, s.Sink, reason)
 		}
-		count, sum, buckets := r.projector.counters.seconds.cumulative()
-		out <- prometheus.MustNewConstHistogram(writeDesc, count, sum, buckets, s.Projector, s.Sink)
+		counted := &r.projector.counters
+		out <- counted.writes.metric(writeDesc, s.Projector, s.Sink)
+		out <- counted.delays.metric(roundDesc, s.Projector, s.Sink)
+		out <- counted.saves.metric(saveDesc, s.Projector, s.Sink)
 	}
 }
 

@@ -72,7 +72,10 @@ func (u *updater) runRoundTo(ctx context.Context, end mirror.Progress, given *mi
 	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, wrote)
 	u.set.counters.rounds.Add(1)
 	if !r.oldest.IsZero() {
-		u.set.reachedAfter(time.Since(r.oldest))
+		lag := time.Since(r.oldest)
+		if u.set.reachedAfter(lag); wrote {
+			u.set.counters.delays.observe(max(0, lag))
+		}
 	}
 	return nil
 }

@@ -133,6 +133,7 @@ func (s *saver) save(ctx context.Context) error {
 			s.wrote = s.wrote || wrote
 			return err
 		}
+		s.projector.counters.saves.observe(time.Since(now))
 		s.at, s.atEvents, s.kept = now, events, cp.Offset
 		s.unsaved = s.wanted.Offset != cp.Offset || s.wanted.Round != cp.Round || s.wanted.Served != cp.Served || s.wanted.Stale != cp.Stale
 		s.moved = s.wanted.LSN != cp.LSN

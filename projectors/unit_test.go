@@ -168,6 +168,15 @@ func TestMetrics(t *testing.T) {
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "draft")))
 	// After the first build, the watermark moves before the runner begins to follow.
 	eventually(t, "running", func() bool { return r.Status().State == StateRunning && r.Status().LagEvents == 0 })
+	s.reach(r, s.commit(insert(orders, "3", "1", "new")))
+	eventually(t, "a timed round and checkpoint", func() bool {
+		counted := func(h *histogram) bool {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			return h.count > 0
+		}
+		return counted(&r.projector.counters.delays) && counted(&r.projector.counters.saves)
+	})
 	families, err := registry.Gather()
 	check(t, err)
 	values := map[string]float64{}
@@ -183,13 +192,14 @@ func TestMetrics(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]float64{
-		"documents_total": 1, "state/running": 1, "state/stopped": 0, "generation": 1, "lag_events": 0, "dead_letters": 0,
+		"documents_total": 2, "state/running": 1, "state/stopped": 0, "generation": 1, "lag_events": 0, "dead_letters": 0,
 	} {
 		if got := values["lanternist_projector_"+name]; got != want {
 			t.Errorf("%s is %v, want %v", name, got, want)
 		}
 	}
-	if values["lanternist_projector_write_seconds"] == 0 || values["lanternist_projector_watermark_lsn"] != float64(s.lsn.Load()) {
+	timed := min(values["lanternist_projector_write_seconds"], values["lanternist_projector_round_seconds"], values["lanternist_projector_checkpoint_seconds"])
+	if timed == 0 || values["lanternist_projector_watermark_lsn"] != float64(s.lsn.Load()) {
 		t.Errorf("metrics: %v", values)
 	}
 }

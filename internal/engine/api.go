@@ -25,6 +25,7 @@ import (
 // newAPI creates the query API with the parts of the daemon that it reads. Without a lobby or a node, it listens.
 func newAPI(n *Daemon) (*httpapi.Server, error) {
 	registry := prometheus.NewRegistry()
+	registry.MustRegister(n.capture.Pump.Stages())
 	store, err := events.NewStore(n.host.Host)
 	if err != nil {
 		return nil, err
