@@ -7,6 +7,13 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
+// After a document of more than sharedBytesMax, the next readsAlone reads of its view have their own requests. They would
+// gain little by sharing one, and small documents would wait for large ones.
+const (
+	sharedBytesMax = 128 << 10
+	readsAlone     = 1000
+)
+
 // Get reads one document of the live generation by id, as it was written last, visible to searches or not. It returns
 // false if there is none. Hit has neither score nor highlight. Concurrent calls share a request.
 func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
@@ -15,9 +22,16 @@ func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
 	}
 	var doc stored
 	err := s.client.cfg.Circuit.Read(ctx, func() (err error) {
-		doc, err = s.gets.Read(ctx, s.names.alias, id, s.client.getAll)
+		if s.unshared.Add(-1) >= 0 {
+			doc, err = s.client.get(ctx, s.names.alias, id)
+		} else {
+			doc, err = s.gets.Read(ctx, s.names.alias, id, s.client.getAll)
+		}
 		return err
 	})
+	if len(doc.Source) > sharedBytesMax {
+		s.unshared.Store(readsAlone)
+	}
 	if err != nil {
 		return Hit{}, false, fmt.Errorf("get %s/%s: %w", s.view, id, readError(err))
 	}

@@ -4,9 +4,13 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 func TestConcurrentGetsEqualSingleOnes(t *testing.T) {
@@ -33,6 +37,34 @@ func TestConcurrentGetsEqualSingleOnes(t *testing.T) {
 	}
 	if err := group.Wait(); err != nil || !reflect.DeepEqual(together, alone) {
 		t.Errorf("the documents are %v alone, and %v together: %v", alone, together, err)
+	}
+}
+
+func TestLargeDocumentsShareNoRequest(t *testing.T) {
+	t.Parallel()
+	const callers = 40
+	var requests atomic.Int64
+	s, g := orders(t, proxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "_mget") {
+			requests.Add(1)
+		}
+		return false
+	}))
+	put(t, g, 7, views.Document{ID: "large", Body: []byte(`{"id":1` + strings.Repeat(" ", sharedBytesMax) + `}`)})
+	get := func() error {
+		_, _, err := s.Get(t.Context(), "large")
+		return err
+	}
+	if err := get(); err != nil {
+		t.Fatal(err)
+	}
+	requests.Store(0)
+	var group errgroup.Group
+	for range callers {
+		group.Go(get)
+	}
+	if err := group.Wait(); err != nil || requests.Load() != callers {
+		t.Errorf("%d requests for %d reads: %v", requests.Load(), callers, err)
 	}
 }
 

@@ -22,7 +22,8 @@ type sharedState struct {
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
 	gets      sharedread.Group[string, string, stored]
-	ranks     sync.Map // of type ranks, by index
+	unshared  atomic.Int64 // if it is positive, so many reads by id share no request
+	ranks     sync.Map     // of type ranks, by index
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]
 
