@@ -207,7 +207,7 @@ func (u *updater) read(ctx context.Context, sequence uint64) (*journal.Batch, er
 
 // batch works out which documents the batch's events affect.
 func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
-	if r.u.live {
+	if r.u.live && batch.Last() > r.u.position { // after a start, the first batch may be applied already
 		r.began(batch)
 	}
 	for i := range batch.Parts {

@@ -217,3 +217,15 @@ func TestMeter(t *testing.T) {
 		t.Errorf("rate an hour later is %v", got)
 	}
 }
+
+// A start reads the batch of the checkpoint again. Its age is the time of the stop, and no delay.
+func TestAppliedBatchIsNoLag(t *testing.T) {
+	s := newSource(t, compile(t, orderView))
+	s.commit(insert(orders, "1", "1", "new"))
+	batch, err := s.journal.Read(t.Context(), s.journal.Head().Offset.Sequence())
+	check(t, err)
+	r := &round{u: &updater{live: true, position: batch.Last(), set: &generationSet{}}}
+	if check(t, r.batch(t.Context(), batch)); !r.oldest.IsZero() {
+		t.Errorf("the round is timed from %v", r.oldest)
+	}
+}
