@@ -4,6 +4,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -15,7 +16,7 @@ import (
 // spend a sixth of the request's time on validating the documents.
 func marshalJSON(w io.Writer, body any) error {
 	page, ok := body.(lookupBody)
-	if !ok || page.DeadLetters != 0 || len(page.Notes) > 0 || slices.ContainsFunc(page.Documents, func(d DocumentEntry) bool { return d.Outdated }) {
+	if !ok || page.DeadLetters != 0 || len(page.Notes) > 0 || slices.ContainsFunc(page.Documents, isUnusual) {
 		return huma.DefaultJSONFormat.Marshal(w, body)
 	}
 	const frame = 64 // bytes around a document or the list
@@ -37,4 +38,9 @@ func marshalJSON(w io.Writer, body any) error {
 	}
 	_, err := w.Write(append(text, "}\n"...))
 	return err
+}
+
+// isUnusual reports whether an entry has more members than marshalJSON writes, or an id that it would escape differently.
+func isUnusual(d DocumentEntry) bool {
+	return d.Outdated || strings.ContainsAny(d.ID, "\b\f\u2028\u2029\ufffd")
 }

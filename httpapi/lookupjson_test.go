@@ -18,6 +18,9 @@ func TestLookupPageIsWrittenAsByEncodingJSON(t *testing.T) {
 		{Documents: []DocumentEntry{plain}},
 		{Documents: []DocumentEntry{plain, spaced}, Cursor: "Mg"},
 		{Documents: []DocumentEntry{plain, outdated}},
+		{Documents: []DocumentEntry{{ID: "\u2028", Document: plain.Document}}},
+		{Documents: []DocumentEntry{{ID: "\xff", Document: plain.Document}}},
+		{Documents: []DocumentEntry{{ID: "\x00\b\f\x1f\x7f", Document: plain.Document}}},
 		{Documents: []DocumentEntry{plain}, DeadLetters: 1},
 		{Documents: []DocumentEntry{plain}, Notes: []string{"a note"}},
 	} {
