@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -30,8 +31,11 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 	switch sink {
 	case sinkElasticsearch:
 		read = func(n int) error {
-			_, err := fetch(ctx, from.at+"/_source/"+id(n))
-			return err
+			answer, code, err := exchange(ctx, http.MethodPost, from.at+"/_mget", strings.NewReader(`{"ids":["`+id(n)+`"]}`))
+			if err != nil || code != http.StatusOK {
+				return refused("read by id", answer, code, err)
+			}
+			return nil
 		}
 	case sinkPostgres:
 		cfg, err := pgxpool.ParseConfig(from.url)
@@ -49,21 +53,12 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 	return d.measureReads(ctx, "get "+sink, func(n int) string { return "/" + id(n) }, read)
 }
 
-// fetch returns the body of an answer with status 200.
-func fetch(ctx context.Context, url string) ([]byte, error) {
-	body, code, err := get(ctx, url)
-	if err != nil || code != http.StatusOK {
-		return nil, refused(url, body, code, err)
-	}
-	return body, nil
-}
-
 // measureReads measures requests for a path below that of the orders. read asks the sink for the same. A request needs
 // the sink and an HTTP server, which share the processors, so the limit adds their times.
 func (d *daemon) measureReads(ctx context.Context, name string, path func(n int) string, read func(n int) error) ([]sample, error) {
-	body, err := fetch(ctx, d.base+"/v1/views/"+orders.Name+path(0))
-	if err != nil {
-		return nil, err
+	body, code, err := get(ctx, d.base+"/v1/views/"+orders.Name+path(0))
+	if err != nil || code != http.StatusOK {
+		return nil, refused(name, body, code, err)
 	}
 	bare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
