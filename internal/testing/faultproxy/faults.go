@@ -1,7 +1,9 @@
 package faultproxy
 
 import (
+	"errors"
 	"fmt"
+	"syscall"
 	"time"
 )
 
@@ -91,6 +93,10 @@ func (p *Proxy) Heal() error {
 		return nil
 	}
 	listener, err := listenOn(p.address)
+	// A program that another test is starting has a copy of the closed listener until it is executed.
+	for began, tick := time.Now(), time.Tick(time.Millisecond); errors.Is(err, syscall.EADDRINUSE) && time.Since(began) < 5*time.Second; <-tick {
+		listener, err = listenOn(p.address)
+	}
 	if err != nil {
 		return fmt.Errorf("fault proxy: heal: %w", err)
 	}
