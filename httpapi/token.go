@@ -69,7 +69,7 @@ func parseLSN(text string) (pglogrepl.LSN, error) {
 
 // String returns the token's text.
 func (t Token) String() string {
-	place := strings.ToUpper(strconv.FormatUint(uint64(t.LSN>>32), 16) + "/" + strconv.FormatUint(uint64(uint32(t.LSN)), 16))
+	place := t.LSN.String()
 	if t.XID != 0 {
 		place = "xid:" + strconv.FormatUint(t.XID, 10)
 	}
