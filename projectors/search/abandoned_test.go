@@ -49,3 +49,25 @@ func TestAbandonedPageKeepsItsCursor(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinedRequestOutlivesItsFirstCaller(t *testing.T) {
+	t.Parallel()
+	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
+	left := make(chan struct{})
+	j := &joiner[string, string]{client: serverOf(t, func(*http.Request) string { return "{}" })}
+	j.send = func(ctx context.Context, items []string) ([]string, error) {
+		leave()
+		<-left
+		return items, ctx.Err()
+	}
+	other := &joined[string, string]{item: "1", done: make(chan struct{})}
+	j.waiting = append(j.waiting, other)
+	if _, err := j.do(ctx, "2"); !errors.Is(err, context.Canceled) {
+		t.Errorf("the caller that left got %v", err)
+	}
+	close(left)
+	if <-other.done; other.err != nil {
+		t.Errorf("the other caller got %v", other.err)
+	}
+}

@@ -7,15 +7,17 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 )
 
-// After a document of more than sharedBytesMax, the next readsAlone reads of its view have their own requests. They would
-// gain little by sharing one, and small documents would wait for large ones.
+// After Get has read a document of more than sharedBytesMax, it sends a separate request for each of the next readsAlone
+// reads of the view. In a combined request, small documents would wait for large ones.
 const (
 	sharedBytesMax = 128 << 10
 	readsAlone     = 1000
 )
 
-// Get reads one document of the live generation by id, as it was written last, visible to searches or not. It returns
-// false if there is none. Hit has neither score nor highlight. Concurrent calls share a request.
+// Get returns the latest version of a document in the live generation, even if searches do not see it yet. It returns
+// false if the document does not exist. It does not set the score or the highlights of the Hit.
+//
+// Get combines concurrent calls into one request to Elasticsearch.
 func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
 	if id == "" || id == checkpointID || len(id) > idBytesMax {
 		return Hit{}, false, nil
@@ -53,8 +55,19 @@ func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
 	return docs[0], nil
 }
 
-// getAll reads documents by id, and fails if one cannot be read. The ids are in the body, where no proxy unescapes them.
+// getAll is like mget, but returns an error if one of the documents cannot be read.
 func (c *Client) getAll(ctx context.Context, alias string, ids []string) ([]stored, error) {
+	docs, err := c.mget(ctx, alias, ids)
+	for i := range docs {
+		if err := docs[i].failure(); err != nil {
+			return nil, err
+		}
+	}
+	return docs, err
+}
+
+// mget returns one document for each id. It sends the ids in the body, where no proxy unescapes them.
+func (c *Client) mget(ctx context.Context, alias string, ids []string) ([]stored, error) {
 	var answer struct {
 		Docs []stored `json:"docs"`
 	}
@@ -63,11 +76,6 @@ func (c *Client) getAll(ctx context.Context, alias string, ids []string) ([]stor
 	}
 	if len(answer.Docs) != len(ids) {
 		return nil, fmt.Errorf("answer has %d documents, want %d", len(answer.Docs), len(ids))
-	}
-	for i := range answer.Docs {
-		if err := answer.Docs[i].failure(); err != nil {
-			return nil, err
-		}
 	}
 	return answer.Docs, nil
 }

@@ -22,7 +22,7 @@ type sharedState struct {
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
 	gets      sharedread.Group[string, string, stored]
-	unshared  atomic.Int64 // if it is positive, so many reads by id share no request
+	unshared  atomic.Int64 // how many further calls of Get send a separate request, if positive
 	ranks     sync.Map     // of type ranks, by index
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]

@@ -22,18 +22,11 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	if len(asked) == 0 {
 		return held, nil
 	}
-	var answer struct {
-		Docs []stored `json:"docs"`
-	}
-	body := map[string]any{"ids": asked}
-	err := g.store.client.do(ctx, esapi.MgetRequest{Index: g.names.writer, Body: jsonBody{body}}, &answer)
+	docs, err := g.store.client.mget(ctx, g.names.writer, asked)
 	if err != nil {
 		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), g.names.index, g.explain(ctx, classify(err)))
 	}
-	if len(answer.Docs) != len(asked) {
-		return nil, fmt.Errorf("read %d documents of %s: the answer has %d", len(asked), g.names.index, len(answer.Docs))
-	}
-	for i, d := range answer.Docs {
+	for i, d := range docs {
 		if d.Error != nil {
 			if refusal := g.store.checkTerm(ctx, g.term); refusal != nil {
 				return nil, fmt.Errorf("read document %s of %s: %w", d.ID, g.names.index, refusal)
