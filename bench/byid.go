@@ -65,7 +65,7 @@ func (d *daemon) measureReads(ctx context.Context, name string, path func(n int)
 		w.Write(body)
 	}))
 	defer bare.Close()
-	if d.sink == sinkElasticsearch { // its JVM compiles the path first
+	if d.sink == sinkElasticsearch { // warm up the JVM
 		if _, err := d.getOrders(ctx, d.base, path); err != nil {
 			return nil, err
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// stages times the steps of each batch. All its transactions share them.
+// stages records how long each batch takes in the source, the journal and the mirror.
 type stages struct {
 	all                     *prometheus.HistogramVec
 	source, journal, mirror prometheus.Observer
@@ -20,7 +20,7 @@ func newStages() stages {
 	return stages{all, all.WithLabelValues("source"), all.WithLabelValues("journal"), all.WithLabelValues("mirror")}
 }
 
-// observe records a batch that has just reached the mirror. committed is by the clock of the source, which may be ahead.
+// observe records a batch that has just reached the mirror. committed is from the source's clock, which may be ahead.
 func (s stages) observe(committed, began time.Time, appending time.Duration) {
 	s.source.Observe(max(0, began.Sub(committed).Seconds()))
 	s.journal.Observe(appending.Seconds())

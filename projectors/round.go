@@ -73,7 +73,8 @@ func (u *updater) runRoundTo(ctx context.Context, end mirror.Progress, given *mi
 	u.set.counters.rounds.Add(1)
 	if !r.oldest.IsZero() {
 		lag := time.Since(r.oldest)
-		if u.set.reachedAfter(lag); wrote {
+		u.set.reachedAfter(lag)
+		if wrote {
 			u.set.counters.delays.observe(max(0, lag))
 		}
 	}

@@ -49,7 +49,7 @@ type generation struct {
 	uncounted atomic.Bool
 
 	unmerged    atomic.Int64 // documents written since mergePending was last due
-	mergeFailed atomic.Bool  // a failure of it was logged
+	mergeFailed atomic.Bool  // mergePending has logged a failure
 }
 
 var (

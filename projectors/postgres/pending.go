@@ -3,17 +3,18 @@ package postgres
 import "context"
 
 // A GIN index collects new entries in a pending list. The write that fills the list merges it into the index, which takes
-// 300 ms for the usual 4 MB, and delays all later changes of the view. So the lists are merged earlier, with a checkpoint,
-// which no write waits for.
+// 300 ms for the usual 4 MB, and delays all later changes of the view. So SaveCheckpoint merges the lists earlier. Writes
+// do not wait for it.
 const (
-	// pendingLeast is the number of documents that is worth a merge.
+	// pendingLeast is how many documents must be written before a merge.
 	pendingLeast = 256
-	// pendingMost is the number of documents since the last merge that shows a backlog. Its writes then do the merging: a long
-	// list costs less for each document, and a merge would not end while they add more than it removes.
+	// pendingMost is the number of written documents above which mergePending leaves the merge to the writes. In such a
+	// backlog, a long list costs less for each document, and writes may add entries faster than a merge removes them.
 	pendingMost = 4096
 )
 
-// mergePending merges the pending lists of the generation's indexes, if that is due. A failure only costs time.
+// mergePending merges the pending lists of the generation's indexes, if that is due. It logs the first failure, after
+// which the writes merge the lists.
 func (g *generation) mergePending(ctx context.Context) {
 	if !g.Searched || g.unmerged.Load() < pendingLeast || g.unmerged.Swap(0) > pendingMost {
 		return

@@ -93,7 +93,7 @@ func (p *Proxy) Heal() error {
 		return nil
 	}
 	listener, err := listenOn(p.address)
-	// A program that another test is starting has a copy of the closed listener until it is executed.
+	// A child process of another test holds a copy of the closed listener until it calls exec.
 	for began, tick := time.Now(), time.Tick(time.Millisecond); errors.Is(err, syscall.EADDRINUSE) && time.Since(began) < 5*time.Second; <-tick {
 		listener, err = listenOn(p.address)
 	}
