@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 func blockOf(xid uint32, messages ...[]byte) [][]byte {
@@ -93,6 +95,19 @@ func TestStreamedTransactionsThatCauseAFallback(t *testing.T) {
 	} {
 		if _, err := receiveAll(t, true, messages); !errors.As(err, new(fallBack)) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestOnlyARefusedCheckOfRollbacksCausesAFallback(t *testing.T) {
+	for failure, want := range map[*pgconn.PgError]bool{
+		{SeverityUnlocalized: "ERROR", Code: "42501"}: true,  // insufficient_privilege
+		{SeverityUnlocalized: "FATAL", Code: "57P01"}: false, // admin_shutdown
+	} {
+		s := streamed{anyAborted: func(context.Context, []uint32) (bool, error) { return false, failure }}
+		err := s.checkRollbacks(t.Context(), &streamedTransaction{aborted: map[uint32]bool{6: false}})
+		if err == nil || errors.As(err, new(fallBack)) != want {
+			t.Errorf("%s: got %#v", failure.Code, err)
 		}
 	}
 }

@@ -3,12 +3,10 @@ package cdc
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/row"
 )
@@ -204,7 +202,7 @@ func (s *streamed) checkRollbacks(ctx context.Context, tx *streamedTransaction) 
 		return nil
 	}
 	aborted, err := s.anyAborted(ctx, kept)
-	if _, refused := errors.AsType[*pgconn.PgError](err); refused {
+	if isRefusal(err) {
 		return fallBack{err}
 	}
 	if aborted {
