@@ -13,10 +13,22 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-func TestConcurrentGetsEqualSingleOnes(t *testing.T) {
+// countingReads returns a client, and the number of its requests for documents by id.
+func countingReads(t *testing.T) (*Client, *atomic.Int64) {
+	var requests atomic.Int64
+	return proxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "_mget") {
+			requests.Add(1)
+		}
+		return false
+	}), &requests
+}
+
+func TestConcurrentGetsShareRequests(t *testing.T) {
 	t.Parallel()
 	const documents = 40
-	s, g := orders(t, proxy(t, func(http.ResponseWriter, *http.Request) bool { return false }))
+	c, requests := countingReads(t)
+	s, g := orders(t, c)
 	put(t, g, 7, many(documents)...)
 	ids, alone := make([]string, 3*documents), make([]Hit, 3*documents)
 	for i := range ids {
@@ -27,6 +39,7 @@ func TestConcurrentGetsEqualSingleOnes(t *testing.T) {
 			t.Fatalf("document %s: found %t, %v", ids[i], found, err)
 		}
 	}
+	requests.Store(0)
 	var group errgroup.Group
 	together := make([]Hit, len(ids))
 	for i, id := range ids {
@@ -38,18 +51,16 @@ func TestConcurrentGetsEqualSingleOnes(t *testing.T) {
 	if err := group.Wait(); err != nil || !reflect.DeepEqual(together, alone) {
 		t.Errorf("the documents are %v alone, and %v together: %v", alone, together, err)
 	}
+	if requests.Load() >= int64(len(ids)) {
+		t.Errorf("%d requests for %d reads", requests.Load(), len(ids))
+	}
 }
 
 func TestLargeDocumentsShareNoRequest(t *testing.T) {
 	t.Parallel()
 	const callers = 40
-	var requests atomic.Int64
-	s, g := orders(t, proxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
-		if strings.HasSuffix(r.URL.Path, "_mget") {
-			requests.Add(1)
-		}
-		return false
-	}))
+	c, requests := countingReads(t)
+	s, g := orders(t, c)
 	put(t, g, 7, views.Document{ID: "large", Body: []byte(`{"id":1` + strings.Repeat(" ", sharedBytesMax) + `}`)})
 	get := func() error {
 		_, _, err := s.Get(t.Context(), "large")
