@@ -30,9 +30,9 @@ RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./in
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 
-# The workloads of make performance that run at the default sizes.
+# The workloads of make performance that need little traffic.
 MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
-MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
+MEASURED := $(MEASURED),wait,recovery,joined,rebuild
 
 .PHONY: help build build-cost test test-full coverage programs e2e-binary examples short race race-core vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
 
@@ -110,8 +110,10 @@ relays: ## run the suite on every target of relays, and write down the results i
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
 
-performance: ## the run of the benchmark that docs/performance/performance.md has
-	$(GO) run ./bench -traffic 5s -only $(MEASURED)
+performance: ## the runs of the benchmark that docs/performance/performance.md has
+	$(GO) run ./bench -runs 3 -traffic 5s -only $(MEASURED)
+	$(GO) run ./bench -runs 3 -traffic 30s -changes 2000 -only live-elasticsearch,live-postgres,live-redis,query
+	$(GO) run ./bench -traffic 5s -only debezium,pgsync
 	$(GO) run ./bench -orders 1000000 -transaction-rows 1000000 -changes 50000 -only random-keys,pgbench,other-views,backfill
 
 idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES='1000 5000', STATE=folders or source
