@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/internal/base/duration"
 )
 
 // metrics has the metrics of requests and of their waits.
@@ -16,7 +18,7 @@ type metrics struct {
 }
 
 // secondsBuckets cover the range from a cached read to a long wait.
-var secondsBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+var secondsBuckets = append(duration.Buckets[:], 30)
 
 // newRequestMetrics creates the metrics of requests.
 func newRequestMetrics() *metrics {

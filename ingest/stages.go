@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/internal/base/duration"
 )
 
 // stages records how long each batch takes in the source, the journal and the mirror.
@@ -14,7 +16,7 @@ type stages struct {
 
 func newStages() stages {
 	all := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "lanternist_stage_seconds", Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
+		Name: "lanternist_stage_seconds", Buckets: duration.Buckets[:],
 		Help: "Time of a batch of changes from its first commit until it is taken up (source), in the journal's write, and in the mirror.",
 	}, []string{"stage"})
 	return stages{all, all.WithLabelValues("source"), all.WithLabelValues("journal"), all.WithLabelValues("mirror")}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -85,13 +86,10 @@ func (m *meter) perSecond(now time.Time) float64 {
 // histogram counts durations in fixed buckets, for Prometheus.
 type histogram struct {
 	mu     sync.Mutex
-	counts [len(histogramBounds)]uint64 // of durations above the previous bound, up to this one
+	counts [len(duration.Buckets)]uint64 // of durations above the previous bound, up to this one
 	count  uint64
 	sum    float64
 }
-
-// histogramBounds are in seconds.
-var histogramBounds = [...]float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
 
 func (h *histogram) observe(d time.Duration) {
 	h.mu.Lock()
@@ -99,7 +97,7 @@ func (h *histogram) observe(d time.Duration) {
 	seconds := d.Seconds()
 	h.count++
 	h.sum += seconds
-	for i, bound := range histogramBounds {
+	for i, bound := range duration.Buckets {
 		if seconds <= bound {
 			h.counts[i]++
 			return
@@ -111,9 +109,9 @@ func (h *histogram) observe(d time.Duration) {
 func (h *histogram) metric(desc *prometheus.Desc, labels ...string) prometheus.Metric {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	buckets := make(map[float64]uint64, len(histogramBounds))
+	buckets := make(map[float64]uint64, len(duration.Buckets))
 	total := uint64(0)
-	for i, bound := range histogramBounds {
+	for i, bound := range duration.Buckets {
 		total += h.counts[i]
 		buckets[bound] = total
 	}

@@ -1,4 +1,5 @@
-// Package duration reads durations as users write them in configuration and view files.
+// Package duration reads durations as users write them in configuration and view files, and has the buckets of
+// their histograms.
 package duration
 
 import (
