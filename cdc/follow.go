@@ -17,7 +17,6 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/lanternist/lanternist/internal/base/highest"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -107,7 +106,7 @@ func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Co
 	}
 	at := r.assembler.position
 	// If a part of a transaction is durable, everything that was committed before it is durable, too.
-	if known := max(at.CommitLSN, at.EndLSN, pglogrepl.LSN(r.feedback.acknowledged.Load())); at != (Start{}) && slot.ConfirmedFlush > known && !sabotage.Off(sabotage.SlotAhead) {
+	if known := max(at.CommitLSN, at.EndLSN, pglogrepl.LSN(r.feedback.acknowledged.Load())); at != (Start{}) && slot.ConfirmedFlush > known {
 		return 0, fmt.Errorf("slot %s: confirmed up to %s, but the journal has transactions up to %s: %w", slot.Name, slot.ConfirmedFlush, known, ErrSlotAhead)
 	}
 	timeout, err := senderTimeout(ctx, catalog)

@@ -22,7 +22,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -229,7 +228,7 @@ func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id str
 	}
 	switch {
 	case !exact:
-	case r.restricted() && !sabotage.Off(sabotage.RuleFailures):
+	case r.restricted():
 		if err == nil { // a failure of the sink comes first, because it is the same for all ids
 			return s.withoutParked(ctx, r, id, doc, pos)
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/lanternist/lanternist/internal/access/live"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // lastWriteTimeout bounds the writes to a client after its subscription has ended.
@@ -154,7 +153,7 @@ func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 		return &liveEnd{reason: endExpired, problem: s.cfg.unauthenticated(errExpired)}
 	}
 	for isClosed(st.accessChanged) || isClosed(st.viewsChanged) || st.claims.outdated(ctx) {
-		if end := st.recheck(ctx); end != nil && !sabotage.Off(sabotage.LiveGrant) {
+		if end := st.recheck(ctx); end != nil {
 			return end
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // findRowVersion returns a document that shows at least the version of its root row that the request names. Such a
@@ -47,7 +46,7 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 // parked, unless the caller is restricted. Its error is a Problem.
 func (s *documentRoutes) readVersioned(ctx context.Context, r *viewReader, in *getInput, pos position) (document, error) {
 	doc, err := s.readDocument(ctx, r, in.ID, pos, false)
-	if err != nil || rowVersion(doc.Body, r.versionField()) >= in.MinRow || r.restricted() && !sabotage.Off(sabotage.RuleFailures) {
+	if err != nil || rowVersion(doc.Body, r.versionField()) >= in.MinRow || r.restricted() {
 		return doc, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // past returns the service from which the caller may read the earlier states of one document. For a restricted caller,
@@ -14,7 +13,7 @@ import (
 // cannot tell from Redis that a document is missing. Its error is a Problem.
 func (r *viewReader) past(ctx context.Context, id string, service *history.Service) (*history.Service, error) {
 	switch f := r.view.frozen(); {
-	case r.restricted() && !r.grant.History() && !sabotage.Off(sabotage.RuleHistory):
+	case r.restricted() && !r.grant.History():
 		return nil, problem(codeForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
 	case f != nil:
 		return nil, f.refusal("read as of another moment")
@@ -31,7 +30,7 @@ func (r *viewReader) past(ctx context.Context, id string, service *history.Servi
 	if err := r.checkMirror(ctx); err != nil {
 		return nil, err
 	}
-	if !r.restricted() || sabotage.Off(sabotage.RuleStates) {
+	if !r.restricted() {
 		return service, nil
 	}
 	return service.Restricted(r.admit), nil
@@ -58,7 +57,7 @@ func (r *viewReader) shownHistory(page DocumentHistory) DocumentHistory {
 // concealPast returns an error of package history without its details, if the caller is restricted. These name tables
 // and commands, and count the events of others. conceal handles the errors that remain.
 func (r *viewReader) concealPast(err error) error {
-	if !r.restricted() || sabotage.Off(sabotage.RuleErrors) {
+	if !r.restricted() {
 		return err
 	}
 	if errors.Is(err, history.ErrTooFar) {

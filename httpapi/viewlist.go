@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // listViews lists the views that the caller may read, inspect or operate.
@@ -19,7 +18,7 @@ func (s *Server) visibleViews(ctx context.Context) (*viewsOutput, error) {
 		return nil, err
 	}
 	entries, missing := s.allEntries(ctx)
-	seesAll := p.Has(access.Read) || p.Has(access.Inspect) || p.Has(access.Operate) || sabotage.Off(sabotage.RuleViews)
+	seesAll := p.Has(access.Read) || p.Has(access.Inspect) || p.Has(access.Operate)
 	if len(missing) > 0 && !seesAll {
 		missing = []string{"the views cannot be listed now"} // the reasons name views and nodes
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -26,7 +25,7 @@ func (r *viewReader) lookups() []views.Lookup {
 		return nil
 	}
 	declared := r.view.Definition.Cache().Lookups
-	if !r.restricted() || sabotage.Off(sabotage.RuleLookups) {
+	if !r.restricted() {
 		return declared
 	}
 	hidden := func(path string) bool {
@@ -54,7 +53,7 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 		switch {
 		case !r.restricted() && len(gone.gone) == 0:
 			return read(after, limit)
-		case r.restricted() && r.excludes(l, values) && !sabotage.Off(sabotage.RuleExcluded):
+		case r.restricted() && r.excludes(l, values):
 			return query.Page{}, nil
 		}
 		return r.fillPage(read, gone, after, limit)
@@ -84,8 +83,7 @@ func (r *viewReader) fillPage(read func(after string, limit int) (query.Page, er
 			}
 			page.Documents, bytes = append(page.Documents, doc), bytes+len(doc.Body)
 		}
-		if after = batch.Next; after == "" || sabotage.Off(sabotage.RulePages) {
-			page.Next = after
+		if after = batch.Next; after == "" {
 			return page, nil
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // readView is readViewAfter for a request without a token.
@@ -76,7 +75,7 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	}
 	v := s.get(name)
 	if v == nil {
-		return nil, s.noView(name, func(other string) bool { return p.Has(access.Read.Of(other)) || sabotage.Off(sabotage.RuleViews) })
+		return nil, s.noView(name, func(other string) bool { return p.Has(access.Read.Of(other)) })
 	}
 	return &viewReader{view: v, views: s, log: s.log}, nil
 }
@@ -92,11 +91,11 @@ func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, n
 	switch {
 	case grant == nil:
 		return nil, problem(codeViewNotFound, "there is no view %q", name)
-	case v.frozen() != nil && !sabotage.Off(sabotage.RuleWhole):
+	case v.frozen() != nil:
 		return nil, notForRestricted("read a view as of a moment")
 	}
 	r := &viewReader{view: v, views: s, grant: grant, grantHash: d.hash, policy: policy, claims: d.claims, basis: d.basis, log: s.log}
-	if grant.Missing() != "" && !sabotage.Off(sabotage.RuleLive) {
+	if grant.Missing() != "" {
 		s.warn("restricted reads refused until a generation with the field of their rule is live", name, "rule "+grant.Rule()+" compares "+grant.Missing())
 		return nil, r.unavailable(reasonMisfit).retryAfter(5 * time.Second)
 	}
@@ -111,7 +110,7 @@ func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, n
 // what names the read: "read sources", for example.
 func (s *servedViews) refuseRestricted(ctx context.Context, what string) error {
 	p, err := s.caller(ctx)
-	if err == nil && p.Restricted() && !sabotage.Off(sabotage.RuleWhole) {
+	if err == nil && p.Restricted() {
 		return notForRestricted(what)
 	}
 	return err
@@ -126,9 +125,6 @@ func (s *servedViews) caller(ctx context.Context) (*access.Principal, error) {
 	if p := access.FromContext(ctx); p != nil {
 		return p, nil
 	}
-	if sabotage.Off(sabotage.RulePrincipal) {
-		return &access.Principal{Scopes: []access.Scope{access.Admin}}, nil
-	}
 	s.log.Error("read without a principal refused")
 	return nil, problem(codeInternalError, "the caller is not known; see the log")
 }
@@ -136,7 +132,7 @@ func (s *servedViews) caller(ctx context.Context) (*access.Principal, error) {
 // keepPrivate is the middleware of the operations that restricted callers may use. It keeps caches from giving their
 // answers to anyone else, or after the permission has ended. The gate adds Vary.
 func keepPrivate(ctx huma.Context, next func(huma.Context)) {
-	if p := access.FromContext(ctx.Context()); p != nil && p.Restricted() && !sabotage.Off(sabotage.RulePrivate) {
+	if p := access.FromContext(ctx.Context()); p != nil && p.Restricted() {
 		ctx.SetHeader("Cache-Control", "private, no-cache")
 	}
 	next(ctx)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 )
@@ -49,10 +48,8 @@ func (r *viewReader) admit(body []byte) []byte {
 	switch {
 	case !r.restricted() || body == nil:
 		return body
-	case !r.grant.Matches(body) && !sabotage.Off(sabotage.RuleRows):
+	case !r.grant.Matches(body):
 		return nil
-	case sabotage.Off(sabotage.RuleFields):
-		return body
 	}
 	return r.grant.Project(body)
 }
@@ -101,7 +98,7 @@ func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, erro
 	}
 	// Redis needs the mirror to know that a document is missing. That fails while a table is being loaded, and on a node
 	// that only reads the sinks. A forbidden document must fail in the same way.
-	if c := r.view.Cache; c != nil && c.Projector != r.view.Postgres && !sabotage.Off(sabotage.RuleAbsence) {
+	if c := r.view.Cache; c != nil && c.Projector != r.view.Postgres {
 		if _, err := read(ctx, r.impossibleLike(id)); err != nil && !errors.Is(err, query.ErrNotFound) {
 			return document{}, err
 		}
@@ -111,7 +108,7 @@ func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, erro
 
 // concernsOneDocument reports whether a read has failed in a way that shows that the document exists.
 func concernsOneDocument(err error) bool {
-	return (isDocumentError(err) || errors.Is(err, cache.ErrForeign)) && !sabotage.Off(sabotage.RuleFailures)
+	return isDocumentError(err) || errors.Is(err, cache.ErrForeign)
 }
 
 // errNotVisible means that a restricted caller does not get every requested document from the mirror.
@@ -135,7 +132,7 @@ func (r *viewReader) compose(ctx context.Context, p composingProjector, ids []st
 	}
 	for i := range composed.Documents {
 		d := &composed.Documents[i]
-		if d.Body = r.admit(d.Body); d.Body == nil && !sabotage.Off(sabotage.RuleMirror) {
+		if d.Body = r.admit(d.Body); d.Body == nil {
 			return projectors.Composed{}, errNotVisible
 		}
 	}
@@ -154,7 +151,7 @@ func (r *viewReader) versionField() string {
 // etag returns the ETag of a document. It includes the grant, because another grant may show other fields.
 func (r *viewReader) etag(doc document) string {
 	tag := etag(r.view, doc)
-	if !r.restricted() || sabotage.Off(sabotage.RuleETag) {
+	if !r.restricted() {
 		return tag
 	}
 	return strings.TrimSuffix(tag, `"`) + "-" + r.grantHash + `"`
@@ -163,7 +160,7 @@ func (r *viewReader) etag(doc document) string {
 // conceal gives the failures of a restricted caller fixed texts. The usual ones name projectors and nodes, and may
 // quote rows. Problems of the request itself stay as they are. A code is hidden with its text.
 func (r *viewReader) conceal(err error) error {
-	if err == nil || !r.restricted() || sabotage.Off(sabotage.RuleErrors) {
+	if err == nil || !r.restricted() {
 		return err
 	}
 	p, ok := errors.AsType[*Problem](err)

@@ -5,7 +5,6 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
 
@@ -14,7 +13,7 @@ import (
 
 // withheld returns the documents of a projector that the caller must not get. Its error is a Problem.
 func (r *viewReader) withheld(p Projector) (deadletter.Unwritten, error) {
-	if !r.restricted() || sabotage.Off(sabotage.RuleParkDelete) {
+	if !r.restricted() {
 		return deadletter.Unwritten{}, nil
 	}
 	return r.unwritten(p)

@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -121,9 +120,6 @@ func (p *Pump) Run(ctx context.Context) error {
 
 // start returns the position from which the source has to continue: after what the journal has.
 func (p *Pump) start(ctx context.Context) (cdc.Start, error) {
-	if sabotage.Off(sabotage.Resume) {
-		return cdc.Start{EndLSN: p.cfg.Slot}, nil
-	}
 	head := p.journal.Head()
 	start := cdc.Start{CommitLSN: head.CommitLSN, Ordinal: head.Ordinal, Complete: head.Complete, EndLSN: head.EndLSN, XID: head.XID}
 	last, err := p.journal.Read(ctx, head.Offset.Sequence())
@@ -238,9 +234,6 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 func (p *Pump) commit(ctx context.Context, txs []cdc.Transaction, parts []journal.Part, batch *mirror.Batch, began time.Time) error {
 	last := &txs[len(txs)-1]
 	faultpoint.Hit("ingest", "staged")
-	if sabotage.Off(sabotage.AppendFirst) && last.Last {
-		p.reader.Acknowledge(last.EndLSN)
-	}
 	faultpoint.Hit("ingest", "append")
 	var offset event.Offset
 	batches, staged := split(parts, p.cfg.MaxBatch), time.Now()
@@ -298,9 +291,7 @@ func (p *Pump) idle(ctx context.Context, lsn pglogrepl.LSN, now bool) error {
 	if p.scratch != nil {
 		p.scratch.mirror.Advance(lsn)
 	}
-	if !sabotage.Off(sabotage.Keepalives) {
-		p.mirror.Advance(lsn)
-	}
+	p.mirror.Advance(lsn)
 	head := p.journal.Head()
 	behind := max(p.acknowledged, head.EndLSN)
 	if lsn <= behind || head.CommitLSN != 0 && !head.Complete {
@@ -314,10 +305,8 @@ func (p *Pump) idle(ctx context.Context, lsn pglogrepl.LSN, now bool) error {
 	if err := p.appendEmptied(ctx); err != nil {
 		return err
 	}
-	if !sabotage.Off(sabotage.IdleDurable) {
-		if err := p.control.Put(ctx, keyAcknowledged, []byte(lsn.String())); err != nil {
-			return fmt.Errorf("write acknowledged position %v: %w", lsn, err)
-		}
+	if err := p.control.Put(ctx, keyAcknowledged, []byte(lsn.String())); err != nil {
+		return fmt.Errorf("write acknowledged position %v: %w", lsn, err)
 	}
 	faultpoint.Hit("ingest", "idle")
 	p.acknowledged = lsn

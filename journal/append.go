@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Append writes the parts as one batch and returns the offset of its last event, with index 0 when it has none. The
@@ -176,7 +175,6 @@ func nextHeader(last *header, parts []Part) (header, error) {
 // follow moves the end that h describes to the end of p, if p may follow.
 func (h *header) follow(p *Part) error {
 	switch {
-	case sabotage.Off(sabotage.CommitOrder):
 	case p.CommitLSN < h.lastCommitLSN, p.CommitLSN == h.lastCommitLSN && h.complete:
 		return fmt.Errorf("%w: transaction %d at %s after transaction %d at %s",
 			ErrOutOfOrder, p.XID, p.CommitLSN, h.lastXID, h.lastCommitLSN)

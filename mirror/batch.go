@@ -10,7 +10,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/keyvalue"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -197,7 +196,7 @@ func (b *Batch) update(s *stage, p *plan, ev *event.Event) error {
 	if !found && s.doubted && rec.row.HasUnchanged() {
 		return nil // the comparison brings the row
 	}
-	if (hasUnknown(p.schema, rec.row) || !found && rec.row.HasUnchanged()) && !sabotage.Off(sabotage.UnknownValue) {
+	if hasUnknown(p.schema, rec.row) || !found && rec.row.HasUnchanged() {
 		return fmt.Errorf("%w: row %s; the table must be loaded again", ErrUnknownValue, printKey(newKey))
 	}
 	switch {
@@ -289,7 +288,7 @@ func (b *Batch) complete(s *stage, ev *event.Event, old stored, found bool) erro
 	if err != nil {
 		return err
 	}
-	if ev.After != nil && ev.After.HasUnchanged() && !sabotage.Off(sabotage.Fill) {
+	if ev.After != nil && ev.After.HasUnchanged() {
 		ev.After = b.arena.keep(mp.fill(b.arena.take(len(ev.After)+len(old.row)), ev.After, old.row))
 	}
 	if ev.BeforeComplete || (s.load != nil && old.row.HasUnchanged()) {

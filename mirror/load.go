@@ -6,7 +6,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -98,12 +97,12 @@ func (s *stage) loadRow(p *plan, k []byte, rec stored) error {
 	}
 	if !found {
 		removed, err := s.tombstone(k)
-		if err != nil || rec.lsn <= removed && !sabotage.Off(sabotage.LoadOrder) {
+		if err != nil || rec.lsn <= removed {
 			return err
 		}
 		return s.replace(p, k, old, false, rec, formerKeys{})
 	}
-	if old.lsn < rec.lsn || sabotage.Off(sabotage.LoadOrder) {
+	if old.lsn < rec.lsn {
 		return s.replace(p, k, old, true, rec, formerKeys{})
 	}
 	if shared, err := s.sharesKey(k, old, rec.lsn); err != nil || shared {

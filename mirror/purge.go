@@ -13,7 +13,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/base/keyvalue"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Purge removes deleted rows, and the old versions of overwritten ones, from the disk. It covers everything in these
@@ -40,10 +39,8 @@ func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 			otherIndexes = append(otherIndexes, ix.ID)
 		}
 	}
-	ranges := slices.Concat(rangesExcept(spaceRow, otherTables), rangesExcept(spaceUnfilled, otherTables), rangesExcept(spaceIndex, otherIndexes))
-	if !sabotage.Off(sabotage.SummaryPurge) {
-		ranges = append(ranges, rangesExcept(spaceSummary, otherTables)...)
-	}
+	ranges := slices.Concat(rangesExcept(spaceRow, otherTables), rangesExcept(spaceUnfilled, otherTables), rangesExcept(spaceIndex, otherIndexes),
+		rangesExcept(spaceSummary, otherTables))
 	if err := disk.Purge(ctx, keyvalue.Pebble(m.db), m.cfg.fs, m.cfg.Dir, ranges...); err != nil {
 		return fmt.Errorf("mirror: %w", err)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/base/keyvalue"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -264,9 +263,6 @@ func (s *stage) clear() error {
 	s.t.noteClear()
 	s.cleared = true
 	s.total = 0
-	if sabotage.Off(sabotage.SummaryClear) {
-		return nil
-	}
 	return s.dropSummaries()
 }
 

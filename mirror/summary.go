@@ -10,7 +10,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -162,7 +161,7 @@ func (x *summaries) filled(spec *SummarySpec, group []byte) *summarySet {
 // none that is filled and without failed rows, and always for a Past. The caller then scans the group, and calls
 // NoteScan.
 func (s *Snapshot) Summary(spec *SummarySpec, group []byte) (*Summary, error) {
-	if s.undone != nil && !sabotage.Off(sabotage.SummaryPast) {
+	if s.undone != nil {
 		return nil, nil
 	}
 	set := s.m.summaries.filled(spec, group)
@@ -174,7 +173,7 @@ func (s *Snapshot) Summary(spec *SummarySpec, group []byte) (*Summary, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read summary of table %d: %w", spec.Group.OID, err)
 	}
-	if !h.filled && !sabotage.Off(sabotage.SummaryFilled) || h.failed > 0 && !sabotage.Off(sabotage.SummaryFailed) {
+	if !h.filled || h.failed > 0 {
 		return nil, nil
 	}
 	if overflows, err := s.overflows(set); overflows || err != nil {
@@ -321,9 +320,6 @@ func (m *Mirror) dropSummaries(oid uint32) error {
 // dropStoredSummaries deletes the summaries of an earlier process. Their specs are not known, so no batch would
 // maintain them.
 func (m *Mirror) dropStoredSummaries() error {
-	if sabotage.Off(sabotage.SummaryOpen) {
-		return nil
-	}
 	lower, upper := []byte{byte(spaceSummary)}, []byte{byte(spaceSummary) + 1}
 	it, err := m.db.Iterate(lower, upper)
 	if err != nil {

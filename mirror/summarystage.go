@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -45,9 +44,6 @@ type distinctValue struct {
 // summarize stages the change of the row under key k in the summaries. A row that does not exist is the zero value.
 func (s *stage) summarize(k []byte, old, rec stored) (err error) {
 	x := &s.summaries
-	if sabotage.Off(sabotage.SummarySubtract) {
-		old = stored{}
-	}
 	for _, set := range s.t.summaries {
 		if x.dropped {
 			return nil
@@ -131,7 +127,7 @@ func (s *stage) appendGroups(dst []*summarizedGroup, set *summarySet, k []byte, 
 // appendCovering appends the group with these values, if it has a summary that covers the row under key k.
 func (set *summarySet) appendCovering(dst []*summarizedGroup, values, k []byte) []*summarizedGroup {
 	g := set.groups[string(values)]
-	if g != nil && (g.filled || bytes.Compare(k, g.last) <= 0 || sabotage.Off(sabotage.SummaryCovered)) {
+	if g != nil && (g.filled || bytes.Compare(k, g.last) <= 0) {
 		return append(dst, g)
 	}
 	return dst
@@ -342,7 +338,7 @@ func (s *stage) sealOrder(h *stagedHead, order int) error {
 func (s *stage) refill(o *headOrder, staged *stagedOrder, room int) error {
 	var next [][]byte
 	for entry, exists := range staged.entries {
-		if exists && entry > string(staged.bound) && !sabotage.Off(sabotage.SummaryStaged) {
+		if exists && entry > string(staged.bound) {
 			next = append(next, []byte(entry))
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -42,15 +41,13 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 		return Composed{}, err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	if sabotage.Off(sabotage.ReadLive) {
-		def = r.generations.wanted.Load()
-	} else if err := r.generations.checkLive(live, def); err != nil {
+	if err := r.generations.checkLive(live, def); err != nil {
 		return Composed{}, err
 	}
-	if len(p.paused()) > 0 && !sabotage.Off(sabotage.ReadUnpaused) {
+	if len(p.paused()) > 0 {
 		return Composed{}, errPaused
 	}
-	if err := p.checkTenants(def.View, ids, &stale, mark, snapshot); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
+	if err := p.checkTenants(def.View, ids, &stale, mark, snapshot); err != nil {
 		return Composed{}, err
 	}
 	// After a crash, the sink can have documents from a later state than the mirror's.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -25,7 +24,7 @@ func (e errRedefined) Unwrap() error { return e.errBuild }
 // open continues the live generation from its checkpoint. It returns an errBuild if a generation must be built instead.
 // Readers then still see the old one, if there is one, with the watermark that it had.
 func (gs *generationSet) open(ctx context.Context) (*updater, error) {
-	gs.fenced.Store(sabotage.Off(sabotage.FenceFirst))
+	gs.fenced.Store(false)
 	infos, err := gs.fencedInfos(ctx)
 	if err != nil {
 		return nil, err
@@ -75,10 +74,6 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 		gs.stale.Store(cp.Stale)
 	}
 	gs.setReachable(live, def, changed == nil && gs.sameTables(live, def, cp))
-	if sabotage.Off(sabotage.FenceFirst) {
-		gs.fenced.Store(false)
-		err = errors.Join(err, gs.fence(ctx))
-	}
 	if err == nil {
 		err = gs.awaitMirror(ctx, cp)
 	}

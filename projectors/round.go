@@ -8,7 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -312,9 +311,6 @@ func (r *round) begin(ctx context.Context) error {
 	r.u.suspendUnready() // before a worker reads the snapshot
 	r.seen = newKeySet(r.u.set.cfg.RoundKeys, r.u.set.cfg.Memory.keys)
 	r.joins = newKeySet(r.u.set.cfg.RoundKeys, r.u.set.cfg.Memory.keys)
-	if err := r.saveCheckpointEarly(ctx); err != nil {
-		return err
-	}
 	if r.rows.begun {
 		if err := r.u.pool.switchToSnapshot(snapshot); err != nil {
 			return err
@@ -323,16 +319,6 @@ func (r *round) begin(ctx context.Context) error {
 		r.u.pool.begin(ctx, snapshot)
 	}
 	return r.u.stillLoaded()
-}
-
-// saveCheckpointEarly saves the checkpoint before anything is written, if a test has switched off the safeguard
-// sabotage.WriteFirst.
-func (r *round) saveCheckpointEarly(ctx context.Context) error {
-	if !sabotage.Off(sabotage.WriteFirst) || !r.u.live {
-		return nil
-	}
-	end := Checkpoint{Offset: r.end.Offset, Round: r.end.Offset, LSN: r.end.LSN, JournalID: r.u.set.journalID, Served: r.u.served}
-	return r.u.generation.SaveCheckpoint(ctx, end)
 }
 
 // endsWithinTransaction reports whether a batch ends within a transaction that must not be written before its end.

@@ -24,9 +24,6 @@ type rowRound struct {
 // row hands the rows of one event to the pool. told is false if a snapshot is needed instead.
 func (r *round) row(ctx context.Context, ev *event.Event) (told bool, err error) {
 	if !r.rows.begun {
-		if err := r.saveCheckpointEarly(ctx); err != nil {
-			return false, err
-		}
 		r.u.pool.beginRows(ctx)
 		r.rows.begun, r.rows.put = true, r.put
 		if err := r.u.stillLoaded(); err != nil { // the round's end was read before this check

@@ -7,14 +7,13 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/views"
 )
 
 // restricted reports whether parked documents are withdrawn: their older states are deleted from the sink. Access rules
 // decide by what the sink has, so a document that has changed its owner would stay readable for the former one.
 func (p *projector) restricted() bool {
-	return p.cfg.Restricted != nil && p.cfg.Restricted() && !sabotage.Off(sabotage.RuleParkDelete)
+	return p.cfg.Restricted != nil && p.cfg.Restricted()
 }
 
 // noteParked records that a document was parked, so that the next flush withdraws it if necessary.

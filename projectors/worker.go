@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -364,9 +363,6 @@ func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Docum
 	}
 	if w.withdrawing {
 		w.projector.log.Error("parked document not deleted; end users can still read its older state", "document", d.ID, "error", err)
-		return true, nil
-	}
-	if sabotage.Off(sabotage.Park) {
 		return true, nil
 	}
 	return true, w.park(ctx, d, version, err, w.attempts[d.ID])

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -42,15 +41,12 @@ func (v *View) Affected(s *mirror.Snapshot, ev *event.Event, first func(join []b
 	w := climbers.Get().(*climber)
 	defer w.release()
 	w.begin(s, first, emit, ev)
-	if sabotage.Off(sabotage.BeforeImage) {
-		w.before = nil
-	}
 	for _, o := range objects {
 		known, err := w.change(o, ev)
 		if err != nil {
 			return false, fmt.Errorf("view %s, change %s of %s: %w", v.name, ev.Offset, ev.Schema.QualifiedName(), err)
 		}
-		all = all || !known && !sabotage.Off(sabotage.BeforeImage)
+		all = all || !known
 	}
 	return all, nil
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -28,7 +27,7 @@ func (v *View) Rows(ev *event.Event, emit func(rootKey []byte, after row.Row) er
 	if ev.Schema == nil || ev.Schema.OID != o.schema.OID {
 		return true, nil
 	}
-	if ev.Op == event.Truncate || o.checkTypes(ev.Schema) != nil || sabotage.Off(sabotage.BeforeImage) {
+	if ev.Op == event.Truncate || o.checkTypes(ev.Schema) != nil {
 		return false, nil
 	}
 	w := climbers.Get().(*climber)

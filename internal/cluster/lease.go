@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Lease is a duty that this process holds. It is safe for concurrent use.
@@ -116,7 +115,7 @@ func (l *Lease) confirmed() (bool, error) {
 	default:
 	}
 	now := l.m.cfg.Clock()
-	return now.Running >= l.from && now.since(*sent) < l.m.times.pause() || sabotage.Off(sabotage.LeaseCheck), nil
+	return now.Running >= l.from && now.since(*sent) < l.m.times.pause(), nil
 }
 
 // Release gives the duty up, and asks the node next to take it; "" leaves it to any node. The lease is lost at once, so

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/suggest"
@@ -36,7 +35,7 @@ type Catalog struct {
 	Index
 	Paths []string // of Fields, sorted
 
-	whole *Catalog // with the hidden fields; nil unless the reader is restricted
+	partial bool // the reader is restricted, and hidden fields are left out
 }
 
 // NewCatalog returns the catalog of an index that has all its fields.
@@ -50,7 +49,7 @@ const IgnoredField = "_ignored"
 
 // Find returns the field with a path, or nil.
 func (c *Catalog) Find(path string) *Field {
-	if path == IgnoredField && c.whole == nil { // its values name hidden fields
+	if path == IgnoredField && !c.partial { // its values name hidden fields
 		return &Field{Path: path, Exact: path}
 	}
 	if f, ok := c.Fields[path]; ok {
@@ -74,9 +73,6 @@ func (c *Catalog) Find(path string) *Field {
 
 // Words lists the fields that q looks in.
 func (c *Catalog) Words() []string {
-	if c.whole != nil && sabotage.Off(sabotage.RuleWords) {
-		return c.whole.Words()
-	}
 	if c.Dynamic {
 		return []string{"*"}
 	}

@@ -3,8 +3,6 @@ package query
 import (
 	"slices"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Restriction limits a search to some documents and fields. The result then depends on nothing else: neither its hits,
@@ -26,34 +24,29 @@ type Restriction struct {
 
 // restricted returns the catalog of the visible fields.
 func (c *Catalog) restricted(visible func(path string) bool) *Catalog {
-	r := &Catalog{Index: NewIndex(), whole: c}
+	r := &Catalog{Index: NewIndex(), partial: true}
 	r.Text, r.Embedding, r.Numbers, r.NumbersObstacle = c.Text, c.Embedding, c.Numbers, c.NumbersObstacle
-	named := func(path string) bool { return visible(path) || sabotage.Off(sabotage.RuleQuery) }
 	for _, path := range c.Paths {
-		if !named(path) {
+		if !visible(path) {
 			continue
 		}
 		f := *c.Fields[path]
-		f.Words = f.Words && visible(path)
 		r.Fields[path], r.Paths = &f, append(r.Paths, path)
 		for at := strings.LastIndexByte(path, '.'); at > 0; at = strings.LastIndexByte(path[:at], '.') {
 			r.Objects[path[:at]] = c.Objects[path[:at]]
 		}
 	}
 	for path := range c.Objects {
-		r.Objects[path] = r.Objects[path] || named(path)
+		r.Objects[path] = r.Objects[path] || visible(path)
 	}
 	// A flattened object is one field, so it is hidden unless all of it is visible.
-	r.Open = slices.DeleteFunc(slices.Clone(c.Open), func(f *Field) bool { return !named(f.Path) })
+	r.Open = slices.DeleteFunc(slices.Clone(c.Open), func(f *Field) bool { return !visible(f.Path) })
 	return r
 }
 
 // planConditions finds the fields of a restriction's conditions. It leaves out the values that a field cannot hold, so
 // a condition may have none.
 func (c *Catalog) planConditions(conditions []Filter) ([]PlannedFilter, error) {
-	if sabotage.Off(sabotage.RuleFilter) {
-		return nil, nil
-	}
 	planned := make([]PlannedFilter, len(conditions))
 	for i, condition := range conditions {
 		if condition.Op == Group && !condition.Not {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
@@ -83,8 +82,7 @@ func (q *Query) scope(settings *terms.Settings) match.Scope {
 	if r == nil {
 		return match.NewScope(settings, nil, false)
 	}
-	visible := func(path string) bool { return r.Visible(path) || sabotage.Off(sabotage.RuleWords) }
-	return match.NewScope(settings, visible, r.SharedStatistics)
+	return match.NewScope(settings, r.Visible, r.SharedStatistics)
 }
 
 // Score returns the score of Words, which must not be nil.
@@ -128,7 +126,7 @@ func (p *Plan) meaningProblems() []string {
 		return []string{"meaning needs an embedding section in the view: add one and wait until the view is built, or leave meaning out"}
 	}
 	for _, path := range p.Fields.Embedding.Template().Paths() {
-		if r := p.Query.Restriction; r != nil && !r.Visible(path) && !sabotage.Off(sabotage.RuleWords) {
+		if r := p.Query.Restriction; r != nil && !r.Visible(path) {
 			return []string{"meaning is not available to this caller, because the vectors are made from fields that it cannot see"}
 		}
 	}

@@ -41,7 +41,7 @@ func (c *Catalog) planText(text string) (tree *textquery.Node, problems []string
 		fields = 1 // all have their terms in one
 	}
 	perField := max(1, ClausesMax/max(1, fields))
-	if c.whole != nil {
+	if c.partial {
 		perField = max(1, perField/2) // Elasticsearch gets each word twice: to match and to score
 		// Elasticsearch chooses similar words among those of all documents, so hidden ones would change the result.
 		if leaf := FirstInexact(tree); leaf != nil {

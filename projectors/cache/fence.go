@@ -10,7 +10,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -29,9 +28,7 @@ func termText(term uint64) string { return fmt.Sprintf("%d:%020d", termFormat, t
 
 // UseTerm implements projectors.Fencer.
 func (s *Store) UseTerm(term uint64) {
-	if !sabotage.Off(sabotage.FenceRedis) {
-		s.term.Store(term)
-	}
+	s.term.Store(term)
 }
 
 // Fence implements projectors.Fencer. If Redis loses the term, every change returns projectors.ErrLost until Fence is

@@ -4,11 +4,8 @@ import (
 	"context"
 	_ "embed"
 	"errors"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
-
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 //go:embed scripts/write.lua
@@ -39,7 +36,7 @@ var fenceSource string
 var termSource string
 
 var (
-	writeScript      = newChangeScript(compared(writeSource))
+	writeScript      = newChangeScript(writeSource)
 	lookupScript     = redis.NewScript(lookupSource)
 	promoteScript    = newChangeScript(promoteSource)
 	checkpointScript = newChangeScript(checkpointSource)
@@ -57,14 +54,6 @@ type changeScript struct{ plain, fenced script }
 
 func newChangeScript(source string) changeScript {
 	return changeScript{redis.NewScript(source), redis.NewScript(termSource + source)}
-}
-
-// compared returns the script that compares versions before it writes.
-func compared(source string) string {
-	if sabotage.Off(sabotage.Versions) {
-		return strings.Replace(source, "if sub(old, 1, version_size) <= version or", "if true or", 1)
-	}
-	return source
 }
 
 // scriptLost is the answer of the scripts if the generation has lost data.

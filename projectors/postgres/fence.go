@@ -7,7 +7,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -22,9 +21,7 @@ var _ projectors.Fencer = (*Store)(nil)
 
 // UseTerm implements projectors.Fencer.
 func (s *Store) UseTerm(term uint64) {
-	if !sabotage.Off(sabotage.FencePostgres) {
-		s.term.Store(term)
-	}
+	s.term.Store(term)
 }
 
 // Fence implements projectors.Fencer. It returns projectors.ErrBlocked while a transaction of the former holder stays

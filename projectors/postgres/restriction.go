@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,7 +16,7 @@ func (r *record) searchedColumns(restriction *query.Restriction) (indexes []int,
 	for i := range r.Columns {
 		switch c := &r.Columns[i]; {
 		case !c.Words:
-		case restriction == nil || restriction.Visible(c.Path) || sabotage.Off(sabotage.RuleWords):
+		case restriction == nil || restriction.Visible(c.Path):
 			indexes = append(indexes, i)
 		default:
 			all = false

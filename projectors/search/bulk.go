@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -32,9 +31,6 @@ func sizeOf(d *views.Document) int { return len(d.Body) + len(d.ID) + actionByte
 // appendTail appends the end of an action line: the version, and the rule that an equal version is accepted, so that a
 // repeated write succeeds.
 func appendTail(dst []byte, version event.Offset) []byte {
-	if sabotage.Off(sabotage.Versions) {
-		return append(dst, "}}\n"...)
-	}
 	dst = append(dst, `,"version":`...)
 	dst = strconv.AppendUint(dst, uint64(version), 10)
 	return append(dst, `,"version_type":"external_gte"}}`+"\n"...)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -35,9 +34,7 @@ var _ projectors.Fencer = (*Store)(nil)
 
 // UseTerm implements projectors.Fencer.
 func (s *Store) UseTerm(term uint64) {
-	if !sabotage.Off(sabotage.FenceSearch) {
-		s.term.Store(term)
-	}
+	s.term.Store(term)
 }
 
 // Fence implements projectors.Fencer. The calls of several views share their requests.

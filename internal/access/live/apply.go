@@ -2,8 +2,6 @@ package live
 
 import (
 	"bytes"
-
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // match is a document as one query selects it.
@@ -46,7 +44,7 @@ func (h *hub) apply(w *write) {
 		}
 	}
 	h.index.holders.each(keyOf(w.id), func(number uint64) {
-		if s := h.subscriptions[number]; s.selected != sel.write && !sabotage.Off(sabotage.LiveMembers) {
+		if s := h.subscriptions[number]; s.selected != sel.write {
 			s.receive(w, match{})
 		}
 	})

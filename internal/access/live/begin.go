@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -62,7 +61,7 @@ func (s *Subscription) awaitRound(ctx context.Context, since event.Offset) (mirr
 	for {
 		h.hubs.mu.Lock()
 		position := h.position
-		if position.Offset >= since && (covers(position, s.horizon) || sabotage.Off(sabotage.LiveWait)) {
+		if position.Offset >= since && (covers(position, s.horizon)) {
 			h.hubs.mu.Unlock()
 			return position, nil
 		}

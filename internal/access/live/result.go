@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // result has the documents of a subscription. A change is first collected, then released, then taken, and then sent.
@@ -74,7 +73,7 @@ func (s *Subscription) collect(id string, c change, replaces event.Offset) {
 	} else if !isMember {
 		h.index.addHolder(key, s)
 	}
-	if isMember && m.hash == c.body.sum() && !sabotage.Off(sabotage.LiveVisible) {
+	if isMember && m.hash == c.body.sum() {
 		delete(s.collected, id)
 		s.members[key] = member{c.version, m.hash}
 		return
@@ -111,7 +110,7 @@ func (s *Subscription) release() {
 	switch hs := s.hub.hubs; {
 	case size > MaxDocuments:
 		s.end(ErrTooLarge)
-	case s.releasedBytes-s.largestBytes > hs.cfg.Backlog && !sabotage.Off(sabotage.LiveBacklog):
+	case s.releasedBytes-s.largestBytes > hs.cfg.Backlog:
 		s.end(ErrBacklog)
 	case !s.begun:
 		s.begun = true
@@ -159,7 +158,7 @@ func (s *Subscription) setReleased(id string, c change, had uint64) {
 		budget.free(s, id, old.body)
 		delete(s.released, id)
 	}
-	if had == c.body.sum() && (had == 0 || !sabotage.Off(sabotage.LiveVisible)) {
+	if had == c.body.sum() {
 		budget.free(s, id, c.body)
 		return
 	}

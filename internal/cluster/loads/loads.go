@@ -24,7 +24,6 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -84,7 +83,7 @@ func (r *Record) write(ctx context.Context, store control.Store) error {
 // Outdated returns the tables of a mirror that belong to another load than the record has.
 func (r *Record) Outdated(m *mirror.Mirror) (oids []uint32, err error) {
 	seen, err := m.LoadNumber()
-	if err != nil || sabotage.Off(sabotage.LoadNumber) {
+	if err != nil {
 		return nil, err
 	}
 	for _, have := range m.Tables() {

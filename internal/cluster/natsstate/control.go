@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cluster"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // listTimeoutMax limits an attempt to list keys. The limit doubles from requestTimeout, because a bucket may be large.
@@ -110,12 +109,10 @@ func (s *State) write(ctx context.Context, d cluster.Duty, id string, ops []cont
 	}
 	msgs := s.messages(ops...)
 	msgs[0].Header.Set(jetstream.MsgIDHeader, id)
-	if !sabotage.Off(sabotage.FenceState) {
-		if stored.Term != d.Term {
-			return fmt.Errorf("%w: term %d of duty %s has ended", cluster.ErrFenced, d.Term, d.Name)
-		}
-		s.expect(msgs[0], dutyPrefix+d.Name, stored.revision)
+	if stored.Term != d.Term {
+		return fmt.Errorf("%w: term %d of duty %s has ended", cluster.ErrFenced, d.Term, d.Name)
 	}
+	s.expect(msgs[0], dutyPrefix+d.Name, stored.revision)
 	_, err = s.publish(ctx, msgs...)
 	return s.explainConflict(ctx, err)
 }

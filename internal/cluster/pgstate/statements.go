@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // statements has the SQL of frequent requests, for one schema.
@@ -30,13 +28,7 @@ SELECT FROM held`
 
 func newStatements(schema string) statements {
 	s := statements{schema: pgx.Identifier{schema}.Sanitize()}
-	held := `SELECT FROM @.duties WHERE name = $1 AND term = $2 FOR SHARE`
-	switch {
-	case sabotage.Off(sabotage.FenceState):
-		held = `SELECT FROM @.duties WHERE name = $1 AND term >= $2`
-	case sabotage.Off(sabotage.FenceLock):
-		held = strings.TrimSuffix(held, " FOR SHARE")
-	}
+	const held = `SELECT FROM @.duties WHERE name = $1 AND term = $2 FOR SHARE`
 	s.held = s.in(held)
 	s.roster = s.in(`SELECT name, term, node, instance, next, NULL::bytea FROM @.duties
 		UNION ALL SELECT name, 0, '', '', '', heartbeat FROM @.nodes ORDER BY 1`)

@@ -12,7 +12,6 @@ import (
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -161,15 +160,13 @@ func (s scope) newTenant(check ingest.Check, named []*row.Schema, tables *ingest
 // verdict returns what the known migrations demand of a read. unseen may be nil. Watermark and stale tenants are
 // left to the node that runs the projector.
 func (s scope) verdict(m *mirror.Mirror, unseen func(oid uint32) bool) httpapi.Confirmation {
-	p := trust.Projector{View: func() *views.View { return s.View }, Rebuilding: s.Leaving || s.isSwitching()}
-	if !sabotage.Off(sabotage.ReadUnpaused) {
-		p.Pause = func() ([]string, time.Time) { return s.Paused, time.Time{} }
-		p.Tenants = func() trust.Tenants { return trust.Tenants{Paused: s.PausedTenants} }
+	p := trust.Projector{
+		View:       func() *views.View { return s.View },
+		Rebuilding: s.Leaving || s.isSwitching(),
+		Pause:      func() ([]string, time.Time) { return s.Paused, time.Time{} },
+		Tenants:    func() trust.Tenants { return trust.Tenants{Paused: s.PausedTenants} },
 	}
-	tables := trust.Tables{Unseen: unseen}
-	if !sabotage.Off(sabotage.ReadLoaded) {
-		tables.Doubts, tables.Load = m, m.LoadState
-	}
+	tables := trust.Tables{Unseen: unseen, Doubts: m, Load: m.LoadState}
 	return verdictOf(trust.Of(p, tables, s.tenants))
 }
 

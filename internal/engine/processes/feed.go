@@ -21,7 +21,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -212,11 +211,6 @@ type decideFunc func(context.Context, []event.Envelope) error
 
 // handle translates the events that are not omitted, and passes them to decide.
 func (f *processFeed) handle(ctx context.Context, events []event.Event, omits func(*event.Event) bool, decide decideFunc) (err error) {
-	if sabotage.Off(sabotage.DecideFirst) {
-		if err := f.host.PutStreamCheckpoint(ctx, f.name(), events[len(events)-1].Offset); err != nil {
-			return err
-		}
-	}
 	var envelopes []event.Envelope
 	for i := range events {
 		switch ev := &events[i]; {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // NodeFiles is the shared configuration as the files of a node have it now.
@@ -22,7 +20,7 @@ var ErrOtherSettings = errors.New("settings differ from those of the cluster")
 // CompareSettings returns an error that names the sections in which a node differs from the cluster, or nil.
 func CompareSettings(own, stored Digest) error {
 	sections := stored.Differences(own)
-	if stored == nil || len(sections) == 0 || sabotage.Off(sabotage.DigestCheck) {
+	if stored == nil || len(sections) == 0 {
 		return nil
 	}
 	return fmt.Errorf("%w in %s", ErrOtherSettings, strings.Join(sections, ", "))

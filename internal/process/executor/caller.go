@@ -13,7 +13,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // leaseMargin is by how much a lease outlasts the timeout of an attempt.
@@ -195,9 +194,6 @@ func (c *caller) lease(ctx context.Context, most int) (calls []*call, pause time
 		})
 		return err
 	})
-	if sabotage.Off(sabotage.Lease) { // the call is taken for ever
-		batch.Queue("UPDATE lanternist.pending SET due = now() + '100 years' WHERE kind = 'call' AND target = $1 AND attempt > 0", c.target)
-	}
 	batch.Queue(nextCallQuery, c.target, pollInterval).QueryRow(func(row pgx.Row) error { return row.Scan(&pause) })
 	if err := c.x.pool.SendBatch(ctx, &batch).Close(); err != nil {
 		return nil, 0, err

@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Decider advances the instances of one process. It is safe for concurrent use, and several deciders may handle the
@@ -226,13 +225,9 @@ func (d *Decider) storeFirst(ctx context.Context, i *instance, cause error) (ope
 
 // commit stores plans in one transaction, and returns the instances whose streams have changed since they were read.
 func (d *Decider) commit(ctx context.Context, plans ...*plan) (open []*instance, err error) {
-	var changes, later []*change
+	var changes []*change
 	for _, p := range plans {
-		c := p.change
-		if sabotage.Off(sabotage.PendingTogether) {
-			c.Set, later = nil, append(later, &change{Stream: c.Stream, Set: c.Set})
-		}
-		changes = append(changes, &c)
+		changes = append(changes, &p.change)
 	}
 	faultpoint.Hit("process", "decided")
 	skipped, err := d.x.advance(ctx, changes...)
@@ -240,9 +235,6 @@ func (d *Decider) commit(ctx context.Context, plans ...*plan) (open []*instance,
 		return nil, err
 	}
 	faultpoint.Hit("process", "advanced")
-	if later != nil {
-		_, err = d.x.advance(ctx, later...)
-	}
 	for _, p := range plans {
 		if slices.Contains(skipped, p.Stream) {
 			open = append(open, p.of)
@@ -250,7 +242,7 @@ func (d *Decider) commit(ctx context.Context, plans ...*plan) (open []*instance,
 			d.stored(p)
 		}
 	}
-	return open, err
+	return open, nil
 }
 
 // stored takes over a plan that is durable, and wakes the goroutines that have work now.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // maxDepth is how many emitted events may cause one another. It is above the number of steps that a process can have.
@@ -77,7 +76,7 @@ func (p *plan) handle(in process.Input, failure error) string {
 	default:
 		made = p.decide(in)
 	}
-	if len(made.Events) == 0 || sabotage.Off(sabotage.Heard) && len(made.Events) == 1 && made.Events[0].Type == "process.heard" {
+	if len(made.Events) == 0 {
 		return "repeated"
 	}
 	if p.add(made); starts {
