@@ -12,6 +12,7 @@ from typing_extensions import Self, Unpack
 from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import Caller
 from ._filters import Id, Moment
+from ._fork import PerProcess, Pool
 from ._live import AsyncLive, LiveOptions
 from ._reads import AsyncView
 from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec
@@ -26,30 +27,30 @@ class Live(Generic[Document]):
     def __init__(self, results: AsyncLive[Document], transport: BlockingTransport) -> None:
         self._results = results
         self._transport = transport
-        self._running = threading.Lock()
+        self._running = PerProcess(threading.Lock(), lambda _: threading.Lock())
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> dict[str, Document]:
         try:
-            with self._running:
+            with self._running.get():
                 self._transport.check()
                 return finish(anext(self._results))
         except (StopAsyncIteration, InterruptError):
             raise StopIteration from None
         finally:
-            if self._transport.interrupted.is_set():
+            if self._transport.interrupted:
                 self.close()
 
     def close(self) -> None:
         """Close the connection, and end the iteration."""
         self._transport.interrupt()
-        if self._running.acquire(blocking=False):  # otherwise the iterating thread gets here, too
+        if self._running.get().acquire(blocking=False):  # otherwise the iterating thread gets here, too
             try:
                 finish(self._results.aclose())
             finally:
-                self._running.release()
+                self._running.get().release()
 
     def __enter__(self) -> Self:
         return self
@@ -62,11 +63,11 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     """A view, as one session reads it. Each read reflects the writes whose tokens the session has."""
 
     def __init__(
-        self, caller: Caller, spec: ViewSpec[Document, LookupT, FilterT, FieldT, SortT], http: httpx.Client
+        self, caller: Caller, spec: ViewSpec[Document, LookupT, FilterT, FieldT, SortT], pool: Pool[httpx.Client]
     ) -> None:
         self._caller = caller
         self._spec = spec
-        self._http = http
+        self._pool = pool
         self._view = AsyncView(caller, spec)
         self.name = spec.name
 
@@ -119,7 +120,7 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
 
     def live(self, **options: Unpack[LiveOptions[LookupT, FilterT, SortT]]) -> Live[Document]:
         """Return the results of a live query: the present one, and a new one after each change."""
-        transport = BlockingTransport(self._http)
+        transport = BlockingTransport(self._pool)
         return Live(AsyncView(replace(self._caller, transport=transport), self._spec).live(**options), transport)
 
 

@@ -8,6 +8,7 @@ from typing_extensions import Self
 from ._answers import Document
 from ._blocking import View
 from ._caller import Caller, Settings
+from ._fork import Pool
 from ._reads import AsyncView
 from ._spec import FieldT, FilterT, LookupT, SortT, ViewSpec
 from ._transport import AsyncCredential, AsyncTransport, BlockingTransport, Credential
@@ -47,15 +48,15 @@ class _Writes:
 class Session(_Writes):
     """One caller: a credential, and the tokens of its writes. Safe for threads."""
 
-    def __init__(self, caller: Caller, http: httpx.Client) -> None:
+    def __init__(self, caller: Caller, pool: Pool[httpx.Client]) -> None:
         super().__init__(caller)
-        self._http = http
+        self._pool = pool
 
     def view(
         self, view: ViewSpec[Document, LookupT, FilterT, FieldT, SortT] | str, *, wait: float | None = None
     ) -> View[Document, LookupT, FilterT, FieldT, SortT]:
         """Return a view, by its generated ViewSpec or its name. wait replaces that of the client."""
-        return View(self._caller.waiting(wait), _spec_of(view), self._http)
+        return View(self._caller.waiting(wait), _spec_of(view), self._pool)
 
 
 class AsyncSession(_Writes):
@@ -69,7 +70,7 @@ class AsyncSession(_Writes):
 
 
 class Lanternist(Session):
-    """A blocking client: a pool of connections, and a first session on it.
+    """A blocking client: a pool of connections, and a first session on it. A forked process opens its own connections.
 
     Args:
         url: The address of the API, with http.prefix if the daemon has one.
@@ -95,17 +96,17 @@ class Lanternist(Session):
     ) -> None:
         settings = Settings(url, wait, timeout, retry_for, wait_for)
         self._owns_pool = http is None
-        http = http or httpx.Client(limits=_LIMITS)
-        super().__init__(Caller.new(settings, BlockingTransport(http), token), http)
+        pool = Pool.of(http or httpx.Client(limits=_LIMITS))
+        super().__init__(Caller.new(settings, BlockingTransport(pool), token), pool)
 
     def session(self, token: Credential) -> Session:
         """Return a session with its own credential and no tokens. It costs no request, and needs no closing."""
-        return Session(Caller.new(self._caller.settings, self._caller.transport, token), self._http)
+        return Session(Caller.new(self._caller.settings, self._caller.transport, token), self._pool)
 
     def close(self) -> None:
         """Close the connections of all sessions. Close live queries first."""
         if self._owns_pool:
-            self._http.close()
+            self._pool.http.close()
 
     def __enter__(self) -> Self:
         return self
@@ -130,8 +131,8 @@ class AsyncLanternist(AsyncSession):
     ) -> None:
         settings = Settings(url, wait, timeout, retry_for, wait_for)
         self._owns_pool = http is None
-        self._http = http or httpx.AsyncClient(limits=_LIMITS)
-        super().__init__(Caller.new(settings, AsyncTransport(self._http), token))
+        self._pool = Pool.of(http or httpx.AsyncClient(limits=_LIMITS))
+        super().__init__(Caller.new(settings, AsyncTransport(self._pool), token))
 
     def session(self, token: AsyncCredential) -> AsyncSession:
         """Return a session with its own credential and no tokens. It costs no request, and needs no closing."""
@@ -140,7 +141,7 @@ class AsyncLanternist(AsyncSession):
     async def aclose(self) -> None:
         """Close the connections of all sessions. Close live queries first."""
         if self._owns_pool:
-            await self._http.aclose()
+            await self._pool.http.aclose()
 
     async def __aenter__(self) -> Self:
         return self

@@ -1,7 +1,7 @@
 """Live queries: their options, and the iterator over their results."""
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Generic
 
@@ -10,6 +10,7 @@ from typing_extensions import Self, TypedDict
 from ._answers import Document
 from ._caller import Call, Caller, check_seconds, path
 from ._filters import Id, filter_text, id_text, lookup_parameters
+from ._fork import PerProcess
 from ._result import Result
 from ._spec import FilterT, LookupT, SortT, ViewSpec, check_options, parameters
 from ._subscription import Subscription
@@ -35,42 +36,28 @@ class LiveOptions(TypedDict, Generic[LookupT, FilterT, SortT], total=False):
     reconnects: int | None
 
 
-class AsyncLive(Generic[Document]):
-    """The results of a live query, as documents by id.
-
-    A cancelled wait, such as a timeout, loses no result. Inside `async with`, the connection stays open. Outside, it
-    closes, and the next wait resumes the query.
-    """
+class _Reader(Generic[Document]):
+    """Reads the results of a subscription, so that a cancelled wait loses none."""
 
     def __init__(self, subscription: Subscription[Document]) -> None:
         self._subscription = subscription
         self._results = subscription.results()
-        self._entered = False
         self._next: asyncio.Task[dict[str, Document] | None] | None = None  # outlives a cancelled wait
 
-    def __aiter__(self) -> Self:
-        return self
-
-    async def __anext__(self) -> dict[str, Document]:
-        result = await (self._read_in_task() if self._entered else self._read())
-        if result is None:
-            raise StopAsyncIteration
-        return result
-
-    async def _read(self) -> dict[str, Document] | None:
+    async def read(self) -> dict[str, Document] | None:
         try:
             return await anext(self._results, None)
         except asyncio.CancelledError:  # it has ended the generator
             self._results = self._subscription.results()
             raise
 
-    async def _read_in_task(self) -> dict[str, Document] | None:
-        task = self._next = self._next or asyncio.create_task(self._read())
+    async def read_in_task(self) -> dict[str, Document] | None:
+        task = self._next = self._next or asyncio.create_task(self.read())
         if not task.done():
             await asyncio.wait([task])
         elif not task.exception() and not await self._subscription.has_same_user():  # the result has waited
             self._next = asyncio.create_task(self._restart())
-            return await self._read_in_task()
+            return await self.read_in_task()
         self._next = None
         return None if task.cancelled() else task.result()
 
@@ -81,12 +68,38 @@ class AsyncLive(Generic[Document]):
         return {}
 
     async def aclose(self) -> None:
-        """Close the connection, and end the iteration."""
         task, self._next = self._next, None
         if task is not None:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)  # the application has stopped waiting for its outcome
         await self._results.aclose()
+
+
+class AsyncLive(Generic[Document]):
+    """The results of a live query, as documents by id.
+
+    A cancelled wait, such as a timeout, loses no result. Inside `async with`, the connection stays open. Outside, it
+    closes, and the next wait resumes the query. A forked process starts the query again, on its own connection.
+    """
+
+    def __init__(self, subscribe: Callable[[], Subscription[Document]]) -> None:
+        self._reader = PerProcess(_Reader(subscribe()), lambda _: _Reader(subscribe()))
+        self._entered = False
+        self._closed = False
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> dict[str, Document]:
+        reader = self._reader.get()
+        if self._closed or (result := await (reader.read_in_task() if self._entered else reader.read())) is None:
+            raise StopAsyncIteration
+        return result
+
+    async def aclose(self) -> None:
+        """Close the connection, and end the iteration."""
+        self._closed = True
+        await self._reader.get().aclose()
 
     async def __aenter__(self) -> Self:
         self._entered = True
@@ -107,8 +120,8 @@ def follow(
     check_seconds("silence", silence, zero=False)
     if reconnects is not None and reconnects < 0:
         raise ValueError("reconnects: want 0 or more, or None")
-    result = Result(spec, ordered=bool(window))
-    return AsyncLive(Subscription(caller, spec.name, replace(call, silence=silence), result, reconnects))
+    call = replace(call, silence=silence)
+    return AsyncLive(lambda: Subscription(caller, spec.name, call, Result(spec, ordered=bool(window)), reconnects))
 
 
 def _window(options: Mapping[str, Any]) -> dict[str, str | list[str]]:

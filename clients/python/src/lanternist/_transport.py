@@ -14,6 +14,8 @@ from typing import Protocol, TypeAlias, TypeVar
 
 import httpx
 
+from ._fork import PerProcess, Pool
+
 T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
 
@@ -57,8 +59,12 @@ class Transport(Protocol):
 class AsyncTransport:
     """The Transport for asyncio."""
 
-    def __init__(self, http: httpx.AsyncClient) -> None:
-        self.http = http
+    def __init__(self, pool: Pool[httpx.AsyncClient]) -> None:
+        self._pool = pool
+
+    @property
+    def http(self) -> httpx.AsyncClient:
+        return self._pool.http
 
     async def result(self, value: Awaitable[T] | T) -> T:
         return await value if inspect.isawaitable(value) else value
@@ -67,6 +73,7 @@ class AsyncTransport:
         await asyncio.sleep(seconds)
 
     async def send(self, request: httpx.Request, *, stream: bool) -> httpx.Response:
+        self._pool.used = True
         response = await self.http.send(request, stream=stream, auth=None, follow_redirects=False)
         if response.status_code != 200:
             try:
@@ -90,15 +97,21 @@ class InterruptError(Exception):
 class BlockingTransport:
     """The Transport for threads. A live query has its own, so that another thread can interrupt it."""
 
-    def __init__(self, http: httpx.Client) -> None:
-        self.http = http
-        self.interrupted = threading.Event()
-        self._socket: socket.socket | None = None  # of the stream that is being read
+    def __init__(self, pool: Pool[httpx.Client]) -> None:
+        self._pool = pool
+        self.interrupted = False
+        self._wake = PerProcess(threading.Event(), lambda _: threading.Event())
+        self._sockets: PerProcess[list[socket.socket]] = PerProcess([], lambda _: [])  # of the stream being read
+
+    @property
+    def http(self) -> httpx.Client:
+        return self._pool.http
 
     def interrupt(self) -> None:
         """End a sleep or the reading of a stream, and refuse further requests."""
-        self.interrupted.set()
-        if (connection := self._socket) is not None:
+        self.interrupted = True
+        self._wake.get().set()
+        for connection in self._sockets.get():
             with suppress(OSError):  # it is closed already
                 socket.socket.shutdown(connection, socket.SHUT_RDWR)  # the method of SSLSocket is not safe for threads
 
@@ -110,11 +123,12 @@ class BlockingTransport:
         return value
 
     async def sleep(self, seconds: float) -> None:
-        self.interrupted.wait(seconds)
+        self._wake.get().wait(seconds)
         self.check()
 
     async def send(self, request: httpx.Request, *, stream: bool) -> httpx.Response:
         self.check()
+        self._pool.used = True
         response = self.http.send(request, stream=stream, auth=None, follow_redirects=False)
         if response.status_code != 200:
             with closing(response):
@@ -122,9 +136,10 @@ class BlockingTransport:
         return response
 
     async def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes, None]:
+        sockets = self._sockets.get()
         network = response.extensions.get("network_stream")
         if network is not None and response.http_version != "HTTP/2":  # there, other requests share the socket
-            self._socket = network.get_extra_info("socket")
+            sockets.extend(filter(None, [network.get_extra_info("socket")]))
         try:
             self.check()
             for chunk in response.iter_bytes():
@@ -134,14 +149,14 @@ class BlockingTransport:
             self.check()  # the interruption has broken the connection
             raise
         finally:
-            self._socket = None
+            sockets.clear()
 
     async def close(self, response: httpx.Response) -> None:
         response.close()
 
     def check(self) -> None:
         """Raise InterruptError after interrupt."""
-        if self.interrupted.is_set():
+        if self.interrupted:
             raise InterruptError
 
 
