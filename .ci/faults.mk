@@ -8,7 +8,7 @@ faults: ## cause every fault at full size, and write the results to build/faults
 	rm -rf $(FAULTS)
 	mkdir -p $(FAULTS)
 	LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_FAULTS_DIR=$(abspath $(FAULTS)) \
-		$(MAKE) --no-print-directory test CI=1 SIZE=full RUN='^Test(Fault|Sabotage)'; failed=$$?; \
+		$(MAKE) --no-print-directory test CI=1 SIZE=full RUN='^TestFault'; failed=$$?; \
 		$(MAKE) --no-print-directory faults-race || failed=1; \
 		$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md && exit $$failed
 

@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/natsproc"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // The backends that store the state of a cluster.
@@ -46,7 +45,6 @@ type clusterOptions struct {
 	section     string            // further keys of the section cluster, such as "views: {ledger: b}"
 	more        string            // YAML of further sections
 	environment []string
-	off         []sabotage.Safeguard
 }
 
 // testCluster is a deployment on several nodes. Its installation has the services without proxies, and the folder and
@@ -116,7 +114,7 @@ func (c *testCluster) newNode(name string) *node {
 	in.dir, in.base = t.TempDir(), "http://"+harness.Address(t)
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	n := &node{
-		saboteur: &saboteur{installation: &in, binary: binary, off: c.options.off, holds: t.TempDir()},
+		pausable: &pausable{installation: &in, binary: binary, holds: t.TempDir()},
 		name:     name, owner: t, proxies: map[nodePath][]*faultproxy.Proxy{},
 	}
 	through := func(to nodePath, services ...string) string {

@@ -20,7 +20,7 @@ import (
 
 // node is one machine of a cluster. Its last daemon is the current one.
 type node struct {
-	*saboteur
+	*pausable
 	name    string
 	owner   *testing.T // its daemons end with this test
 	proxies map[nodePath][]*faultproxy.Proxy
@@ -44,7 +44,7 @@ const (
 // start starts the node's daemon, and does not wait for it.
 func (n *node) start() *daemon {
 	n.t.Helper()
-	owned := *n.saboteur
+	owned := *n.pausable
 	owned.installation = n.within(n.owner)
 	d := owned.start()
 	d.in, n.last, n.up, n.paused = n.installation, d, true, false

@@ -36,7 +36,7 @@ func (in *installation) becomeCluster(generations map[string]int) {
 	for i, own := range []*installation{in, &second} {
 		name := string(rune('a' + i))
 		own.environment = slices.Concat(own.environment, environment, []string{"NODE=" + name, "FROZEN_LISTEN=" + strings.TrimPrefix(own.base, "http://")})
-		c.nodes = append(c.nodes, &node{saboteur: &saboteur{installation: own, binary: binary, holds: t.TempDir()}, name: name, owner: t})
+		c.nodes = append(c.nodes, &node{pausable: &pausable{installation: own, binary: binary, holds: t.TempDir()}, name: name, owner: t})
 	}
 	check(t, c.nodes[0].succeeds("journal", "move"))
 	c.start()

@@ -21,7 +21,7 @@ import (
 // These tests damage the files of a stopped daemon, as disks and people do. Then they follow the daemon's instructions.
 
 // damage changes the bytes of a file.
-func (s *saboteur) damage(path string, change func(content []byte) []byte) {
+func (s *pausable) damage(path string, change func(content []byte) []byte) {
 	s.t.Helper()
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *saboteur) damage(path string, change func(content []byte) []byte) {
 }
 
 // largest returns the largest file that matches one of the patterns.
-func (s *saboteur) largest(patterns ...string) string {
+func (s *pausable) largest(patterns ...string) string {
 	s.t.Helper()
 	var largest string
 	var size int64 = -1
@@ -68,7 +68,7 @@ func scrambled(content []byte) []byte {
 
 // startFollowingHints starts the daemon. If it ends with an instruction to remove folders, it removes them and starts it
 // again. It returns the daemon that serves, and the log output of those before.
-func (s *saboteur) startFollowingHints(result *faults.Result) (*daemon, string) {
+func (s *pausable) startFollowingHints(result *faults.Result) (*daemon, string) {
 	s.t.Helper()
 	began := time.Now()
 	said := ""
@@ -89,7 +89,7 @@ func (s *saboteur) startFollowingHints(result *faults.Result) (*daemon, string) 
 }
 
 // serves waits until every view can be read. It returns false if the daemon ends instead.
-func (s *saboteur) serves(d *daemon) bool {
+func (s *pausable) serves(d *daemon) bool {
 	s.t.Helper()
 	ends := false
 	devstack.Eventually(s.t, readyWithin, func() error {
@@ -106,7 +106,7 @@ func (s *saboteur) serves(d *daemon) bool {
 
 // stays waits until every view shows everything committed. It returns false if the daemon ends instead, because it may
 // detect damage only after it has begun to serve.
-func (s *saboteur) stays(d *daemon) bool {
+func (s *pausable) stays(d *daemon) bool {
 	s.t.Helper()
 	if problem := s.arrives(d); problem == "" {
 		return true
@@ -120,7 +120,7 @@ func (s *saboteur) stays(d *daemon) bool {
 }
 
 // obey follows the last instruction in a text: it accepts a gap or removes the named folders.
-func (s *saboteur) obey(text string) bool {
+func (s *pausable) obey(text string) bool {
 	s.t.Helper()
 	if strings.Contains(text, "lanternist source accept-gap") {
 		code, _, _ := s.run("source", "accept-gap")
@@ -147,7 +147,7 @@ func (s *saboteur) obey(text string) bool {
 }
 
 // right checks that everything matches the source, now and after another change.
-func (s *saboteur) right(d *daemon) {
+func (s *pausable) right(d *daemon) {
 	s.t.Helper()
 	for _, sql := range []string{`SELECT 1`, `UPDATE books SET title = 'Afterwards' WHERE id = 2; UPDATE books SET shelf_id = 1 + shelf_id % 4 WHERE id = 9`} {
 		s.database.Exec(sql)
@@ -158,8 +158,8 @@ func (s *saboteur) right(d *daemon) {
 }
 
 // worked returns an installation whose daemon has journaled a few transactions and was stopped.
-func worked(t *testing.T, more ...string) *saboteur {
-	s := newSaboteur(t, nil, nil, more...)
+func worked(t *testing.T, more ...string) *pausable {
+	s := installShelves(t, nil, more...)
 	d := s.running()
 	for i := range 12 {
 		committed := s.commit(fmt.Sprintf(`UPDATE books SET title = 'Marked %02d', blurb = blurb || 'x' WHERE id = %d`, i, i+1))
@@ -179,7 +179,7 @@ func TestFaultJournalTornTail(t *testing.T) {
 		Promise: "the half batch is cut off; it was not acknowledged, so the source sends its transactions again; nothing is missing, nothing comes twice",
 		Answer:  "nothing: the next start does it",
 	})
-	s := newSaboteur(t, nil, nil)
+	s := installShelves(t, nil)
 	d := s.running()
 	s.database.Exec(`UPDATE books SET title = 'Whole' WHERE id = 1`)
 	d.reach()
@@ -197,9 +197,7 @@ func TestFaultJournalTornTail(t *testing.T) {
 	result.Repeated(1)
 	s.right(d)
 	d.stop()
-	if found := s.journalProblems(); len(found) > 0 {
-		t.Fatal(found)
-	}
+	s.walked(t)
 }
 
 func TestFaultJournalBitFlipped(t *testing.T) {
@@ -297,7 +295,7 @@ func TestFaultMirrorTableDamaged(t *testing.T) {
 
 // rebuiltAfterDamage makes a daemon read every row, so that it must end. It follows the instruction and returns a
 // daemon that serves.
-func (s *saboteur) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon {
+func (s *pausable) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon {
 	s.t.Helper()
 	for _, view := range []string{"book", "shelf"} {
 		if code, _, _ := s.run("rebuild", view); code != 0 {
@@ -375,7 +373,7 @@ func TestFaultSinkCheckpointDamaged(t *testing.T) {
 }
 
 // overwriteCheckpoints makes the checkpoints of a view unreadable in both sinks.
-func (s *saboteur) overwriteCheckpoints(view string) {
+func (s *pausable) overwriteCheckpoints(view string) {
 	s.t.Helper()
 	opts, err := redis.ParseURL(s.cache)
 	if err != nil {

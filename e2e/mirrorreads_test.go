@@ -14,7 +14,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -25,14 +24,13 @@ const (
 
 // mirrorSetup has what differs between the installations of newMirrorReads.
 type mirrorSetup struct {
-	off    []sabotage.Safeguard
 	source string // further settings of that section, each after a comma
 	// toSource and toSink return the URL of a proxy for the daemon; may be nil.
 	toSource, toSink func(*devstack.Database) string
 }
 
 // newMirrorReads creates an installation with the view book in Postgres.
-func newMirrorReads(t *testing.T, setup mirrorSetup) *saboteur {
+func newMirrorReads(t *testing.T, setup mirrorSetup) *pausable {
 	t.Helper()
 	in := install(t, options{search: "unused", cache: "unused", views: map[string][]byte{"book": []byte(mirrorBookView)}})
 	in.database.Exec(booksSchema)
@@ -52,11 +50,11 @@ views: {files: [views/*.yaml], auto_rebuild: false}
 privacy: {keys: {dir: data/keys, key: "${MASTER_KEY}"}, subjects: {shelf: {public.shelves: {id: id, columns: [name]}}}}
 `, in.slot, strings.TrimPrefix(in.base, "http://"), setup.source))
 	binary := harness.Binary(t)
-	return &saboteur{installation: in, binary: binary, off: setup.off, holds: t.TempDir()}
+	return &pausable{installation: in, binary: binary, holds: t.TempDir()}
 }
 
 // blockSink changes a book, and returns when the projector waits before writing it.
-func (s *saboteur) blockSink() {
+func (s *pausable) blockSink() {
 	s.t.Helper()
 	s.hold(mirrorBookSink, "write")
 	s.database.Exec(`UPDATE books SET title = title || '.' WHERE id = 40`)
@@ -64,7 +62,7 @@ func (s *saboteur) blockSink() {
 }
 
 // readBook reads book 1 with a token for everything that is committed.
-func (s *saboteur) readBook(query url.Values) answer {
+func (s *pausable) readBook(query url.Values) answer {
 	s.t.Helper()
 	a, err := s.readAfter("/v1/views/book/1", s.position(), query)
 	check(s.t, err)
@@ -72,13 +70,9 @@ func (s *saboteur) readBook(query url.Values) answer {
 }
 
 // glanceAtBook is readBook with one short wait, for reads that are expected to time out.
-func (s *saboteur) glanceAtBook(waitFor string) answer {
+func (s *pausable) glanceAtBook(waitFor string) answer {
 	s.t.Helper()
-	wait := "1s"
-	if len(s.off) > 0 { // it is expected to succeed
-		wait = "30s"
-	}
-	a, err := s.ask(http.MethodGet, "/v1/views/book/1", url.Values{"after": {s.position()}, "wait": {wait}, "wait_for": {waitFor}})
+	a, err := s.ask(http.MethodGet, "/v1/views/book/1", url.Values{"after": {s.position()}, "wait": {"1s"}, "wait_for": {waitFor}})
 	check(s.t, err)
 	return a
 }
@@ -212,36 +206,40 @@ func TestPositionsNeverGoBack(t *testing.T) {
 	}
 }
 
-// readWithChangedDefinition reads a view whose file has changed, and that was not rebuilt.
-func readWithChangedDefinition(t *testing.T, off []sabotage.Safeguard) []string {
-	s := newMirrorReads(t, mirrorSetup{off: off})
+// TestMirrorReadUsesLiveDefinition reads a view whose file has changed, and that was not rebuilt.
+func TestMirrorReadUsesLiveDefinition(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	s := newMirrorReads(t, mirrorSetup{})
 	s.running().stop()
 	s.write("views/book.yaml", []byte(strings.Replace(mirrorBookView, "  rank:\n", "", 1)))
 	s.running()
 	s.blockSink()
 	if a := s.readBook(nil); string(a.body) != `{"title":"Book 1","rank":"1","shelf":"Shelf 2"}` {
-		return []string{fmt.Sprintf("not the document of the live generation: %d %s", a.status, a.body)}
+		t.Errorf("not the document of the live generation: %d %s", a.status, a.body)
 	}
-	return nil
 }
 
-// readWhilePaused reads a change that was made after the view was paused.
-func readWhilePaused(t *testing.T, off []sabotage.Safeguard) []string {
-	s := newMirrorReads(t, mirrorSetup{off: off, source: ", schema_change: halt"})
+// TestMirrorReadOfPausedView reads a change that was made after the view was paused.
+func TestMirrorReadOfPausedView(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	s := newMirrorReads(t, mirrorSetup{source: ", schema_change: halt"})
 	s.running()
 	s.database.Exec(`ALTER TABLE books ADD COLUMN pages int; UPDATE books SET title = 'Unacknowledged' WHERE id = 1`)
 	s.awaitState("book", "paused", "schemas ack")
 	if a := s.glanceAtBook("mirror"); a.status != http.StatusGatewayTimeout {
-		return []string{fmt.Sprintf("a paused view answers %d %s", a.status, a.body)}
+		t.Errorf("a paused view answers %d %s", a.status, a.body)
 	}
-	return nil
 }
 
-// readWhileLoading reads a view while one of its tables is read again, and the projector waits for its sink.
-func readWhileLoading(t *testing.T, off []sabotage.Safeguard) []string {
+// TestMirrorReadDuringLoad reads a view while one of its tables is read again, and the projector waits for its sink.
+func TestMirrorReadDuringLoad(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
 	var g *gate
 	var again atomic.Bool
-	s := newMirrorReads(t, mirrorSetup{off: off, toSource: func(database *devstack.Database) string {
+	s := newMirrorReads(t, mirrorSetup{toSource: func(database *devstack.Database) string {
 		g = newGate(t, database, func(table string) bool { return again.Load() && table == "shelves" })
 		return g.url(database)
 	}})
@@ -251,7 +249,6 @@ func readWhileLoading(t *testing.T, off []sabotage.Safeguard) []string {
 	s.database.Exec(fmt.Sprintf(`ALTER PUBLICATION %s DROP TABLE shelves`, s.slot))
 	g.waits("shelves")
 	if a := s.glanceAtBook("mirror"); a.status != http.StatusGatewayTimeout {
-		return []string{fmt.Sprintf("a view with an incomplete table answers %d %s", a.status, a.body)}
+		t.Errorf("a view with an incomplete table answers %d %s", a.status, a.body)
 	}
-	return nil
 }

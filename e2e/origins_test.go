@@ -28,7 +28,7 @@ func TestOriginsAndIssuersOfAChangedFile(t *testing.T) {
 	testplan.Subject(t, "access")
 	t.Parallel()
 	const page, pattern = "https://acme.app.example", `cors: ["https://*.app.example"], `
-	in := startInvoices(t, nil)
+	in := startInvoices(t)
 	in.wantPage(page, false)
 	in.edit("http: {", "http: {"+pattern)
 	in.want(t, 0, "The change is in force", "apply")

@@ -16,7 +16,7 @@ func TestRuleOnOneList(t *testing.T) {
 		peers   = "peers: {many: public.invoices, on: {region: region}, fields: [id, tenant]}"
 		refusal = "move the others into the where of a join"
 	)
-	in := startInvoices(t, nil)
+	in := startInvoices(t)
 	in.writeView(peers, "tenant: user.tenant", "id")
 	in.want(t, 0, "", "apply", "--wait")
 	in.writeView(peers, "peers.tenant: user.tenant, peers.id: 3", "id")

@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 const (
@@ -46,8 +45,8 @@ type invoices struct {
 	acme, zenith string
 }
 
-// startInvoices starts a daemon without some safeguards. It needs no Elasticsearch.
-func startInvoices(t *testing.T, off []sabotage.Safeguard) *invoices {
+// startInvoices starts a daemon. It needs no Elasticsearch.
+func startInvoices(t *testing.T) *invoices {
 	t.Helper()
 	provider := jwttest.New(t)
 	in := &invoices{acme: provider.Token(map[string]any{"sub": "ada", "org": "acme"}), zenith: provider.Token(map[string]any{"sub": "bob", "org": "zenith"})}
@@ -61,12 +60,7 @@ func startInvoices(t *testing.T, off []sabotage.Safeguard) *invoices {
 	in.environment = append(in.environment, "API_TOKEN="+invoicesToken)
 	in.database.Exec(invoicesSchema)
 	in.writeView("", "tenant: user.tenant", "id, status, note")
-	binary := harness.Binary(t)
-	var names []string
-	for _, name := range off {
-		names = append(names, string(name))
-	}
-	in.daemon = in.startBinary(binary, sabotage.Variable+"="+strings.Join(names, ","))
+	in.daemon = in.startBinary(harness.Binary(t))
 	devstack.Eventually(t, readyWithin, func() error {
 		in.daemon.alive()
 		return in.get("/readyz", nil)
@@ -131,15 +125,10 @@ func (in *invoices) parkMoved() (problems []string) {
 	return problems
 }
 
-// movedAndParked is the scenario of the safeguard that deletes parked documents.
-func movedAndParked(t *testing.T, off []sabotage.Safeguard) []string {
-	return startInvoices(t, off).parkMoved()
-}
-
 // TestRules follows the reads of two end users through changes of rows, rules and generations.
 func TestRules(t *testing.T) {
 	t.Parallel()
-	in := startInvoices(t, nil)
+	in := startInvoices(t)
 	in.wantRead(in.acme, "/1", `200 {"id":1,"status":"open","note":"a note"}`)
 	in.wantRead(in.zenith, "/1", "404")
 	in.wantRead(in.acme, "/search", "404")    // the view has no search section

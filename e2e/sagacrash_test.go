@@ -9,20 +9,15 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/harness"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-// crashing starts a daemon that kills itself at a fault point of processes. It lacks at most one safeguard.
-func (s *sagas) crashing(place string, off []sabotage.Safeguard) *daemon {
+// crashing starts a daemon that kills itself at a fault point of processes.
+func (s *sagas) crashing(place string) *daemon {
 	s.t.Helper()
 	binary := harness.Binary(s.t)
-	environment := []string{faultpoint.Variable + "=process/" + place}
-	for _, safeguard := range off {
-		environment = append(environment, sabotage.Variable+"="+string(safeguard))
-	}
 	s.EndLeases()
-	return s.startBinary(binary, environment...)
+	return s.startBinary(binary, faultpoint.Variable+"=process/"+place)
 }
 
 // drive plays the outside world until the paths are verified, the daemon is killed, or the time is over.
@@ -49,7 +44,7 @@ func TestSagasSurviveKills(t *testing.T) {
 	t.Parallel()
 	s, random := installSagas(t, devstack.Postgres(t)), randomSource(t)
 	places := []string{"decided", "advanced", "leased", "called"}
-	d := s.crashing("decided", nil)
+	d := s.crashing("decided")
 	d.ready()
 	s.Start(1, processtest.Paths)
 	for kills := 0; ; {
@@ -61,56 +56,57 @@ func TestSagasSurviveKills(t *testing.T) {
 		if kills++; !killed {
 			t.Fatal(err)
 		}
-		d = s.crashing(fmt.Sprintf("%s#%d", places[kills%len(places)], 1+random.IntN(kills)), nil)
+		d = s.crashing(fmt.Sprintf("%s#%d", places[kills%len(places)], 1+random.IntN(kills)))
 	}
 }
 
-// sagaKilledAt kills the daemon at a fault point of the first saga. It removes the bookmarks of the two processes,
-// because they are a second safeguard: the next daemon would repeat all inputs after them.
-func sagaKilledAt(place string) func(*testing.T, []sabotage.Safeguard) []string {
-	return func(t *testing.T, off []sabotage.Safeguard) []string {
-		s, paths := installSagas(t, devstack.Postgres(t)), processtest.Paths[:1]
-		d := s.crashing(place, off)
-		d.ready()
-		const bookmarks = "FROM lanternist.snapshots WHERE form LIKE 'process bookmark%'"
-		s.returns(d, "2", "SELECT count(*) "+bookmarks)
-		s.Start(1, paths)
-		d.exit(readyWithin)
-		s.Exec("DELETE " + bookmarks)
-		d = s.crashing("nowhere", off)
-		s.Start(2, paths) // its end shows that the daemon has read the first start
-		devstack.Eventually(t, readyWithin, func() error {
-			d.alive()
-			if s.React(); s.Text("SELECT 1 FROM lanternist.events WHERE stream = 'order_fulfilment-2' AND type = 'process.ended'") == "" {
-				return fmt.Errorf("states: %s", s.Text(sagaStates))
+// TestSagaKilledOnce kills the daemon at a fault point of the first saga. It removes the bookmarks of the two
+// processes, because the next daemon would repeat all inputs after them, and so hide a fault.
+func TestSagaKilledOnce(t *testing.T) {
+	testplan.Subject(t, "processes")
+	t.Parallel()
+	for _, place := range []string{"decided", "advanced", "leased"} {
+		t.Run(place, func(t *testing.T) {
+			t.Parallel()
+			s, paths := installSagas(t, devstack.Postgres(t)), processtest.Paths[:1]
+			d := s.crashing(place)
+			d.ready()
+			const bookmarks = "FROM lanternist.snapshots WHERE form LIKE 'process bookmark%'"
+			s.returns(d, "2", "SELECT count(*) "+bookmarks)
+			s.Start(1, paths)
+			d.exit(readyWithin)
+			s.Exec("DELETE " + bookmarks)
+			d = s.crashing("nowhere")
+			s.Start(2, paths) // its end shows that the daemon has read the first start
+			devstack.Eventually(t, readyWithin, func() error {
+				d.alive()
+				if s.React(); s.Text("SELECT 1 FROM lanternist.events WHERE stream = 'order_fulfilment-2' AND type = 'process.ended'") == "" {
+					return fmt.Errorf("states: %s", s.Text(sagaStates))
+				}
+				return nil
+			})
+			if _, err := s.drive(d, paths, readyWithin); err != nil {
+				t.Fatal(err)
 			}
-			return nil
 		})
-		patience := readyWithin
-		if len(off) > 0 {
-			patience = 2 * time.Second
-		}
-		if _, err := s.drive(d, paths, patience); err != nil {
-			return []string{err.Error()}
-		}
-		return nil
 	}
 }
 
-// ignoredBeforeCrash kills the daemon when an instance has ignored an approval and has then been paid. Both events are
+// TestIgnoredEventStaysIgnoredAfterCrash kills the daemon when an instance has ignored an approval and has then been paid. Both events are
 // delivered again, and the approval must not count now.
-func ignoredBeforeCrash(t *testing.T, off []sabotage.Safeguard) []string {
+func TestIgnoredEventStaysIgnoredAfterCrash(t *testing.T) {
+	testplan.Subject(t, "processes")
+	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	s.write("processes/approval.yaml", []byte(`{process: approval, start: opened, key: data.order_id, columns: {paid: boolean}, states: {open: {on: {
   approved: {when: state.paid == true, to: completed}, paid: {set: {paid: "true"}, to: open}, closed: {to: undo}}}}}`))
-	d := s.crashing("advanced", off)
+	d := s.crashing("advanced")
 	d.ready()
 	s.Send(1, "opened", "approved", "paid")
 	d.exit(readyWithin)
 	s.Send(1, "closed")
-	s.returns(s.crashing("nowhere", off), "", sagaStates)
+	s.returns(s.crashing("nowhere"), "", sagaStates)
 	if status := s.Text("SELECT data ->> 'status' FROM lanternist.events WHERE type = 'process.ended'"); status != "undone" {
-		return []string{"the instance is " + status + ", and without the crash it would be undone"}
+		t.Error("the instance is " + status + ", and without the crash it would be undone")
 	}
-	return nil
 }

@@ -43,7 +43,7 @@ func migrateDuringStart(t *testing.T, place, migration string) {
 	}
 	database.Exec("CREATE SCHEMA side; CREATE SCHEMA old_tenant; CREATE SCHEMA new_tenant")
 	create("notes", "old_a", "old_b", "old_tenant.a", "side.dropped", "side.renamed")
-	s := &saboteur{binary: harness.Binary(t), holds: t.TempDir(), installation: install(t, options{
+	s := &pausable{binary: harness.Binary(t), holds: t.TempDir(), installation: install(t, options{
 		database: database, tables: []string{"public.*", `"*_tenant.*"`, "side.dropped", "side.renamed"},
 		views: map[string][]byte{"note": []byte("view: note\nfrom: public.notes\nfields: {body: , spare: }\ncache: {}\n")},
 	})}

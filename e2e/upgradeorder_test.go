@@ -31,7 +31,7 @@ func upgradeKeepsOrder(t *testing.T, binary string) {
 		CREATE TABLE codes (id int PRIMARY KEY, kind int DEFAULT 1, code text COLLATE english);
 		INSERT INTO codes (id, code) VALUES (1, '1a'), (2, '1-A'), (3, '12a')`)
 	projectors := map[string]string{"plain": "search", "worded": "search", "stored": "postgres"}
-	s := &saboteur{binary: harness.Binary(t), holds: t.TempDir(), installation: install(t, options{
+	s := &pausable{binary: harness.Binary(t), holds: t.TempDir(), installation: install(t, options{
 		database: database, tables: []string{"public.codes"}, more: "postgres: {url: \"${DATABASE_URL}\"}\n",
 	})}
 	s.withoutEdition()
@@ -75,7 +75,7 @@ func upgradeKeepsOrder(t *testing.T, binary string) {
 }
 
 // releaseAny lets one held rebuild continue. sinks has the sink of each view.
-func (s *saboteur) releaseAny(sinks map[string]string) (err error) {
+func (s *pausable) releaseAny(sinks map[string]string) (err error) {
 	for view, sink := range sinks {
 		if err = os.Remove(filepath.Join(s.holds, faultpoint.HoldFile(view+"."+sink, "rebuild", "filling")+".held")); err == nil {
 			break

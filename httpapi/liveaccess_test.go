@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/testing/faults"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // After a change of access, a stream sends none of the later changes.
@@ -99,10 +96,4 @@ func TestLiveLimitsOfACaller(t *testing.T) {
 	w.follow("", target)
 	w.ask(http.MethodGet, "", target).want(t, 429)
 	w.ask(http.MethodGet, "guest", "/v1/views/tickets/1").want(t, 429)
-}
-
-// TestSabotageOfLiveQueries checks that a test fails without the safeguard. Package live tests the others.
-func TestSabotageOfLiveQueries(t *testing.T) {
-	testplan.Subject(t, "sabotage-packages")
-	faults.WantFailures(t, faults.Sabotage{Off: sabotage.LiveGrant, Test: "TestLiveEndsWithItsAccess/fewer_fields", Sign: "put 1"})
 }

@@ -195,9 +195,9 @@ func TestFaultJournalCrash(t *testing.T) {
 	}
 }
 
-// TestSabotageOfSyncIsNoticed proves that the tests above can fail: on a disk that says that it has synced and has not,
+// TestSkippedSyncIsNoticed proves that the tests above can fail: on a disk that says that it has synced and has not,
 // they find entries that are gone.
-func TestSabotageOfSyncIsNoticed(t *testing.T) {
+func TestSkippedSyncIsNoticed(t *testing.T) {
 	seed := testseed.Get(t)
 	found := 0
 	for k := 20; k < 120; k += 20 {

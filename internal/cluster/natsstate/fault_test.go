@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/natsproc"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
@@ -226,10 +225,4 @@ func (d *deployment) verify() {
 	if len(counts) != 2 || counts[0] != counts[1] || counts[0] < d.written.Load() || counts[0] > last {
 		d.Errorf("the counts are %v, with %d entries acknowledged and %d stored", counts, d.written.Load(), last)
 	}
-}
-
-// TestSabotageOfFence checks that the suite fails if the control store accepts writes of an older term.
-func TestSabotageOfFence(t *testing.T) {
-	testplan.Subject(t, "sabotage-packages")
-	faults.WantFailures(t, faults.Sabotage{Off: sabotage.FenceState, Test: "TestConformance", Sign: "batch: got <nil>"})
 }

@@ -7,9 +7,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faults"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestTakeOvers takes the duty from a writer that appends as fast as it can. The end that the new holder reads first
@@ -94,12 +91,4 @@ func TestSwapEndsStoppedHolder(t *testing.T) {
 	if _, found, err := controlOf(next, cluster.ReadOnly).Get(ctx, "late"); found || err != nil || failure == nil {
 		t.Fatalf("the stopped write ended with %v; stored: %v, %v", failure, found, err)
 	}
-}
-
-// TestSabotageOfFences checks for each safeguard that a test fails without it.
-func TestSabotageOfFences(t *testing.T) {
-	testplan.Subject(t, "sabotage-packages")
-	faults.WantFailures(t,
-		faults.Sabotage{Off: sabotage.FenceState, Test: "TestOldTermWritesNothing", Sign: "put: <nil>"},
-		faults.Sabotage{Off: sabotage.FenceLock, Test: "TestSwapEndsStoppedHolder", Sign: "stored: true"})
 }

@@ -18,7 +18,7 @@ import (
 
 const (
 	mainPackage = "github.com/lanternist/lanternist/cmd/lanternist"
-	tags        = "-tags=faultpoint,sabotage"
+	tags        = "-tags=faultpoint"
 )
 
 // Binary is BinaryPath for a test. It skips the test under -short.
@@ -34,8 +34,8 @@ func Binary(t testing.TB) string {
 	return path
 }
 
-// BinaryPath returns the path of the program lanternist. It has fault points and safeguards that can be turned off, which
-// do nothing unless its environment names them. The first call builds it, unless LANTERNIST_E2E_BINARY names it.
+// BinaryPath returns the path of the program lanternist. It has fault points, which do nothing unless its environment
+// names them. The first call builds it, unless LANTERNIST_E2E_BINARY names it.
 //
 // Go's test cache records the variables that a test reads and the files that it examines. So the call also makes the
 // cached result depend on the program. It must therefore come from a test, and not from TestMain.

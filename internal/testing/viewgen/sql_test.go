@@ -84,8 +84,7 @@ func shrink(t *testing.T, failed *run, err error, limit time.Duration) error {
 	return err
 }
 
-// TestLostBeforeImageIsFound hides from the views where an updated row was. The comparison must notice it. The safeguard
-// before-image has the same effect, but needs a build tag.
+// TestLostBeforeImageIsFound hides from the views where an updated row was. The comparison must notice it.
 func TestLostBeforeImageIsFound(t *testing.T) {
 	s := newSource(t)
 	asInsert := func(ev *event.Event) {

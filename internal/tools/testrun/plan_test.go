@@ -60,7 +60,7 @@ func TestPlanWithProblems(t *testing.T) {
 
 // otherBuilds has the packages with tests that the normal build leaves out, and the tag that adds them.
 var otherBuilds = map[string]string{
-	"./internal/testing/faultpoint": "faultpoint", "./internal/testing/sabotage": "sabotage", "./internal/engine/resources": "cgo",
+	"./internal/testing/faultpoint": "faultpoint", "./internal/engine/resources": "cgo",
 }
 
 func TestOtherBuilds(t *testing.T) {

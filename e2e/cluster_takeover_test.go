@@ -11,24 +11,14 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-// fencesOfStores has the safeguards whose scenarios are in the packages pgstate and projectors.
-var fencesOfStores = []sabotage.Safeguard{
-	sabotage.FenceState, sabotage.FenceLock, sabotage.FencePostgres, sabotage.FenceRedis, sabotage.FenceSearch, sabotage.FenceFirst,
-}
-
-// happens reports whether a condition becomes true. With all safeguards it is expected to stay false, so the wait is
-// shorter.
-func happens(off []sabotage.Safeguard, condition func() bool) bool {
-	patience := 10 * time.Second
-	if len(off) > 0 {
-		patience = time.Minute
-	}
+// happens reports whether a condition becomes true within ten seconds. Tests expect it to stay false.
+func happens(condition func() bool) bool {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(patience); !condition(); <-tick.C {
+	for end := time.Now().Add(10 * time.Second); !condition(); <-tick.C {
 		if time.Now().After(end) {
 			return false
 		}
@@ -36,13 +26,15 @@ func happens(off []sabotage.Safeguard, condition func() bool) bool {
 	return true
 }
 
-// relayOfReplacedLeader cuts a leader off from the state while its relay repeats an event. A webhook has no fence, so
+// TestReplacedLeaderStopsItsRelay cuts a leader off from the state while its relay repeats an event. A webhook has no fence, so
 // only the lease keeps that event from arriving after the later ones of the new leader.
-func relayOfReplacedLeader(t *testing.T, off []sabotage.Safeguard) []string {
+func TestReplacedLeaderStopsItsRelay(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
 	var requests [2]atomic.Int64 // by node
 	var refused atomic.Int64     // the node whose requests fail
 	refused.Store(-1)
-	c := installBooks(t, clusterOptions{off: off, more: `events: {consumers: {hook: {types: {books.updated: }, to: "${HOOK_URL}"}}}` + "\n"})
+	c := installBooks(t, clusterOptions{more: `events: {consumers: {hook: {types: {books.updated: }, to: "${HOOK_URL}"}}}` + "\n"})
 	for i, n := range c.nodes {
 		hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if requests[i].Add(1); refused.Load() == int64(i) {
@@ -68,15 +60,16 @@ func relayOfReplacedLeader(t *testing.T, off []sabotage.Safeguard) []string {
 	c.nodes[0].cut(toState)
 	sends(1)
 	allowed := requests[0].Load() + 1 // one request may be on its way
-	if happens(off, func() bool { return requests[0].Load() > allowed }) {
-		return []string{"the replaced leader keeps sending an event that the new one has delivered"}
+	if happens(func() bool { return requests[0].Load() > allowed }) {
+		t.Error("the replaced leader keeps sending an event that the new one has delivered")
 	}
-	return nil
 }
 
-// outdatedProcess kills the leader while the other node has an earlier definition of a process.
-func outdatedProcess(t *testing.T, off []sabotage.Safeguard) []string {
-	c := installJobs(t, clusterOptions{off: off})
+// TestNodeWithOutdatedProcessDoesNotLead kills the leader while the other node has an earlier definition of a process.
+func TestNodeWithOutdatedProcessDoesNotLead(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
+	c := installJobs(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]
 	b.write("processes/booking.yaml", []byte(strings.Replace(bookingProcess, "'charge'", "'outdated'", 1)))
 	a.start().ready()
@@ -87,23 +80,25 @@ func outdatedProcess(t *testing.T, off []sabotage.Safeguard) []string {
 	})
 	a.kill()
 	c.database.Exec("INSERT INTO jobs VALUES (1, 1)")
-	if !happens(off, func() bool {
+	if happens(func() bool {
 		r, _ := b.roster() // without an answer, there is no holder
 		holder, _ := r.holder(sourceDuty)
 		return holder == b.name
 	}) {
-		a.start()
+		t.Fatal("the node with other settings has taken the source")
 	}
+	a.start()
 	if wrong := c.wrongEffects(1); wrong != "" {
-		return []string{"the steps of job " + wrong}
+		t.Error("the steps of job " + wrong)
 	}
-	return nil
 }
 
-// rewrittenUnderFollower changes all ids of a table without an event. The table has no key meanwhile, so the leader
+// TestFollowerLoadsRewrittenTable changes all ids of a table without an event. The table has no key meanwhile, so the leader
 // loads it again. The follower then takes over, and composes documents from its own mirror.
-func rewrittenUnderFollower(t *testing.T, off []sabotage.Safeguard) (problems []string) {
-	c := installBooks(t, clusterOptions{off: off, settings: []string{evolve, exitAtGap}}) // with these, a load rebuilds
+func TestFollowerLoadsRewrittenTable(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
+	c := installBooks(t, clusterOptions{settings: []string{evolve, exitAtGap}}) // with these, a load rebuilds
 	c.start()
 	first := c.reach()
 	c.database.Exec("ALTER TABLE books REPLICA IDENTITY FULL, DROP CONSTRAINT books_pkey, ALTER id TYPE int USING id + 1000")
@@ -123,10 +118,9 @@ func rewrittenUnderFollower(t *testing.T, off []sabotage.Safeguard) (problems []
 	c.stepDownTo(c.follower())
 	c.database.Exec("UPDATE shelves SET name = name || '!'")
 	if now := c.reach(); !maps.Equal(now, rebuilt) {
-		problems = append(problems, fmt.Sprintf("the take-over changed the generations from %v to %v", rebuilt, now))
+		t.Errorf("the take-over changed the generations from %v to %v", rebuilt, now)
 	}
 	for _, difference := range c.comparison(booksTruth).Differences {
-		problems = append(problems, difference.String())
+		t.Error(difference.String())
 	}
-	return problems
 }
