@@ -15,8 +15,9 @@
 //
 // Package internal/engine connects these parts as config describes.
 //
-// Applications import client, eventstore, migrations, event, schemas/contracts and projectors/stream. The folder clients
-// has the clients for TypeScript and Python. All other packages belong to the daemon.
+// Applications may import only client, event, eventstore, eventstore/decider, migrations, schemas/contracts and
+// schemas/contracts/contractstest. The names that the manual offers in them keep working. All other packages belong to
+// the daemon, and change freely. The folder clients has the clients for TypeScript and Python.
 //
 // The manual is in docs, and the tests of the whole program are in e2e. ARCHITECTURE.md explains how the parts work
 // together.
