@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // generatedRanges is a value of the parameter ranges.
@@ -67,7 +67,7 @@ func numbersOf(m engineModel, l leaf, docs []modelDocument) (list []float64) {
 func newBounds(r *rand.Rand, l leaf, docs []modelDocument) (bounds []string) {
 	for range 3 {
 		if stored := textsAt(oneOf(r, docs...).body, l.path); len(stored) > 0 {
-			if bound, ok := filterValue(r, l, search.Gte, oneOf(r, stored...)); ok && len(bound) <= filterBytesMax {
+			if bound, ok := filterValue(r, l, query.Gte, oneOf(r, stored...)); ok && len(bound) <= filterBytesMax {
 				bounds = append(bounds, bound)
 			}
 		}
@@ -146,7 +146,7 @@ func (m engineModel) judgeRanges(q *generatedRequest, got *searchResult, counted
 		return fmt.Errorf("ranges of %d fields, want %d", len(got.Ranges), len(q.ranges))
 	}
 	for i, g := range q.ranges {
-		atLeast := modelFilter{search.Filter{Op: search.Gte}, g.leaf}
+		atLeast := modelFilter{query.Filter{Op: query.Gte}, g.leaf}
 		want := make([]int, len(g.bounds)+1)
 		for _, doc := range counted(g.leaf) {
 			last := -1

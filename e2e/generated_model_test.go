@@ -15,7 +15,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // engineModel is a simple evaluator of searches. Its fields are the differences between the engines; listedDifferences
@@ -185,24 +185,24 @@ func (m engineModel) values(l leaf, in any, path []string) []modelValue {
 
 // modelFilter is a condition with its field.
 type modelFilter struct {
-	search.Filter
+	query.Filter
 	leaf leaf
 }
 
 // holds reports whether a value below a JSON value meets the condition, without regard to its negation.
 func (m engineModel) holds(f modelFilter, in any, path []string) bool {
-	if f.Op == search.Exists && f.leaf.isText() {
+	if f.Op == query.Exists && f.leaf.isText() {
 		return len(textsAt(in, path)) > 0
 	}
 	return slices.ContainsFunc(m.values(f.leaf, in, path), func(v modelValue) bool {
-		return f.Op == search.Exists || slices.ContainsFunc(f.Values, func(text string) bool { return m.meets(f, v, text) })
+		return f.Op == query.Exists || slices.ContainsFunc(f.Values, func(text string) bool { return m.meets(f, v, text) })
 	})
 }
 
 func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 	var order int
 	switch l := f.leaf; {
-	case f.Op == search.Prefix:
+	case f.Op == query.Prefix:
 		return strings.HasPrefix(v.text, text)
 	case l.isTime():
 		from, to, _ := m.period(l, text)
@@ -211,11 +211,11 @@ func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 		inner, _ := parseNetwork(v.text)
 		outer := netip.MustParsePrefix(text)
 		return outer.Contains(inner.Addr()) && outer.Bits() <= inner.Bits()
-	case f.Op == search.In && l.index != "ip" && slices.Contains(parsedTypes, strings.TrimSuffix(l.sql, "[]")):
+	case f.Op == query.In && l.index != "ip" && slices.Contains(parsedTypes, strings.TrimSuffix(l.sql, "[]")):
 		return strings.EqualFold(v.text, strings.TrimSpace(text))
-	case f.Op == search.In && strings.HasPrefix(l.sql, "tsvector"):
+	case f.Op == query.In && strings.HasPrefix(l.sql, "tsvector"):
 		return v.text == strings.TrimSpace(text)
-	case f.Op == search.In && strings.HasPrefix(l.sql, "character("):
+	case f.Op == query.In && strings.HasPrefix(l.sql, "character("):
 		return strings.TrimRight(v.text, " ") == strings.TrimRight(text, " ")
 	case integerBits[l.index] > 0:
 		n, _ := new(big.Rat).SetString(text)
@@ -224,7 +224,7 @@ func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 		w, _ := m.value(l, text)
 		order = v.compare(w)
 	}
-	return map[search.Op]bool{search.In: order == 0, search.Gt: order > 0, search.Gte: order >= 0, search.Lt: order < 0, search.Lte: order <= 0}[f.Op]
+	return map[query.Op]bool{query.In: order == 0, query.Gt: order > 0, query.Gte: order >= 0, query.Lt: order < 0, query.Lte: order <= 0}[f.Op]
 }
 
 // modelDocument is a document of the view.

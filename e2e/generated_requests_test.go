@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // generatedRequest is a search that every engine must answer.
@@ -45,7 +45,7 @@ func newRequest(r *rand.Rand, s *generatedSchema, docs []modelDocument) *generat
 	}
 	for range oneOf(r, 0, 0, 1, 1, 1, 2, 3) {
 		// For Elasticsearch, such a name is a pattern; docs/views/engines.md lists that.
-		if f := newFilter(r, oneOf(r, indexed...), docs); f.Op != search.Exists || !strings.Contains(f.Field, "*") {
+		if f := newFilter(r, oneOf(r, indexed...), docs); f.Op != query.Exists || !strings.Contains(f.Field, "*") {
 			q.filters = append(q.filters, f)
 		}
 	}
@@ -77,7 +77,7 @@ const filterBytesMax = 1000
 
 // newFilter generates a condition with any operator that the field's type allows.
 func newFilter(r *rand.Rand, l leaf, docs []modelDocument) modelFilter {
-	f := modelFilter{search.Filter{Field: l.name(), Op: search.Exists, Not: r.IntN(4) == 0}, l}
+	f := modelFilter{query.Filter{Field: l.name(), Op: query.Exists, Not: r.IntN(4) == 0}, l}
 	var stored []string
 	for _, doc := range docs {
 		stored = append(stored, textsAt(doc.body, l.path)...)
@@ -85,15 +85,15 @@ func newFilter(r *rand.Rand, l leaf, docs []modelDocument) modelFilter {
 	if !l.hasExact() || len(stored) == 0 || r.IntN(8) == 0 {
 		return f
 	}
-	op := oneOf(r, search.In, search.In, search.In, search.Gt, search.Gte, search.Lt, search.Lte)
+	op := oneOf(r, query.In, query.In, query.In, query.Gt, query.Gte, query.Lt, query.Lte)
 	switch {
 	case l.index == "boolean":
-		op = search.In
+		op = query.In
 	case (l.index == "string" || l.isKeyword()) && r.IntN(4) == 0:
-		op = search.Prefix
+		op = query.Prefix
 	}
 	for range 1 + r.IntN(3) {
-		if value, ok := filterValue(r, l, op, oneOf(r, stored...)); ok && len(value) <= filterBytesMax && (op == search.In || f.Values == nil) {
+		if value, ok := filterValue(r, l, op, oneOf(r, stored...)); ok && len(value) <= filterBytesMax && (op == query.In || f.Values == nil) {
 			f.Op, f.Values = op, append(f.Values, value)
 		}
 	}
@@ -103,9 +103,9 @@ func newFilter(r *rand.Rand, l leaf, docs []modelDocument) modelFilter {
 var timePrefix = regexp.MustCompile(`^(((((((\d+)-\d\d)-\d\d)(?:T\d\d)?)(?::\d\d)?)(?::\d\d)?)(?:\.\d{1,3})?)`)
 
 // filterValue returns a stored value or one near it. It reports false if the API would refuse the value.
-func filterValue(r *rand.Rand, l leaf, op search.Op, stored string) (string, bool) {
+func filterValue(r *rand.Rand, l leaf, op query.Op, stored string) (string, bool) {
 	if l.index == "string" || l.isKeyword() {
-		if op == search.Prefix || len(stored) > filterBytesMax {
+		if op == query.Prefix || len(stored) > filterBytesMax {
 			return string([]rune(stored)[:min(len([]rune(stored)), oneOf(r, 1, 2, 25, 420))]), true
 		}
 		return oneOf(r, stored, stored, stored, stored+" ", stored+"\x00", strings.ToUpper(stored)), true
@@ -126,11 +126,11 @@ func filterValue(r *rand.Rand, l leaf, op search.Op, stored string) (string, boo
 			value += " BC"
 		}
 		return value, true
-	case l.index == "ip" && op == search.In && r.IntN(3) == 0:
+	case l.index == "ip" && op == query.In && r.IntN(3) == 0:
 		return oneOf(r, "10.0.0.0/8", "10.0.0.0/31", "2001:db8::/32"), true
 	case integerBits[l.index] > 0:
 		value := v.number.RatString()
-		if op != search.In && len(value) < 3 && r.IntN(3) == 0 {
+		if op != query.In && len(value) < 3 && r.IntN(3) == 0 {
 			value += ".5"
 		}
 		return value, true

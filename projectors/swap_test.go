@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // used if there is no redis-server
 	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
@@ -144,11 +145,11 @@ func (w *swap) read(ctx context.Context, id, customer, status string, shown even
 	if err != nil || !found || !has(hit.Source) {
 		return fmt.Errorf("get %s from the index: %t %s %w", id, found, hit.Source, err)
 	}
-	q := search.Query{SinglePage: true, After: shown}
-	if q.Filters, err = search.ParseFilters("status:" + status + " customer_id:" + customer); err != nil {
+	q := query.Query{SinglePage: true, After: shown}
+	if q.Filters, err = query.ParseFilters("status:" + status + " customer_id:" + customer); err != nil {
 		return err
 	}
-	q.Sort = []search.Sort{{Field: "status"}}
+	q.Sort = []query.Sort{{Field: "status"}}
 	result, err := store.Search(ctx, q)
 	if err != nil || len(result.Hits) != 1 || result.Hits[0].ID != id || !has(result.Hits[0].Source) {
 		return fmt.Errorf("search for %s: %+v %w", status, result, err)
@@ -160,9 +161,9 @@ func (w *swap) read(ctx context.Context, id, customer, status string, shown even
 // pages reads all orders of a customer in pages. They must show one point in time, even if the view is redefined
 // meanwhile.
 func (w *swap) pages(ctx context.Context, customer string, want int) error {
-	q := search.Query{Size: 2, Sort: []search.Sort{{Field: "id"}}}
+	q := query.Query{Size: 2, Sort: []query.Sort{{Field: "id"}}}
 	var err error
-	if q.Filters, err = search.ParseFilters("customer_id:" + customer); err != nil {
+	if q.Filters, err = query.ParseFilters("customer_id:" + customer); err != nil {
 		return err
 	}
 	found := 0

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
@@ -73,7 +74,7 @@ func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
 	loading := func(ids []string) error {
 		for _, s := range tablesOf(v, ids) {
 			if !m.Loaded(s.OID) {
-				return fmt.Errorf("%w: %s is being loaded", cache.ErrUnavailable, s.QualifiedName())
+				return fmt.Errorf("%w: %s is being loaded", query.ErrUnavailable, s.QualifiedName())
 			}
 		}
 		return nil

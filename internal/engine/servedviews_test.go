@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -37,7 +37,7 @@ func TestNothingIsComposedOfHalfATable(t *testing.T) {
 	if err := m.StartLoad(orders, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := compose(t.Context(), []string{"1"}); !errors.Is(err, cache.ErrUnavailable) {
+	if _, _, err := compose(t.Context(), []string{"1"}); !errors.Is(err, query.ErrUnavailable) {
 		t.Errorf("while the table is loaded: %v", err)
 	}
 	if err := m.FinishLoad(t.Context(), orders.OID); err != nil {

@@ -10,7 +10,4 @@
 //   - The package does no I/O, and imports no sink.
 //
 // Cursors and scores are left to the sinks, and the order of the steps for typed text to package searchbox.
-//
-// Packages projectors/search and projectors/cache export many of these types as aliases. Their fields and methods must
-// stay as they were released.
 package query

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -43,7 +44,7 @@ func (s *Store) trustAbsence(ctx context.Context, p *pointer) error {
 		return s.confirmRecord(ctx, p)
 	}
 	if errors.Is(err, ErrEvicts) || errors.Is(err, projectors.ErrLost) {
-		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, err)
 	}
 	return err
 }

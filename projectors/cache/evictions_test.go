@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -75,7 +76,7 @@ func TestPolicyChangesWhileRunning(t *testing.T) {
 		_, lookupErr := p.reader.Lookup(t.Context(), byCustomer, "7", "", 10)
 		_, getErr := p.reader.Get(t.Context(), "2")
 		_, _, peekErr := c.Store(p.view).PeekCheckpoint(t.Context(), 1)
-		if !errors.Is(lookupErr, ErrUnavailable) || !errors.Is(getErr, ErrUnavailable) || peekErr == nil {
+		if !errors.Is(lookupErr, query.ErrUnavailable) || !errors.Is(getErr, query.ErrUnavailable) || peekErr == nil {
 			t.Errorf("lookup: %v; missing document: %v; follower: %v", lookupErr, getErr, peekErr)
 		}
 		if evicts {
@@ -102,7 +103,7 @@ func TestEvictionsWhileStopped(t *testing.T) {
 		mustWrite(t, g, 1, order("1", "7", "", "1"))
 		evict(t, c, policies[1], g.keys.lookups+"customer_id:7")
 		for range 2 { // the second process finds no count of evictions
-			if page, err := c.Store(orders).Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, ErrUnavailable) {
+			if page, err := c.Store(orders).Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, query.ErrUnavailable) {
 				t.Errorf("%v: %+v, %v", policies, page, err)
 			}
 			must(t, commandsOf(c).ConfigResetStat(t.Context()).Err())

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -23,10 +24,10 @@ func TestGenerations(t *testing.T) {
 	if _, err := s.Open(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {
 		t.Fatalf("open nothing: %v", err)
 	}
-	if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, ErrUnavailable) {
+	if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("get before anything is live: %v", err)
 	}
-	if _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, ErrUnavailable) {
+	if _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("look up before anything is live: %v", err)
 	}
 	if err := s.Promote(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {

@@ -31,7 +31,7 @@ func wantLost(t *testing.T, s *Store, g *generation) {
 		g.lost.Store(false)
 		want := projectors.ErrLost
 		if name == "get" || name == "look up" {
-			want = ErrUnavailable
+			want = query.ErrUnavailable
 		}
 		if err := lost[name](); !errors.Is(err, want) || projectors.Class(err) != projectors.Transient {
 			t.Errorf("%s: %v", name, err)
@@ -82,11 +82,11 @@ func TestOlderCopy(t *testing.T) {
 		t.Fatalf("checkpoint of the older copy: %+v, %v, %v", cp, ok, err)
 	}
 	// What was lost must be there again before a read is answered.
-	if _, _, err := s.Get(t.Context(), "2"); !errors.Is(err, ErrUnavailable) {
+	if _, _, err := s.Get(t.Context(), "2"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("get while catching up: %v", err)
 	}
 	mustWrite(t, reopened, 2, order("1", "7", "", "2"), order("2", "7", "", "2"))
-	if _, _, err := s.Get(t.Context(), "2"); !errors.Is(err, ErrUnavailable) {
+	if _, _, err := s.Get(t.Context(), "2"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("get before the checkpoint is back: %v", err)
 	}
 	must(t, reopened.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}))
@@ -105,7 +105,7 @@ func TestOlderCopyTwice(t *testing.T) {
 		reopened, err := s.Open(t.Context(), 1)
 		must(t, err)
 		must(t, reopened.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 4}))
-		if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, ErrUnavailable) {
+		if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 			t.Fatalf("get while catching up: %v", err)
 		}
 	}
@@ -232,7 +232,7 @@ func TestWritesOfAnEarlierProcessAreLost(t *testing.T) {
 		must(t, err)
 		restore(t, c, older)
 	}
-	for demand, want := range map[query.Demand]error{{}: ErrUnavailable, {Lenient: true}: nil, {Lenient: true, Generation: 2}: ErrUnavailable} {
+	for demand, want := range map[query.Demand]error{{}: query.ErrUnavailable, {Lenient: true}: nil, {Lenient: true, Generation: 2}: query.ErrUnavailable} {
 		if _, _, err := s.Get(query.WithDemand(t.Context(), demand), "1"); !errors.Is(err, want) {
 			t.Errorf("%+v: %v, want %v", demand, err, want)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -29,7 +30,7 @@ func TestPeekCheckpointNoticesLoss(t *testing.T) {
 	write(2, `{"v":2}`)
 	peek(2)
 	restore(t, c, older)
-	if _, _, err := reader.Get(t.Context(), "1"); !errors.Is(err, ErrUnavailable) {
+	if _, _, err := reader.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("read after a loss: %v", err)
 	}
 	peek(1)

@@ -32,7 +32,7 @@ var errMoved = errors.New("the live generation has changed")
 const moves = 4
 
 // Get reads a document from the live generation, in one round trip.
-func (s *Store) Get(ctx context.Context, id string) (Document, State, error) {
+func (s *Store) Get(ctx context.Context, id string) (query.Document, State, error) {
 	for attempt := range moves {
 		doc, state, err := s.get(ctx, id, attempt > 0)
 		if errors.Is(err, errMoved) {
@@ -40,38 +40,38 @@ func (s *Store) Get(ctx context.Context, id string) (Document, State, error) {
 		}
 		return doc, state, s.classify("get document", err)
 	}
-	return Document{}, Missing, s.classify("get document", fmt.Errorf("%w: %w", ErrUnavailable, errMoved))
+	return query.Document{}, Missing, s.classify("get document", fmt.Errorf("%w: %w", query.ErrUnavailable, errMoved))
 }
 
 // get reads a document, the pointer and the count of writes in one atomic step.
-func (s *Store) get(ctx context.Context, id string, moved bool) (Document, State, error) {
+func (s *Store) get(ctx context.Context, id string, moved bool) (query.Document, State, error) {
 	p, err := s.pointer(ctx, moved)
 	if err != nil {
-		return Document{}, Missing, err
+		return query.Document{}, Missing, err
 	}
 	trust := s.lossCheck(ctx, p)
 	got, err := s.byID.Read(ctx, p, id, s.fetch)
 	if err != nil {
-		return Document{}, Missing, err
+		return query.Document{}, Missing, err
 	}
 	if err := s.follow(p, got.live); err != nil {
-		return Document{}, Missing, err
+		return query.Document{}, Missing, err
 	}
 	if err := trust.check(got.writes); err != nil {
-		return Document{}, Missing, err
+		return query.Document{}, Missing, err
 	}
 	text, ok := got.document.(string)
 	if !ok {
-		return Document{ID: id}, Missing, s.trustAbsence(ctx, p)
+		return query.Document{ID: id}, Missing, s.trustAbsence(ctx, p)
 	}
 	v, err := decodeValue(text)
 	if err != nil {
-		return Document{}, Missing, fmt.Errorf("%s: %w", id, err)
+		return query.Document{}, Missing, fmt.Errorf("%s: %w", id, err)
 	}
 	if v.deleted {
-		return Document{ID: id, Version: v.version}, Deleted, nil
+		return query.Document{ID: id, Version: v.version}, Deleted, nil
 	}
-	return Document{ID: id, Version: v.version, Body: []byte(v.body), Definition: p.record.Hash}, Found, nil
+	return query.Document{ID: id, Version: v.version, Body: []byte(v.body), Definition: p.record.Hash}, Found, nil
 }
 
 // fetched has the value of a document's key, and those of the keys that validate it. A missing key has nil.
@@ -138,7 +138,9 @@ func (s *Store) follow(p *pointer, live any) error {
 	return errMoved
 }
 
-func (s *Store) noPointer() error { return fmt.Errorf("%w: no generation is live", ErrUnavailable) }
+func (s *Store) noPointer() error {
+	return fmt.Errorf("%w: no generation is live", query.ErrUnavailable)
+}
 
 // lossCheck checks whether the result of a read can be used, or Redis has lost data. It is created before the read.
 type lossCheck struct {
@@ -155,20 +157,20 @@ func (s *Store) lossCheck(ctx context.Context, p *pointer) lossCheck {
 	}
 	t.seen = t.g.seen.Load()
 	if awaited := t.g.awaited.Load(); awaited != 0 && !demand.Lenient {
-		t.refusal = fmt.Errorf("%w: it has lost data and is catching up to offset %v", ErrUnavailable, event.Offset(awaited))
+		t.refusal = fmt.Errorf("%w: it has lost data and is catching up to offset %v", query.ErrUnavailable, event.Offset(awaited))
 	}
 	return t
 }
 
 func (t lossCheck) check(writes any) error {
 	if t.g == nil && writes == nil {
-		return fmt.Errorf("%w: %w", ErrUnavailable, projectors.ErrLost)
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, projectors.ErrLost)
 	}
 	if t.g == nil {
 		return t.refusal
 	}
 	if n, ok := parseWrites(writes); !ok || n < t.seen {
-		return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, t.g.lose())
 	}
 	if !t.g.lost.Load() {
 		return t.refusal
@@ -176,19 +178,19 @@ func (t lossCheck) check(writes any) error {
 	if now := t.g.store.generation(t.g.number, t.g.record.Identity); now != nil && now != t.g {
 		return errMoved // it was opened again during the read, and only the new object knows whether data was lost
 	}
-	return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
+	return fmt.Errorf("%w: %w", query.ErrUnavailable, t.g.lose())
 }
 
 // Lookup reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
 // with the id after ("" for the first).
-func (s *Store) Lookup(ctx context.Context, lookup, value, after string, limit int) (Page, error) {
+func (s *Store) Lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
 	found, err := s.lookUp(ctx, lookup, value, after, limit)
 	return found.Page, err
 }
 
 // lookedUp is a page and the generation that it was read from.
 type lookedUp struct {
-	Page
+	query.Page
 	of *pointer
 }
 
@@ -200,7 +202,7 @@ func (s *Store) lookUp(ctx context.Context, lookup, value, after string, limit i
 		}
 		return page, s.classify("look up documents", err)
 	}
-	return lookedUp{}, s.classify("look up documents", fmt.Errorf("%w: %w", ErrUnavailable, errMoved))
+	return lookedUp{}, s.classify("look up documents", fmt.Errorf("%w: %w", query.ErrUnavailable, errMoved))
 }
 
 func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit int, moved bool) (found lookedUp, err error) {
@@ -228,7 +230,7 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 	}
 	index := slices.Index(p.record.Lookups, lookup)
 	if index < 0 {
-		return found, fmt.Errorf("%w: %q", ErrNoLookup, lookup)
+		return found, fmt.Errorf("%w: %q", query.ErrNoLookup, lookup)
 	}
 	found.Page, err = s.page(ctx, p, index, value, answer[2:])
 	return found, err
@@ -242,7 +244,7 @@ type pageRequest struct {
 
 // lookupCall returns the call of the script that reads a page.
 func (s *Store) lookupCall(r pageRequest) call {
-	return call{lookupScript, []string{s.liveKey(), s.absentKey()}, []any{s.key, r.lookup, r.value, r.after, r.limit, PageBytes}}
+	return call{lookupScript, []string{s.liveKey(), s.absentKey()}, []any{s.key, r.lookup, r.value, r.after, r.limit, query.PageBytes}}
 }
 
 // readLookups returns the answer of the lookup script for each page, in one round trip.
@@ -265,8 +267,8 @@ func (s *Store) readLookups(ctx context.Context, p *pointer, pages []pageRequest
 
 // page decodes the answer of the lookup script. If the document of an id has another value now, the id is left out and
 // removed from the lookup. This happens only if the document had expired before it changed.
-func (s *Store) page(ctx context.Context, p *pointer, index int, want string, answer []any) (Page, error) {
-	var page Page
+func (s *Store) page(ctx context.Context, p *pointer, index int, want string, answer []any) (query.Page, error) {
+	var page query.Page
 	var stale pruning
 	last := ""
 	for i := 1; i+1 < len(answer); i += 2 {
@@ -279,17 +281,17 @@ func (s *Store) page(ctx context.Context, p *pointer, index int, want string, an
 		}
 		v, err := decodeValue(text)
 		if err != nil {
-			return Page{}, fmt.Errorf("%s: %w", id, err)
+			return query.Page{}, fmt.Errorf("%s: %w", id, err)
 		}
 		got, err := v.lookup(index)
 		if err != nil {
-			return Page{}, fmt.Errorf("%s: %w", id, err)
+			return query.Page{}, fmt.Errorf("%s: %w", id, err)
 		}
 		if v.deleted || got != want {
 			stale.add(p, id, text[:versionDigits])
 			continue
 		}
-		page.Documents = append(page.Documents, Document{ID: id, Version: v.version, Body: []byte(v.body)})
+		page.Documents = append(page.Documents, query.Document{ID: id, Version: v.version, Body: []byte(v.body)})
 	}
 	if answer[0] == int64(1) {
 		page.EndAt(last)

@@ -43,7 +43,7 @@ func (r *Reader) of(p *pointer) *Reader {
 }
 
 // Get returns the document with the id, or ErrNotFound, or ErrUnavailable, or a *projectors.OpenError.
-func (r *Reader) Get(ctx context.Context, id string) (doc Document, err error) {
+func (r *Reader) Get(ctx context.Context, id string) (doc query.Document, err error) {
 	err = r.store.client.cfg.Circuit.Read(ctx, func() error {
 		doc, err = r.get(ctx, id)
 		return err
@@ -51,26 +51,26 @@ func (r *Reader) Get(ctx context.Context, id string) (doc Document, err error) {
 	return doc, err
 }
 
-func (r *Reader) get(ctx context.Context, id string) (Document, error) {
+func (r *Reader) get(ctx context.Context, id string) (query.Document, error) {
 	doc, state, err := r.store.Get(ctx, id)
 	if err != nil {
-		return Document{}, err
+		return query.Document{}, err
 	}
 	switch state {
 	case Found:
 		return doc, nil
 	case Deleted:
-		return doc, ErrNotFound
+		return doc, query.ErrNotFound
 	}
 	docs, err := r.fill(ctx, []string{id})
-	if errors.Is(err, ErrUnavailable) && query.DemandOf(ctx).Lenient && r.store.keepsAll() {
-		return doc, ErrNotFound // the mirror is being loaded, or is on another node
+	if errors.Is(err, query.ErrUnavailable) && query.DemandOf(ctx).Lenient && r.store.keepsAll() {
+		return doc, query.ErrNotFound // the mirror is being loaded, or is on another node
 	}
 	if err != nil {
-		return Document{}, err
+		return query.Document{}, err
 	}
 	if docs[0].Body == nil {
-		return docs[0], ErrNotFound
+		return docs[0], query.ErrNotFound
 	}
 	return docs[0], nil
 }
@@ -83,7 +83,7 @@ func (s *Store) keepsAll() bool {
 
 // Lookup returns a page of the documents that have the value in a declared lookup, ordered by id as text. See
 // Store.Lookup.
-func (r *Reader) Lookup(ctx context.Context, lookup, value, after string, limit int) (page Page, err error) {
+func (r *Reader) Lookup(ctx context.Context, lookup, value, after string, limit int) (page query.Page, err error) {
 	err = r.store.client.cfg.Circuit.Read(ctx, func() error {
 		page, err = r.lookup(ctx, lookup, value, after, limit)
 		return err
@@ -91,7 +91,7 @@ func (r *Reader) Lookup(ctx context.Context, lookup, value, after string, limit 
 	return page, err
 }
 
-func (r *Reader) lookup(ctx context.Context, lookup, value, after string, limit int) (Page, error) {
+func (r *Reader) lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
 	found, err := r.store.lookUp(ctx, lookup, value, after, limit)
 	page, p := found.Page, found.of
 	if err != nil || len(page.Missing) == 0 {
@@ -101,14 +101,14 @@ func (r *Reader) lookup(ctx context.Context, lookup, value, after string, limit 
 }
 
 // complete composes the documents of a page that have expired.
-func (r *Reader) complete(ctx context.Context, page Page, p *pointer, lookup, value string) (Page, error) {
+func (r *Reader) complete(ctx context.Context, page query.Page, p *pointer, lookup, value string) (query.Page, error) {
 	index := slices.Index(r.store.lookups, lookup)
 	if index < 0 { // no reader of this process has the definition with this lookup
-		return Page{}, r.store.classify("look up documents", fmt.Errorf("%w: %q is a lookup of another definition", ErrUnavailable, lookup))
+		return query.Page{}, r.store.classify("look up documents", fmt.Errorf("%w: %q is a lookup of another definition", query.ErrUnavailable, lookup))
 	}
 	missing, version, err := r.composed(ctx, page.Missing)
 	if err != nil {
-		return Page{}, err
+		return query.Page{}, err
 	}
 	var stale pruning
 	for i := range missing {
@@ -117,16 +117,16 @@ func (r *Reader) complete(ctx context.Context, page Page, p *pointer, lookup, va
 			stale.add(p, doc.ID, "")
 			continue
 		}
-		page.Documents = append(page.Documents, Document{ID: doc.ID, Body: doc.Body, Version: version})
+		page.Documents = append(page.Documents, query.Document{ID: doc.ID, Body: doc.Body, Version: version})
 	}
-	slices.SortFunc(page.Documents, func(a, b Document) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(page.Documents, func(a, b query.Document) int { return strings.Compare(a.ID, b.ID) })
 	page.Missing = nil
 	r.refill(ctx, p, version, missing)
 	return page, r.store.classify("look up documents", stale.run(ctx, r.store, p, lookup, value))
 }
 
 // fill composes documents that are missing in Redis, and writes them back.
-func (r *Reader) fill(ctx context.Context, ids []string) ([]Document, error) {
+func (r *Reader) fill(ctx context.Context, ids []string) ([]query.Document, error) {
 	p, err := r.store.pointer(ctx, false)
 	if err != nil {
 		return nil, r.store.classify("get document", err)
@@ -137,9 +137,9 @@ func (r *Reader) fill(ctx context.Context, ids []string) ([]Document, error) {
 		return nil, err
 	}
 	r.refill(ctx, p, version, docs)
-	filled := make([]Document, len(docs))
+	filled := make([]query.Document, len(docs))
 	for i := range docs {
-		filled[i] = Document{ID: ids[i], Body: docs[i].Body, Version: version, Definition: r.store.hash}
+		filled[i] = query.Document{ID: ids[i], Body: docs[i].Body, Version: version, Definition: r.store.hash}
 	}
 	return filled, nil
 }

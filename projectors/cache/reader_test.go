@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,7 +53,7 @@ func TestReaderComposesWhatExpired(t *testing.T) {
 	}
 	get("1", `"cached"`, 1, nil)
 	get("2", `"cached"`, 1, nil)
-	get("3", "", 1, ErrNotFound)
+	get("3", "", 1, query.ErrNotFound)
 	src.wantAsked(t)
 	expire(t, g, "2")
 	get("2", `"composed"`, 5, nil)
@@ -60,8 +61,8 @@ func TestReaderComposesWhatExpired(t *testing.T) {
 	get("2", `"composed"`, 5, nil)
 	src.wantAsked(t)
 	// Documents that do not exist are not stored, because readers can ask for any id.
-	get("4", "", 5, ErrNotFound)
-	get("4", "", 5, ErrNotFound)
+	get("4", "", 5, query.ErrNotFound)
+	get("4", "", 5, query.ErrNotFound)
 	src.wantAsked(t, "4", "4")
 	// A write that is older than what was composed changes nothing.
 	mustWrite(t, g, 4, order("2", "8", "", `"late"`))
@@ -125,7 +126,7 @@ func TestLookupOfAnotherDefinition(t *testing.T) {
 
 	s := c.Store(orders)
 	wantLookup(t, s, byStatus, "paid:DE", "1")
-	if _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, ErrNoLookup) {
+	if _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, query.ErrNoLookup) {
 		t.Errorf("a lookup that the live generation does not have: %v", err)
 	}
 	// Documents of the new definition do not belong into the generation of the old one.

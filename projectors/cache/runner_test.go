@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -144,15 +145,15 @@ func (p *rig) put(id, customer, serial string) (pglogrepl.LSN, error) {
 }
 
 // read waits for a token and reads. Like a client, it repeats both while the cache reports that it has lost data.
-func (p *rig) read(token pglogrepl.LSN, id string) (Document, error) {
+func (p *rig) read(token pglogrepl.LSN, id string) (query.Document, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for {
 		if _, err := p.runner.Wait(ctx, token); err != nil {
-			return Document{}, fmt.Errorf("%w: %+v", err, p.runner.Status())
+			return query.Document{}, fmt.Errorf("%w: %+v", err, p.runner.Status())
 		}
 		doc, err := p.reader.Get(ctx, id)
-		if !errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
+		if !errors.Is(err, query.ErrUnavailable) || ctx.Err() != nil {
 			return doc, err
 		}
 		p.runner.Recheck()
@@ -194,7 +195,7 @@ func TestReadYourWritesWhileRedisLosesData(t *testing.T) {
 			}
 			doc, err := p.read(token, id)
 			switch {
-			case customer == "" && errors.Is(err, ErrNotFound):
+			case customer == "" && errors.Is(err, query.ErrNotFound):
 			case err != nil:
 				t.Errorf("write %d: %v", n, err)
 				return
@@ -241,7 +242,7 @@ func TestIdleLossIsNoticedByAReader(t *testing.T) {
 	_, err = p.read(token, "1")
 	must(t, err)
 	restore(t, c, nil)
-	if _, err := p.reader.Get(t.Context(), "1"); !errors.Is(err, ErrUnavailable) {
+	if _, err := p.reader.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("got %v", err)
 	}
 	if doc, err := p.read(token, "1"); err != nil || len(doc.Body) == 0 {

@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // absentKey returns a key that never exists. While a cluster moves the view's slot, both nodes refuse a command that has
@@ -57,7 +59,7 @@ func (s *Store) readLookup(ctx context.Context, p *pointer, r pageRequest) ([]an
 			return nil, err
 		}
 		text, _ := doc[0].(string)
-		if bytes += len(text); i == r.limit || i > 0 && bytes > PageBytes {
+		if bytes += len(text); i == r.limit || i > 0 && bytes > query.PageBytes {
 			page[0] = int64(1)
 			break
 		}

@@ -10,10 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -60,11 +59,11 @@ func useStore(t *testing.T, c *Client) {
 			t.Fatal(err)
 		}
 	}
-	filters, err := search.ParseFilters("placed_at:2026-01-02")
+	filters, err := query.ParseFilters("placed_at:2026-01-02")
 	if err != nil {
 		t.Fatal(err)
 	}
-	query, found := search.Query{Text: "lamp", Filters: filters, Size: 5}, map[string]int{}
+	query, found := query.Query{Text: "lamp", Filters: filters, Size: 5}, map[string]int{}
 	for range 3 {
 		result, err := s.Searcher().Search(ctx, query)
 		if err != nil {
@@ -222,7 +221,7 @@ func TestLostWritesBehindAPooler(t *testing.T) {
 	if got := ask(t, connected(t, db), "SELECT checkpoint::text FROM lanternist_views._generations"); got != "null" {
 		t.Errorf("a checkpoint covers the lost write: %s", got)
 	}
-	if _, err := s.Documents().Get(t.Context(), "1"); !errors.Is(err, cache.ErrUnavailable) {
+	if _, err := s.Documents().Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 		t.Errorf("read after the loss: %v", err)
 	}
 }

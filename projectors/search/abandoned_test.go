@@ -8,6 +8,8 @@ import (
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // serverOf returns a client of a server that imitates Elasticsearch.
@@ -39,7 +41,7 @@ func TestAbandonedPageKeepsItsCursor(t *testing.T) {
 			return "{}"
 		})
 		s := newStore(c, "orders", orderFields(), nil)
-		p, err := s.plan(Query{})
+		p, err := s.plan(query.Query{})
 		if err != nil {
 			t.Fatal(err)
 		}

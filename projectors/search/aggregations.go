@@ -87,14 +87,14 @@ func rangeClauses(f *query.Field, bounds []string) []object {
 }
 
 // readSummaries adds statistics, ranges and groups to a result.
-func (a *searchAnswer) readSummaries(p *plan, r *Result) (err error) {
+func (a *searchAnswer) readSummaries(p *plan, r *query.Result) (err error) {
 	for i, name := range p.Query.Stats {
 		agg, ok := a.Facets[statsName(i)]
 		if !ok {
 			return fmt.Errorf("search answer has no statistics of %s", name)
 		}
 		agg = agg.unwrapped()
-		stats := Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)}
+		stats := query.Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)}
 		r.Stats = append(r.Stats, rounded(p.Stats[i], stats))
 	}
 	for i, asked := range p.Query.Ranges {
@@ -102,7 +102,7 @@ func (a *searchAnswer) readSummaries(p *plan, r *Result) (err error) {
 		if len(counts) != len(asked.Bounds)+1 {
 			return fmt.Errorf("search answer has %d ranges of %s", len(counts), asked.Field)
 		}
-		r.Ranges = append(r.Ranges, RangeCounts{Ranges: asked, Counts: counts})
+		r.Ranges = append(r.Ranges, query.RangeCounts{Ranges: asked, Counts: counts})
 	}
 	if p.Grouping != nil {
 		r.Grouped, err = p.grouping().read(a.Facets)

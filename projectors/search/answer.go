@@ -70,14 +70,14 @@ type answerFacet struct {
 func facetName(i int) string { return "f" + strconv.Itoa(i) }
 
 // result turns an answer into a Result without a cursor.
-func (a *searchAnswer) result(p *plan) (*Result, error) {
-	r := &Result{Notes: p.Notes, Took: time.Duration(a.Took) * time.Millisecond, Hits: make([]Hit, len(a.Hits.Hits))}
+func (a *searchAnswer) result(p *plan) (*query.Result, error) {
+	r := &query.Result{Notes: p.Notes, Took: time.Duration(a.Took) * time.Millisecond, Hits: make([]query.Hit, len(a.Hits.Hits))}
 	if a.Hits.Total != nil {
 		r.Total, r.Exact = a.Hits.Total.Value, a.Hits.Total.Relation == "eq"
 	}
 	scored := p.scored()
 	for i, hit := range a.Hits.Hits {
-		r.Hits[i] = Hit{ID: hit.ID, Version: hit.Version, Source: asComposed(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
+		r.Hits[i] = query.Hit{ID: hit.ID, Version: hit.Version, Source: asComposed(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
 		if scored {
 			r.Hits[i].Score = hit.Score
 		}
@@ -94,21 +94,21 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 			return nil, fmt.Errorf("search answer has no facet %s", f.Path)
 		}
 		r.Facets = append(r.Facets, agg.unwrapped().facet(p.Query.Facets[i], f.Kind, p.Query.FacetSize))
-		if f.Keyed && slices.ContainsFunc(r.Facets[i].Buckets, func(b Bucket) bool { return isOfOtherPath(b.Value) }) {
+		if f.Keyed && slices.ContainsFunc(r.Facets[i].Buckets, func(b query.Bucket) bool { return isOfOtherPath(b.Value) }) {
 			return nil, errOtherPaths
 		}
 	}
 	return r, a.readSummaries(p, r)
 }
 
-func (a answerFacet) facet(name string, k query.Kind, size int) Facet {
-	facet := Facet{Field: name, Other: a.Other, Buckets: make([]Bucket, min(size, len(a.Buckets)))}
+func (a answerFacet) facet(name string, k query.Kind, size int) query.Facet {
+	facet := query.Facet{Field: name, Other: a.Other, Buckets: make([]query.Bucket, min(size, len(a.Buckets)))}
 	for i, b := range a.Buckets {
 		if i >= size {
 			facet.Other += b.Count
 			continue
 		}
-		bucket := Bucket{Value: b.Key, Count: b.Count}
+		bucket := query.Bucket{Value: b.Key, Count: b.Count}
 		switch {
 		case k == query.KindBool && b.Text != nil:
 			bucket.Value = json.RawMessage(*b.Text)

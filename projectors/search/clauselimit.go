@@ -31,7 +31,7 @@ func (s *Store) tooManyClauses(err error) error {
 	if parseErr != nil || fields == 0 || s.fields.Text != nil {
 		return err
 	}
-	return fmt.Errorf("%w: q has too many words: Elasticsearch looks for at most %d in the %d fields of this view that have words", ErrBadQuery, max(1, clauses/fields), fields)
+	return fmt.Errorf("%w: q has too many words: Elasticsearch looks for at most %d in the %d fields of this view that have words", query.ErrBadQuery, max(1, clauses/fields), fields)
 }
 
 // refusedGroups returns the reader's error if the engine has refused groups for their number, their memory or their time
@@ -43,7 +43,7 @@ func refusedGroups(err error) error {
 	case tooManyBuckets.MatchString(status.reason + " " + status.root):
 		return query.ErrTooManyGroups
 	case strings.Contains(status.reason+" "+status.root, "Unknown time-zone ID"):
-		return fmt.Errorf("%w: group_by: the search engine does not know this time zone; name an older one with the same rules", ErrBadQuery)
+		return fmt.Errorf("%w: group_by: the search engine does not know this time zone; name an older one with the same rules", query.ErrBadQuery)
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // cursor is where a page ended. Readers get it as opaque text.
@@ -33,8 +35,8 @@ type cursor struct {
 const cursorBytesMax = 64 << 10
 
 var (
-	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", ErrBadQuery)
-	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", ErrBadQuery)
+	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
+	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 )
 
 func (c cursor) encode() (string, error) {
@@ -55,7 +57,7 @@ func base64Cursor(text string) ([]byte, error) {
 // readCursor reads what is in a cursor, and checks none of it.
 func readCursor(text string) (c cursor, err error) {
 	if len(text) > cursorBytesMax {
-		return c, fmt.Errorf("%w: cursor is too long", ErrBadQuery)
+		return c, fmt.Errorf("%w: cursor is too long", query.ErrBadQuery)
 	}
 	raw, err := base64Cursor(text)
 	if err == nil {
@@ -77,7 +79,7 @@ func isOfPostgres(text string) bool {
 func decodeCursor(text string, p *plan) (cursor, error) {
 	var c cursor
 	if len(text) > cursorBytesMax {
-		return c, fmt.Errorf("%w: cursor is too long", ErrBadQuery)
+		return c, fmt.Errorf("%w: cursor is too long", query.ErrBadQuery)
 	}
 	raw, err := base64Cursor(text)
 	if err == nil {

@@ -9,7 +9,7 @@ import (
 
 // FuzzCursor checks that every text is either a valid cursor of this query or a bad query.
 func FuzzCursor(f *testing.F) {
-	p := &plan{Plan: &query.Plan{Query: Query{Text: "a", Filters: []Filter{{Field: "b", Values: []string{"c"}}}, Sort: []Sort{{Field: "d"}}}}}
+	p := &plan{Plan: &query.Plan{Query: query.Query{Text: "a", Filters: []query.Filter{{Field: "b", Values: []string{"c"}}}, Sort: []query.Sort{{Field: "d"}}}}}
 	good, err := cursor{PIT: "pit", After: []byte(`[1,"x"]`), Query: p.fingerprint(), Total: 3, Relation: "eq"}.encode()
 	if err != nil {
 		f.Fatal(err)
@@ -21,7 +21,7 @@ func FuzzCursor(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := decodeCursor(text, p)
 		if err != nil {
-			if !errors.Is(err, ErrBadQuery) {
+			if !errors.Is(err, query.ErrBadQuery) {
 				t.Fatalf("%q: %v", text, err)
 			}
 			return

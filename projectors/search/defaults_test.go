@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -39,7 +40,7 @@ func TestMappingsIndexStoredFields(t *testing.T) {
 	put(t, live(t, s, 1), 1, doc("2", `{}`), doc("1", `{"nested":[{"level":"x"}],"object":{"level":"x"},"paths":{"level":"x","a":{"level":"x"}},`+
 		`"join":{"job":{"level":"x"}},"dynamic":{"level":"x"},"bytes":"x","off":7}`))
 	for _, path := range []string{"nested.level", "object.level", "paths.level", "paths.a.level", "join.job.level", "dynamic.level", "bytes"} {
-		if r, err := s.Search(t.Context(), Query{Filters: []Filter{{Field: path, Op: In, Values: []string{"x"}}}, After: 1}); err != nil || r.Total != 1 {
+		if r, err := s.Search(t.Context(), query.Query{Filters: []query.Filter{{Field: path, Op: query.In, Values: []string{"x"}}}, After: 1}); err != nil || r.Total != 1 {
 			t.Errorf("%s: %+v, %v", path, r, err)
 		}
 	}
@@ -66,8 +67,8 @@ func TestIndexThatIgnoredItsMapping(t *testing.T) {
 			t.Fatal(err)
 		}
 		warnings := s.Warnings()
-		_, err := s.Search(t.Context(), Query{Facets: []string{"object.level"}})
-		for _, said := range []any{warnings, err, found(t, s, Query{Text: "x"}).Notes} {
+		_, err := s.Search(t.Context(), query.Query{Facets: []string{"object.level"}})
+		for _, said := range []any{warnings, err, found(t, s, query.Query{Text: "x"}).Notes} {
 			if strings.Contains(fmt.Sprint(said), "lanternist rebuild jobs") != lacks {
 				t.Errorf("the index lacks the field: %t; got %v", lacks, said)
 			}

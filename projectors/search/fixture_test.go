@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -126,7 +127,7 @@ func many(n int) []views.Document {
 }
 
 // found searches, expecting success.
-func found(t testing.TB, s *Store, q Query) *Result {
+func found(t testing.TB, s *Store, q query.Query) *query.Result {
 	t.Helper()
 	r, err := s.Search(t.Context(), q)
 	if err != nil {
@@ -136,7 +137,7 @@ func found(t testing.TB, s *Store, q Query) *Result {
 }
 
 // ids returns the ids of hits in their order.
-func ids(hits []Hit) []string {
+func ids(hits []query.Hit) []string {
 	list := make([]string, len(hits))
 	for i, h := range hits {
 		list[i] = h.ID

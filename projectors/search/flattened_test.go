@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestRangesInFlattenedObjects(t *testing.T) {
@@ -14,11 +16,11 @@ func TestRangesInFlattenedObjects(t *testing.T) {
 	for expression, want := range map[string]string{
 		"meta.b>m": "3", "meta.b>=m": "2 3", "meta.b<m": "1", "meta.b<=m": "1 2", "-meta.b>m": "1 2 4",
 	} {
-		filters, err := ParseFilters(expression)
+		filters, err := query.ParseFilters(expression)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := ids(found(t, s, Query{Filters: filters, After: 1}).Hits)
+		got := ids(found(t, s, query.Query{Filters: filters, After: 1}).Hits)
 		if slices.Sort(got); strings.Join(got, " ") != want {
 			t.Errorf("%s finds %q, want %s", expression, got, want)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // After Get has read a document of more than sharedBytesMax, it sends a separate request for each of the next readsAlone
@@ -18,9 +20,9 @@ const (
 // false if the document does not exist. It does not set the score or the highlights of the Hit.
 //
 // Get combines concurrent calls into one request to Elasticsearch.
-func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
+func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	if id == "" || id == checkpointID || len(id) > idBytesMax {
-		return Hit{}, false, nil
+		return query.Hit{}, false, nil
 	}
 	var doc stored
 	err := s.client.cfg.Circuit.Read(ctx, func() (err error) {
@@ -35,16 +37,18 @@ func (s *Store) Get(ctx context.Context, id string) (Hit, bool, error) {
 		s.unshared.Store(readsAlone)
 	}
 	if err != nil {
-		return Hit{}, false, fmt.Errorf("get %s/%s: %w", s.view, id, readError(err))
+		return query.Hit{}, false, fmt.Errorf("get %s/%s: %w", s.view, id, readError(err))
 	}
 	if !doc.Found {
-		return Hit{}, false, nil
+		return query.Hit{}, false, nil
 	}
-	return Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
+	return query.Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
 }
 
 // GetShared is the same as Get.
-func (s *Store) GetShared(ctx context.Context, id string) (Hit, bool, error) { return s.Get(ctx, id) }
+func (s *Store) GetShared(ctx context.Context, id string) (query.Hit, bool, error) {
+	return s.Get(ctx, id)
+}
 
 // get reads one document by id, refreshed or not.
 func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -30,7 +31,7 @@ func TestConcurrentGetsShareRequests(t *testing.T) {
 	c, requests := countingReads(t)
 	s, g := orders(t, c)
 	put(t, g, 7, many(documents)...)
-	ids, alone := make([]string, 3*documents), make([]Hit, 3*documents)
+	ids, alone := make([]string, 3*documents), make([]query.Hit, 3*documents)
 	for i := range ids {
 		n := i % (documents + 10) // some are asked for twice, and some are missing
 		ids[i] = fmt.Sprintf("k%06d", n)
@@ -41,7 +42,7 @@ func TestConcurrentGetsShareRequests(t *testing.T) {
 	}
 	requests.Store(0)
 	var group errgroup.Group
-	together := make([]Hit, len(ids))
+	together := make([]query.Hit, len(ids))
 	for i, id := range ids {
 		group.Go(func() (err error) {
 			together[i], _, err = s.GetShared(t.Context(), id)

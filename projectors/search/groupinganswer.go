@@ -167,7 +167,7 @@ func (r *groupReader) add(documents, elements groupNode) {
 			n = elements.child(statsName(i))
 		}
 		n = n.innermost()
-		row.Stats = append(row.Stats, rounded(f, Stats{
+		row.Stats = append(row.Stats, rounded(f, query.Stats{
 			Field: r.Stats[i], Count: int64(n.number("count")), Min: n.number("min"), Max: n.number("max"), Sum: n.number("sum"),
 		}))
 	}
@@ -175,7 +175,7 @@ func (r *groupReader) add(documents, elements groupNode) {
 }
 
 // rounded sets Stats.Rounded. The engine adds doubles, which hold integers of up to 53 bits.
-func rounded(f *query.Field, s Stats) Stats {
+func rounded(f *query.Field, s query.Stats) query.Stats {
 	s.Rounded = s.Count > 0 && (f.Kind != query.KindInteger || math.Max(s.Max, -s.Min)*float64(s.Count) >= 1<<53)
 	return s
 }

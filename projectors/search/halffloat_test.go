@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -12,7 +13,7 @@ import (
 // index. TestEnginesAgree in e2e meets that failure in about one round of ten.
 func TestHalfFloatIsSortedAsADouble(t *testing.T) {
 	fields := []views.Field{scalar("h", "h", row.Float, "real", "half_float"), scalar("f", "f", row.Float, "real", "float")}
-	p, err := newCatalog(defineIndex(fields, &views.SearchOptions{}, 0).properties, false).Plan(Query{Sort: []Sort{{Field: "h"}, {Field: "f"}}})
+	p, err := newCatalog(defineIndex(fields, &views.SearchOptions{}, 0).properties, false).Plan(query.Query{Sort: []query.Sort{{Field: "h"}, {Field: "f"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

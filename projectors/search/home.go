@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/internal/base/sharedread"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -181,5 +182,5 @@ func (h *sharedState) ofCursor(s *Store, text string) (*Store, error) {
 	if owner := h.of(c.Definition, s.binding); owner != nil {
 		return owner.inFormat(c.Format), nil
 	}
-	return nil, fmt.Errorf("%w: the view's definition has changed", ErrCursorExpired)
+	return nil, fmt.Errorf("%w: the view's definition has changed", query.ErrCursorExpired)
 }

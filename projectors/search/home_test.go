@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -17,13 +18,13 @@ func TestPromotionBetweenAQueryAndItsSearch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
-		query Query
+		query query.Query
 		from  int // the definition that is live at first
 	}{
-		{"no such mapping to sort by", Query{SinglePage: true}, 0},
-		{"a text to sort by", Query{SinglePage: true}, 1},
-		{"no such mapping to sort by, in pages", Query{Size: 1}, 0},
-		{"a text to sort by, in pages", Query{Size: 1}, 1},
+		{"no such mapping to sort by", query.Query{SinglePage: true}, 0},
+		{"a text to sort by", query.Query{SinglePage: true}, 1},
+		{"no such mapping to sort by, in pages", query.Query{Size: 1}, 0},
+		{"a text to sort by, in pages", query.Query{Size: 1}, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -63,8 +64,8 @@ func TestPromotionBetweenAQueryAndItsSearch(t *testing.T) {
 			promoted := make(chan error, 1)
 			promote := func() { promoted <- stores[1-c.from].Promote(t.Context(), 2) }
 			between.Store(&promote)
-			c.query.Filters = []Filter{{Field: "status", Values: []string{"new order", "old order"}}}
-			c.query.Sort = []Sort{{Field: "status", Descending: true}}
+			c.query.Filters = []query.Filter{{Field: "status", Values: []string{"new order", "old order"}}}
+			c.query.Sort = []query.Sort{{Field: "status", Descending: true}}
 			r, err := stores[c.from].Search(t.Context(), c.query)
 			if err != nil || r.Total != 2 || r.Hits[0].ID != "2" {
 				t.Errorf("found %+v, %v", r, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -73,7 +74,7 @@ func build(t *testing.T, c *Client, name string, own object, fields ...views.Fie
 	if err := s.Promote(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
-	if total := found(t, s, Query{}).Total; total != 3 {
+	if total := found(t, s, query.Query{}).Total; total != 3 {
 		t.Errorf("%d documents", total)
 	}
 	var indices map[string]struct{ Settings object }

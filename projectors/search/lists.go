@@ -33,19 +33,19 @@ func (s *Store) byScoreAndID() []any {
 
 // listBody returns the parts that the requests of both lists have in common.
 func (s *Store) listBody() object {
-	return object{"size": ListSize, "_source": false, "track_total_hits": false, "track_scores": true, "sort": s.byScoreAndID()}
+	return object{"size": query.ListSize, "_source": false, "track_total_hits": false, "track_scores": true, "sort": s.byScoreAndID()}
 }
 
-func (a *searchAnswer) list() *Result {
-	r := &Result{Hits: make([]Hit, len(a.Hits.Hits))}
+func (a *searchAnswer) list() *query.Result {
+	r := &query.Result{Hits: make([]query.Hit, len(a.Hits.Hits))}
 	for i, hit := range a.Hits.Hits {
-		r.Hits[i] = Hit{ID: hit.ID, Score: hit.Score}
+		r.Hits[i] = query.Hit{ID: hit.ID, Score: hit.Score}
 	}
 	return r
 }
 
 // anyWord answers the step typed.AnyWord.
-func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) anyWord(ctx context.Context, p *plan) (*query.Result, error) {
 	body := s.listBody()
 	body["query"] = p.granting(p.queryBody(s.fields))
 	if p.Query.Meaning {
@@ -63,7 +63,7 @@ func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 		result.Hits[i].NoVector = !slices.Contains(hit.Fields[stateField], statePresent)
 	}
 	pending, err := s.count(ctx, p, p.granting(inState(statePending)), math.MaxInt32)
-	result.Vectors = &Vectors{Settings: p.Fields.Embedding, Text: p.Fields.Text, Pending: pending}
+	result.Vectors = &query.Vectors{Settings: p.Fields.Embedding, Text: p.Fields.Text, Pending: pending}
 	return result, err
 }
 
@@ -83,14 +83,14 @@ func (s *Store) count(ctx context.Context, p *plan, clause object, limit int) (i
 
 const (
 	// nearestCandidates is how many neighbours each shard collects in its graph.
-	nearestCandidates = 3 * ListSize
+	nearestCandidates = 3 * query.ListSize
 	// exactVectorsMax is the most candidates that a server accepts. It compares every vector if fewer pass the filter.
 	exactVectorsMax = query.ExactVectorsMax
 )
 
 // nearest answers Query.Nearest. The graph of vectors has the documents of all readers, so a private search must not
 // depend on it.
-func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) nearest(ctx context.Context, p *plan) (*query.Result, error) {
 	filters, not := p.filterClauses()
 	if p.Query.List != nil {
 		filters = append(filters, listClause(p.Query.List))
@@ -102,10 +102,10 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 		return nil, err
 	case p.Scope.Private && n > exactVectorsMax:
 		return nil, fmt.Errorf("%w: meaning: this caller can compare at most %d documents; add a filter, or set text.shared_statistics in the view",
-			ErrBadQuery, exactVectorsMax)
+			query.ErrBadQuery, exactVectorsMax)
 	case !p.Scope.Private && n > p.Query.Nearest.ExactMax:
 		result, err := s.nearestAmong(ctx, p, selected, nearestCandidates)
-		if err != nil || len(result.Hits) == ListSize && !query.HasManyCopies(result.Hits) {
+		if err != nil || len(result.Hits) == query.ListSize && !query.HasManyCopies(result.Hits) {
 			return result, err
 		}
 	}
@@ -117,7 +117,7 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 }
 
 // nearestAmong returns the best of a number of candidates that pass a filter.
-func (s *Store) nearestAmong(ctx context.Context, p *plan, selected object, candidates int) (*Result, error) {
+func (s *Store) nearestAmong(ctx context.Context, p *plan, selected object, candidates int) (*query.Result, error) {
 	body := s.listBody()
 	body["knn"] = object{"field": vectorField, "query_vector": p.Query.Nearest.Vector, "k": candidates, "num_candidates": candidates, "filter": selected}
 	answer, err := s.searchFor(ctx, p, body)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestCursorOfLongSortValues(t *testing.T) {
@@ -14,7 +16,7 @@ func TestCursorOfLongSortValues(t *testing.T) {
 	s, g := orders(t, c)
 	long := strings.Repeat("灯", keywordIgnoreAbove-1)
 	put(t, g, 1, doc("1", `{"status":"`+long+`a"}`), doc("2", `{"status":"`+long+`b"}`), doc("3", `{"status":"🍕"}`), doc("4", `{}`))
-	q := Query{Size: 1, Sort: []Sort{{Field: "status"}}, After: 1}
+	q := query.Query{Size: 1, Sort: []query.Sort{{Field: "status"}}, After: 1}
 	var got []string
 	for range 4 {
 		page := found(t, s, q)
@@ -24,7 +26,7 @@ func TestCursorOfLongSortValues(t *testing.T) {
 		}
 		if len(got) == 1 {
 			restarted := newStore(clientOf(t, c.cfg), "orders", orderFields(), nil)
-			if _, err := restarted.Search(t.Context(), q); !errors.Is(err, ErrCursorExpired) {
+			if _, err := restarted.Search(t.Context(), q); !errors.Is(err, query.ErrCursorExpired) {
 				t.Errorf("in another process: %v", err)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -18,7 +19,7 @@ func TestValuesOfAnotherTypeAreNotIndexed(t *testing.T) {
 		scalar("open", "open", row.String, "text", "boolean"),
 	}, nil)
 	put(t, live(t, s, 1), 1, doc("1", `{"name":"Oslo","zip":"n/a","area":"large","people":700000,"open":"maybe"}`))
-	hits := found(t, s, Query{Text: "oslo", After: 1}).Hits
+	hits := found(t, s, query.Query{Text: "oslo", After: 1}).Hits
 	if len(hits) != 1 || !slices.Equal(slices.Sorted(slices.Values(hits[0].Ignored)), []string{"area", "open", "people", "zip"}) {
 		t.Errorf("hits %+v", hits)
 	}

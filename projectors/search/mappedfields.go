@@ -13,7 +13,7 @@ var kindTypes = map[query.Kind]string{
 // MappedFields lists the fields that the mapping of a view lets queries name, sorted by path. It needs no connection.
 // Type is "flattened", or the widest type with the same kind of values: "keyword", "long", "double", "boolean", "date"
 // or "ip". It is "" for any other type.
-func MappedFields(view *views.View) []FieldType {
+func MappedFields(view *views.View) []query.FieldType {
 	var own map[string]any
 	if options := view.Search(); options != nil {
 		own = options.Mappings
@@ -23,10 +23,10 @@ func MappedFields(view *views.View) []FieldType {
 	for _, f := range c.Open {
 		open[f] = true
 	}
-	list := make([]FieldType, len(c.Paths))
+	list := make([]query.FieldType, len(c.Paths))
 	for i, path := range c.Paths {
 		f := c.Fields[path]
-		list[i] = FieldType{Path: path, Type: kindTypes[f.Kind], NoWords: !f.Words, NoValues: f.Exact == ""}
+		list[i] = query.FieldType{Path: path, Type: kindTypes[f.Kind], NoWords: !f.Words, NoValues: f.Exact == ""}
 		if open[f] {
 			list[i].Type = "flattened"
 		}

@@ -121,17 +121,17 @@ func TestElasticsearchTakesEveryMapping(t *testing.T) {
 	put(t, g, 5, full)
 	put(t, g, 5, doc("2", `{"real":"NaN","numeric":"Infinity","cents":"-Infinity","date":"infinity","timestamp":"0044-03-15 BC","timestamptz":"-infinity","ints":[],"json":null,"bool":null,"point":"(Infinity,1)","place":"0108","at":null,"vector":null}`))
 	put(t, g, 5, doc("3", `{"date":"4713-01-01 BC","timestamp":"294276-12-31T23:59:59.999999","text":null,"nested":null,"one":null,"list":[]}`))
-	if r := found(t, s, Query{After: 5}); r.Total != 3 {
+	if r := found(t, s, query.Query{After: 5}); r.Total != 3 {
 		t.Errorf("%d documents", r.Total)
 	}
 	for path := range s.fields.Fields { // every field can be filtered, and sorted if it has exact values
-		if _, err := s.Search(t.Context(), Query{SinglePage: true, Filters: []Filter{{Field: path, Op: Exists}}}); err != nil {
+		if _, err := s.Search(t.Context(), query.Query{SinglePage: true, Filters: []query.Filter{{Field: path, Op: query.Exists}}}); err != nil {
 			t.Errorf("%s: %v", path, err)
 		}
 		if s.fields.Fields[path].Exact == "" {
 			continue
 		}
-		if _, err := s.Search(t.Context(), Query{SinglePage: true, Facets: []string{path}, Sort: []Sort{{Field: path}}}); err != nil {
+		if _, err := s.Search(t.Context(), query.Query{SinglePage: true, Facets: []string{path}, Sort: []query.Sort{{Field: path}}}); err != nil {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
@@ -236,7 +236,7 @@ func TestCatalogFollowsTheMapping(t *testing.T) {
 	if f := c.Find("items.qty"); f.Nest != "items" || f.Apart {
 		t.Errorf("items.qty: %+v", f)
 	}
-	if _, err := c.Plan(Query{Facets: []string{"apart.x"}}); err == nil {
+	if _, err := c.Plan(query.Query{Facets: []string{"apart.x"}}); err == nil {
 		t.Error("a facet of a nested list without include_in_root was planned")
 	}
 	if f := newCatalog(d.properties, true).Find("new.field"); f == nil || f.Kind != query.KindAny {

@@ -177,16 +177,16 @@ func (n jsonNumbers) between(bounds object) object {
 // withNumbers returns the query of a filter that has numbers.
 func withNumbers(f *query.PlannedFilter) object {
 	n, values := numbersOf(f.On), f.Numbers.Values
-	if f.Op == In {
+	if f.Op == query.In {
 		keys := make([]string, len(values))
 		for i, value := range values {
 			keys[i] = n.path + numberKey(value)
 		}
 		return object{"bool": object{"should": []object{operatorClause(f), nestedClause(n.list, object{"terms": object{n.field(numberKeys): keys}})}}}
 	}
-	name := map[Op]string{Gt: "gt", Gte: "gte", Lt: "lt", Lte: "lte"}[f.Op]
+	name := map[query.Op]string{query.Gt: "gt", query.Gte: "gte", query.Lt: "lt", query.Lte: "lte"}[f.Op]
 	bounds := object{name: values[0], "gte": query.NumericTextsFrom}
-	if f.Op == Gt || f.Op == Gte {
+	if f.Op == query.Gt || f.Op == query.Gte {
 		bounds = object{name: values[0], "lt": query.NumericTextsTo}
 	}
 	texts := object{"bool": object{"filter": object{"range": object{f.On.Exact: bounds}}, "must_not": nestedClause(n.list, n.element())}}

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // product is the server behind the URL. Requests are written for Elasticsearch, and translated for OpenSearch.
@@ -105,7 +107,7 @@ func openSearchOf(answer []byte) (*product, error) {
 }
 
 // errOtherPaths refuses an answer in which OpenSearch has counted the values at all paths of a flat_object.
-var errOtherPaths = fmt.Errorf("%w: OpenSearch cannot count or group the values at one path in JSON in this index; run lanternist rebuild, without the setting index.sort", ErrBadQuery)
+var errOtherPaths = fmt.Errorf("%w: OpenSearch cannot count or group the values at one path in JSON in this index; run lanternist rebuild, without the setting index.sort", query.ErrBadQuery)
 
 // isOfOtherPath reports whether the key of a bucket, as JSON, is what OpenSearch writes for a value at another path.
 func isOfOtherPath(key []byte) bool { return bytes.HasPrefix(key, []byte(`"java.lang.Object@`)) }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -76,7 +77,7 @@ func TestFaultOneDocumentWithoutRoom(t *testing.T) {
 			if projectors.Class(refused) != tc.class || errors.Is(refused, projectors.ErrOthersTaken) != tc.patient || !strings.Contains(refused.Error(), "2097165 bytes") {
 				t.Errorf("%v is %s", refused, projectors.Class(refused))
 			}
-			if got := found(t, s, Query{After: 5}).Total; got != 5 {
+			if got := found(t, s, query.Query{After: 5}).Total; got != 5 {
 				t.Errorf("%d documents, want 5", got)
 			}
 			if now := c.WriteBytes(); now < size {

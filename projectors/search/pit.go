@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // openPointInTime opens a point in time of what an alias shows now, and returns its id. It expires if it is not used
@@ -47,7 +49,7 @@ func (s *Store) checkPointInTime(ctx context.Context, id string) error {
 	indices := answer.Facets["indices"].Buckets
 	var index string
 	if len(indices) != 1 || json.Unmarshal(indices[0].Key, &index) != nil || !s.names.owns(index) {
-		return fmt.Errorf("%w: cursor is not one of this view", ErrBadQuery)
+		return fmt.Errorf("%w: cursor is not one of this view", query.ErrBadQuery)
 	}
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestEditedCursorOfAnotherView(t *testing.T) {
@@ -13,7 +15,7 @@ func TestEditedCursorOfAnotherView(t *testing.T) {
 	put(t, g, 1, many(5)...)
 	one := newStore(c, "one", orderFields(), nil)
 	put(t, live(t, one, 1), 1, many(1)...)
-	q := Query{Size: 1, Facets: []string{"status"}, After: 1}
+	q := query.Query{Size: 1, Facets: []string{"status"}, After: 1}
 	genuine := found(t, all, q).Cursor
 	edited, err := readCursor(genuine)
 	if err != nil {
@@ -25,7 +27,7 @@ func TestEditedCursorOfAnotherView(t *testing.T) {
 	}
 	restarted := clientOf(t, c.cfg)
 	for _, s := range []*Store{one, newStore(restarted, "one", orderFields(), nil)} {
-		if result, err := s.Search(t.Context(), q); !errors.Is(err, ErrBadQuery) {
+		if result, err := s.Search(t.Context(), q); !errors.Is(err, query.ErrBadQuery) {
 			t.Errorf("%+v, %v", result, err)
 		}
 	}

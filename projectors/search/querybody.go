@@ -17,7 +17,7 @@ type plan struct {
 }
 
 // plan checks a query against the mapping of the store's definition.
-func (s *Store) plan(q Query) (*plan, error) {
+func (s *Store) plan(q query.Query) (*plan, error) {
 	checked, err := s.fields.Plan(q)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func filterClause(f *query.PlannedFilter) object {
 	if f.Op == query.Group {
 		return groupClause(f, false)
 	}
-	if f.Op == Exists {
+	if f.Op == query.Exists {
 		return operatorClause(f)
 	}
 	if f.Numbers != nil {
@@ -119,19 +119,19 @@ func operatorClause(f *query.PlannedFilter) object {
 		return values[0]
 	}
 	switch f.Op {
-	case Exists:
+	case query.Exists:
 		return object{"exists": object{"field": f.On.Path}}
 	case query.Contains:
 		return containsClause(f)
-	case Prefix:
+	case query.Prefix:
 		return object{"prefix": object{path: object{"value": f.Values[0]}}}
-	case Gt:
+	case query.Gt:
 		return rangeClause(on, "gt", bound(true))
-	case Gte:
+	case query.Gte:
 		return rangeClause(on, "gte", bound(false))
-	case Lt:
+	case query.Lt:
 		return rangeClause(on, "lt", bound(false))
-	case Lte:
+	case query.Lte:
 		return rangeClause(on, "lte", bound(true))
 	}
 	if f.On.Kind == query.KindDate {

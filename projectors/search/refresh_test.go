@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -65,7 +66,7 @@ func TestRefreshIsSharedAndOnlyWhenNeeded(t *testing.T) {
 	if n := held.count.Load(); n != 2 {
 		t.Errorf("%d refreshes for 51 waiters, want 2", n)
 	}
-	if r := found(t, s, Query{Filters: []Filter{{Field: "id", Values: []string{"2"}}}}); r.Total != 1 || r.Hits[0].Version != 69 {
+	if r := found(t, s, query.Query{Filters: []query.Filter{{Field: "id", Values: []string{"2"}}}}); r.Total != 1 || r.Hits[0].Version != 69 {
 		t.Errorf("found %+v", r.Hits)
 	}
 	for _, seen := range []event.Offset{0, 5, 10, 69} {
@@ -122,7 +123,7 @@ func TestFailedRefreshIsNotTakenForDone(t *testing.T) {
 	if err := s.Refresh(t.Context(), 5); err == nil {
 		t.Fatal("no error")
 	}
-	if r := found(t, s, Query{After: 5}); r.Total != 1 || faults.calls.Load() != 2 {
+	if r := found(t, s, query.Query{After: 5}); r.Total != 1 || faults.calls.Load() != 2 {
 		t.Errorf("%d documents, %d refreshes", r.Total, faults.calls.Load())
 	}
 }
@@ -132,7 +133,7 @@ func TestRefreshShowsARepair(t *testing.T) {
 	g := live(t, s, 1)
 	for i, id := range []string{"1", "2"} {
 		put(t, g, 5, doc(id, `{}`))
-		if total := found(t, s, Query{After: 5, NoHits: true}).Total; total != int64(i+1) {
+		if total := found(t, s, query.Query{After: 5, NoHits: true}).Total; total != int64(i+1) {
 			t.Errorf("after document %s, the index shows %d", id, total)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -18,7 +19,7 @@ func TestSearchAfterRelabel(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, g, 1, doc("1", `{"tenant":"acme"}`), doc("2", `{"tenant":"acme"}`))
-	pages := []Query{{After: 1, Size: 1}, ofAcme(Query{After: 1, Size: 1})}
+	pages := []query.Query{{After: 1, Size: 1}, ofAcme(query.Query{After: 1, Size: 1})}
 	for i := range pages {
 		pages[i].Cursor = found(t, first, pages[i]).Cursor
 	}
@@ -36,9 +37,9 @@ func TestSearchAfterRelabel(t *testing.T) {
 			t.Errorf("second page: %v", got)
 		}
 	}
-	if got := found(t, other, ofAcme(Query{})).Total; got != 2 {
+	if got := found(t, other, ofAcme(query.Query{})).Total; got != 2 {
 		t.Errorf("another process finds %d documents", got)
 	}
 	live(t, s, 2)
-	found(t, other, ofAcme(Query{}))
+	found(t, other, ofAcme(query.Query{}))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -28,8 +29,8 @@ func notesView(t *testing.T, sections string) *views.View {
 	return compiled[0]
 }
 
-func ofAcme(q Query) Query {
-	q.Restriction = &Restriction{Conditions: []Filter{{Field: "tenant", Values: []string{"acme"}}}, Visible: func(string) bool { return true }}
+func ofAcme(q query.Query) query.Query {
+	q.Restriction = &query.Restriction{Conditions: []query.Filter{{Field: "tenant", Values: []string{"acme"}}}, Visible: func(string) bool { return true }}
 	return q
 }
 
@@ -39,7 +40,7 @@ func TestStoredIDIsNeverRead(t *testing.T) {
 	docs := []views.Document{doc("1", `{}`), doc("é\"\\\n", `{"note":"{","n":1.10}`), doc(strings.Repeat("x", idBytesMax), `{"o":{"_lanternist.id":"1"}}`)}
 	put(t, g, 1, docs...)
 	hits := map[string]string{}
-	for _, hit := range found(t, s, Query{After: 1}).Hits {
+	for _, hit := range found(t, s, query.Query{After: 1}).Hits {
 		hits[hit.ID] = string(hit.Source)
 	}
 	for _, d := range docs {
@@ -60,15 +61,15 @@ func TestRestrictedSearchAfterRollback(t *testing.T) {
 	writer, reader := c.Store(notesView(t, "search: {}")), c.Store(prepared)
 	put(t, live(t, writer, 1), 1, doc("1", `{"tenant":"acme"}`))
 	put(t, live(t, writer.Redefined(prepared), 2), 1, doc("1", `{"tenant":"acme"}`))
-	if page := found(t, reader, ofAcme(Query{After: 1})); page.Total != 1 {
+	if page := found(t, reader, ofAcme(query.Query{After: 1})); page.Total != 1 {
 		t.Errorf("found %d documents", page.Total)
 	}
 	if err := writer.Promote(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range []*Store{writer, reader} {
-		for _, q := range []Query{{}, {NoHits: true, Facets: []string{"note"}}} {
-			if _, err := s.Search(t.Context(), ofAcme(q)); !errors.Is(err, ErrNotPrepared) {
+		for _, q := range []query.Query{{}, {NoHits: true, Facets: []string{"note"}}} {
+			if _, err := s.Search(t.Context(), ofAcme(q)); !errors.Is(err, query.ErrNotPrepared) {
 				t.Errorf("%+v: %v", q, err)
 			}
 		}
@@ -82,7 +83,7 @@ func TestRestrictedFacetsAreExact(t *testing.T) {
 		docs = append(docs, doc(fmt.Sprint(i), fmt.Sprintf(`{"tenant":"acme","note":"n%d"}`, i%300)))
 	}
 	put(t, live(t, s, 1), 1, docs...)
-	facet := found(t, s, ofAcme(Query{After: 1, NoHits: true, Facets: []string{"note"}, FacetSize: 3})).Facets[0]
+	facet := found(t, s, ofAcme(query.Query{After: 1, NoHits: true, Facets: []string{"note"}, FacetSize: 3})).Facets[0]
 	got := ""
 	for _, b := range facet.Buckets {
 		got += fmt.Sprintf("%s:%d ", b.Value, b.Count)
@@ -97,7 +98,7 @@ func TestViewMayChooseItsSimilarity(t *testing.T) {
 		s := client(t).Store(notesView(t, sections+"\naccess: prepared"))
 		note := func(id, text string) views.Document { return doc(id, `{"tenant":"acme","note":"`+text+`"}`) }
 		put(t, live(t, s, 1), 1, note("1", "common"), note("2", "common"), note("3", "rare"))
-		if got := fmt.Sprint(ids(found(t, s, ofAcme(Query{After: 1, Text: "common | rare"})).Hits)); got != want {
+		if got := fmt.Sprint(ids(found(t, s, ofAcme(query.Query{After: 1, Text: "common | rare"})).Hits)); got != want {
 			t.Errorf("%s: got %s, want %s", sections, got, want)
 		}
 	}

@@ -57,9 +57,9 @@ func (s *Store) continueFrom(ctx context.Context, p *plan) (c restrictedCursor, 
 	case !slices.Equal(c.Query, p.fingerprint()):
 		return c, errOtherQuery
 	case c.Definition != s.origin():
-		return c, fmt.Errorf("%w: the view's definition has changed", ErrCursorExpired)
+		return c, fmt.Errorf("%w: the view's definition has changed", query.ErrCursorExpired)
 	case max(c.Format, metaFormat) != s.format():
-		return c, fmt.Errorf("%w: the view was rebuilt", ErrCursorExpired)
+		return c, fmt.Errorf("%w: the view was rebuilt", query.ErrCursorExpired)
 	case c.Orders != p.orderings():
 		return c, errOtherOrder
 	case c.ID != "":
@@ -85,7 +85,7 @@ func (s *Store) sortValues(ctx context.Context, p *plan, c restrictedCursor) (js
 	if hits := answer.Hits.Hits; len(hits) == 1 && bytes.Equal(hashOfSort(hits[0].Sort), c.Hash) {
 		return hits[0].Sort, nil
 	}
-	return nil, fmt.Errorf("%w: the last document of the page has changed", ErrCursorExpired)
+	return nil, fmt.Errorf("%w: the last document of the page has changed", query.ErrCursorExpired)
 }
 
 // fitsSort reports whether a list has one scalar for each sort key. Elasticsearch fails with 500 for a null in place of

@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // exactShardSize is how many values of a facet each shard returns if fewer have not given exact counts.
 const exactShardSize = 20_000
 
 // restrictedPage answers a query that has a Restriction.
-func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) restrictedPage(ctx context.Context, p *plan) (*query.Result, error) {
 	body := s.restrictedBody(p)
 	var from restrictedCursor
 	if p.Query.Cursor != "" {
@@ -109,7 +111,7 @@ func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object)
 		return nil, err
 	}
 	if i := answer.inexactFacet(p); i >= 0 {
-		return nil, fmt.Errorf("%w: facets: %q has too many different values to count them exactly; add a filter", ErrBadQuery, p.Query.Facets[i])
+		return nil, fmt.Errorf("%w: facets: %q has too many different values to count them exactly; add a filter", query.ErrBadQuery, p.Query.Facets[i])
 	}
 	return answer, nil
 }
@@ -134,14 +136,14 @@ func (s *Store) searchRestricted(ctx context.Context, body object) (*searchAnswe
 	if status, ok := errors.AsType[*statusError](err); ok {
 		switch reason := status.reason + " " + status.root; {
 		case strings.Contains(reason, "No mapping found for ["):
-			return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+			return nil, fmt.Errorf("search %s: %w", s.view, query.ErrNotPrepared)
 		case maxClauses.MatchString(reason):
-			return nil, fmt.Errorf("%w: q or text has too many words for this search engine; use fewer", ErrBadQuery)
-		case errors.Is(err, ErrBadQuery):
+			return nil, fmt.Errorf("%w: q or text has too many words for this search engine; use fewer", query.ErrBadQuery)
+		case errors.Is(err, query.ErrBadQuery):
 			return nil, errRefused
 		}
 	}
 	return nil, fmt.Errorf("search %s: %w", s.view, err)
 }
 
-var errRefused = fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", ErrBadQuery)
+var errRefused = fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", query.ErrBadQuery)

@@ -17,7 +17,7 @@ import (
 
 // Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired, ErrNotReady or ErrNotPrepared
 // where these apply; others are classified like those of writes, or are a *projectors.OpenError.
-func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error) {
+func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result, err error) {
 	err = s.client.cfg.Circuit.Read(ctx, func() error {
 		if result, err = s.find(ctx, q); errors.Is(err, errManyValues) {
 			q.Grouping = new(*q.Grouping)
@@ -29,9 +29,9 @@ func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error)
 	return result, err
 }
 
-func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
+func (s *Store) find(ctx context.Context, q query.Query) (*query.Result, error) {
 	if isOfPostgres(q.Cursor) {
-		return nil, fmt.Errorf("%w: the view is served by another sink now", ErrCursorExpired)
+		return nil, fmt.Errorf("%w: the view is served by another sink now", query.ErrCursorExpired)
 	}
 	if q.Cursor != "" && q.Restriction == nil && q.Step() == typed.AllWords {
 		owner, err := s.ofCursor(s, q.Cursor)
@@ -73,14 +73,14 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 }
 
 // answer searches the live generation.
-func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) answer(ctx context.Context, p *plan) (*query.Result, error) {
 	if err := s.refuseUnindexed(ctx, p); err != nil {
 		return nil, err
 	}
 	inexact := func(f query.PlannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
 	switch q := &p.Query; {
 	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(query.PlannedLeaves(p.Granted...), inexact)):
-		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+		return nil, fmt.Errorf("search %s: %w", s.view, query.ErrNotPrepared)
 	case p.Words != nil && !p.Scope.IsWhole() && !s.terms.perField:
 		return nil, query.ErrInNeedsRebuild
 	case q.Nearest != nil:
@@ -96,7 +96,7 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 }
 
 // firstPage searches the live generation, pinned by a point in time when there may be more pages.
-func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) firstPage(ctx context.Context, p *plan) (*query.Result, error) {
 	body := s.pageBody(p, s.tiesByID(p))
 	p.addAggregations(body)
 	if p.Query.ExactTotal {
@@ -117,14 +117,14 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 }
 
 // nextPage continues from the query's cursor.
-func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) nextPage(ctx context.Context, p *plan) (*query.Result, error) {
 	from, err := decodeCursor(p.Query.Cursor, p)
 	if err != nil {
 		return nil, err
 	}
 	if from.Kept != "" {
 		if from.After = s.client.longSorts.find(from.Kept); from.After == nil {
-			return nil, fmt.Errorf("%w: its sort values are no longer kept", ErrCursorExpired)
+			return nil, fmt.Errorf("%w: its sort values are no longer kept", query.ErrCursorExpired)
 		}
 	}
 	if err := s.checkPointInTime(ctx, from.PIT); err != nil {
@@ -169,7 +169,7 @@ func (p *plan) scored() bool {
 }
 
 // page searches in the point in time of at, and closes it after the last page.
-func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*Result, error) {
+func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*query.Result, error) {
 	c := s.client
 	body["pit"] = object{"id": at.PIT, "keep_alive": duration(c.cfg.CursorTTL)}
 	answer, err := s.search(ctx, body)
@@ -257,11 +257,11 @@ func readError(err error) error {
 	}
 	switch {
 	case status.kind == "search_context_missing_exception":
-		return fmt.Errorf("%w: %w", ErrCursorExpired, err)
+		return fmt.Errorf("%w: %w", query.ErrCursorExpired, err)
 	case status.kind == "index_not_found_exception":
-		return fmt.Errorf("%w: %w", ErrNotReady, err)
+		return fmt.Errorf("%w: %w", query.ErrNotReady, err)
 	case status.status == http.StatusBadRequest:
-		return fmt.Errorf("%w: %w", ErrBadQuery, err)
+		return fmt.Errorf("%w: %w", query.ErrBadQuery, err)
 	}
 	return classify(err)
 }

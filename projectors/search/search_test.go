@@ -76,12 +76,12 @@ func TestFilters(t *testing.T) {
 		{"note.keyword:\"Green candle\"", "3"},
 		{"plain:*", "1"},
 	} {
-		filters, err := ParseFilters(tc.filter)
+		filters, err := query.ParseFilters(tc.filter)
 		if err != nil {
 			t.Errorf("%s: %v", tc.filter, err)
 			continue
 		}
-		r, err := s.Search(t.Context(), Query{Filters: filters, Sort: []Sort{{Field: "id"}}, After: 5})
+		r, err := s.Search(t.Context(), query.Query{Filters: filters, Sort: []query.Sort{{Field: "id"}}, After: 5})
 		if err != nil {
 			t.Errorf("%s: %v", tc.filter, err)
 			continue
@@ -132,11 +132,11 @@ func TestFiltersByYearAndMonth(t *testing.T) {
 		`placed_at:"0044-03-15T12:00:00,000000000Z BC"`: 1,
 		"placed_at<12345-01-01T08":                      301,
 	} {
-		filters, err := ParseFilters(filter)
+		filters, err := query.ParseFilters(filter)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := found(t, s, Query{Filters: filters, After: 5}); r.Total != want {
+		if r := found(t, s, query.Query{Filters: filters, After: 5}); r.Total != want {
 			t.Errorf("%s: %d, want %d", filter, r.Total, want)
 		}
 	}
@@ -146,14 +146,14 @@ func TestFiltersByYearAndMonth(t *testing.T) {
 func TestNoHits(t *testing.T) {
 	t.Parallel()
 	s, _ := shop(t)
-	r := found(t, s, Query{NoHits: true, Text: "lantern", Highlight: true, Sort: []Sort{{Field: "id"}}, Facets: []string{"status"}, After: 5})
+	r := found(t, s, query.Query{NoHits: true, Text: "lantern", Highlight: true, Sort: []query.Sort{{Field: "id"}}, Facets: []string{"status"}, After: 5})
 	if len(r.Hits) != 0 || r.Total != 2 || !r.Exact || len(r.Facets[0].Buckets) != 1 || r.Cursor != "" {
 		t.Errorf("got %+v", r)
 	}
 	if n := openContexts(t, s); n != 0 {
 		t.Errorf("%d points in time are open", n)
 	}
-	if _, err := s.Search(t.Context(), Query{NoHits: true, Cursor: "e30"}); !errors.Is(err, ErrBadQuery) {
+	if _, err := s.Search(t.Context(), query.Query{NoHits: true, Cursor: "e30"}); !errors.Is(err, query.ErrBadQuery) {
 		t.Errorf("with a cursor: %v", err)
 	}
 }
@@ -185,8 +185,8 @@ func TestNumberOfWords(t *testing.T) {
 		{wide, words(2, " "), ""},
 		{wide, words(19, " "), "19 words, at most 18"},
 	} {
-		_, err := tc.store.Search(t.Context(), Query{Text: tc.text})
-		if (err == nil) != (tc.want == "") || err != nil && (!errors.Is(err, ErrBadQuery) || !strings.Contains(err.Error(), tc.want)) {
+		_, err := tc.store.Search(t.Context(), query.Query{Text: tc.text})
+		if (err == nil) != (tc.want == "") || err != nil && (!errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%.20s: %v, want %q", tc.text, err, tc.want)
 		}
 	}
@@ -203,8 +203,8 @@ func TestClausesThatElasticsearchRefuses(t *testing.T) {
 		return true
 	})
 	s, _ := orders(t, c)
-	_, err := s.Search(t.Context(), Query{Text: "a b"})
-	if want := fmt.Sprintf("at most %d in the %d fields", 99/len(s.fields.Words()), len(s.fields.Words())); !errors.Is(err, ErrBadQuery) || !strings.Contains(err.Error(), want) {
+	_, err := s.Search(t.Context(), query.Query{Text: "a b"})
+	if want := fmt.Sprintf("at most %d in the %d fields", 99/len(s.fields.Words()), len(s.fields.Words())); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)
 	}
 }
@@ -215,11 +215,11 @@ func TestZeroHasNoSign(t *testing.T) {
 	s, g := orders(t, client(t))
 	put(t, g, 5, doc("1", `{"id":1,"total":-0}`), doc("2", `{"id":2,"total":0}`), doc("3", `{"id":3,"total":1}`))
 	for _, filter := range []string{"total:-0", "total:0", "total:-0.0,7", "total<=-0", "total>=-0 total<1"} {
-		filters, err := ParseFilters(filter)
+		filters, err := query.ParseFilters(filter)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := s.Search(t.Context(), Query{Filters: filters, Sort: []Sort{{Field: "id"}}, After: 5})
+		r, err := s.Search(t.Context(), query.Query{Filters: filters, Sort: []query.Sort{{Field: "id"}}, After: 5})
 		if err != nil || strings.Join(ids(r.Hits), " ") != "1 2" {
 			t.Errorf("%s: found %q, %v", filter, ids(r.Hits), err)
 		}
@@ -252,11 +252,11 @@ func TestTextSortAndHighlight(t *testing.T) {
 		{"", "items.qty,-id", "5 3 1 2 4"},
 		{"", "-_score,id", "1 2 3 4 5"},
 	} {
-		sort, err := ParseSort(tc.sort)
+		sort, err := query.ParseSort(tc.sort)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := s.Search(t.Context(), Query{Text: tc.text, Sort: sort, After: 5})
+		r, err := s.Search(t.Context(), query.Query{Text: tc.text, Sort: sort, After: 5})
 		if err != nil {
 			t.Errorf("q=%s sort=%s: %v", tc.text, tc.sort, err)
 			continue
@@ -265,7 +265,7 @@ func TestTextSortAndHighlight(t *testing.T) {
 			t.Errorf("q=%s sort=%s: found %q, want %q", tc.text, tc.sort, got, tc.want)
 		}
 	}
-	r := found(t, s, Query{Text: "lantern", Highlight: true})
+	r := found(t, s, query.Query{Text: "lantern", Highlight: true})
 	if len(r.Hits) != 2 || r.Hits[0].Score == nil || *r.Hits[0].Score < *r.Hits[1].Score {
 		t.Fatalf("not by relevance: %+v", r.Hits)
 	}
@@ -278,7 +278,7 @@ func TestTextSortAndHighlight(t *testing.T) {
 			t.Errorf("hit %+v", h)
 		}
 	}
-	if r = found(t, s, Query{Sort: []Sort{{Field: "id"}}}); r.Hits[0].Score != nil {
+	if r = found(t, s, query.Query{Sort: []query.Sort{{Field: "id"}}}); r.Hits[0].Score != nil {
 		t.Error("a score without relevance")
 	}
 }
@@ -286,7 +286,7 @@ func TestTextSortAndHighlight(t *testing.T) {
 func TestFacets(t *testing.T) {
 	t.Parallel()
 	s, _ := shop(t)
-	r := found(t, s, Query{After: 5, Size: 1, SinglePage: true, FacetSize: 2, Facets: []string{"status", "paid", "customer.name", "lines", "items.sku", "tags", "placed_at", "meta.color"}})
+	r := found(t, s, query.Query{After: 5, Size: 1, SinglePage: true, FacetSize: 2, Facets: []string{"status", "paid", "customer.name", "lines", "items.sku", "tags", "placed_at", "meta.color"}})
 	var got []string
 	for _, f := range r.Facets {
 		line := f.Field
@@ -311,7 +311,7 @@ func TestFacets(t *testing.T) {
 	if len(r.Hits) != 1 || r.Total != 5 || r.Cursor != "" {
 		t.Errorf("%d hits of %d, cursor %q", len(r.Hits), r.Total, r.Cursor)
 	}
-	r = found(t, s, Query{Text: "lantern", Facets: []string{"customer.country"}})
+	r = found(t, s, query.Query{Text: "lantern", Facets: []string{"customer.country"}})
 	if b := r.Facets[0].Buckets; len(b) != 2 || string(b[0].Value) != `"GB"` {
 		t.Errorf("facet of what matches: %+v", b)
 	}
@@ -324,9 +324,9 @@ func TestPagesAreOfOnePointInTime(t *testing.T) {
 	docs := many(n)
 	put(t, g, 5, docs...)
 	for _, sort := range []string{"", "-lines", "status,-id", "note"} {
-		keys, _ := ParseSort(sort)
-		q := Query{Sort: keys, Size: 10, After: 5}
-		all := found(t, s, Query{Sort: keys, Size: 1000, After: 5, SinglePage: true})
+		keys, _ := query.ParseSort(sort)
+		q := query.Query{Sort: keys, Size: 10, After: 5}
+		all := found(t, s, query.Query{Sort: keys, Size: 1000, After: 5, SinglePage: true})
 		seen := map[string]bool{}
 		pages := 0
 		for version := event.Offset(100); ; version++ {
@@ -372,8 +372,8 @@ func TestCursors(t *testing.T) {
 	c := client(t, func(cfg *Config) { cfg.MaxCursors = 2 })
 	s, g := orders(t, c)
 	put(t, g, 5, many(50)...)
-	q := Query{Size: 10, After: 5, Filters: []Filter{{Field: "lines", Op: Gte, Values: []string{"0"}}}, Facets: []string{"status"}}
-	page := func(q Query) string {
+	q := query.Query{Size: 10, After: 5, Filters: []query.Filter{{Field: "lines", Op: query.Gte, Values: []string{"0"}}}, Facets: []string{"status"}}
+	page := func(q query.Query) string {
 		t.Helper()
 		r := found(t, s, q)
 		if r.Cursor == "" {
@@ -394,24 +394,24 @@ func TestCursors(t *testing.T) {
 	}
 	other := second
 	other.Text = "other"
-	for name, bad := range map[string]Query{
+	for name, bad := range map[string]query.Query{
 		"of another query": other,
 		"made up":          {Cursor: "bm90IGEgY3Vyc29y"},
 		"not base64":       {Cursor: "***"},
 		"empty object":     {Cursor: "e30"},
 	} {
-		if _, err := s.Search(t.Context(), bad); !errors.Is(err, ErrBadQuery) {
+		if _, err := s.Search(t.Context(), bad); !errors.Is(err, query.ErrBadQuery) {
 			t.Errorf("cursor %s: %v", name, err)
 		}
 	}
 	others := newStore(c, "others", orderFields(), nil)
 	live(t, others, 1)
-	if r, err := others.Search(t.Context(), second); !errors.Is(err, ErrBadQuery) {
+	if r, err := others.Search(t.Context(), second); !errors.Is(err, query.ErrBadQuery) {
 		t.Errorf("cursor of another view: %+v, %v", r, err)
 	}
 	page(q)
 	page(q) // two newer ones: the first is closed
-	if _, err := s.Search(t.Context(), second); !errors.Is(err, ErrCursorExpired) {
+	if _, err := s.Search(t.Context(), second); !errors.Is(err, query.ErrCursorExpired) {
 		t.Errorf("evicted cursor: %v", err)
 	}
 	if n := openContexts(t, s); n != 2 {
@@ -429,13 +429,13 @@ func TestCursors(t *testing.T) {
 func TestBadQueriesNameEveryProblem(t *testing.T) {
 	t.Parallel()
 	s, _ := shop(t)
-	_, err := s.Search(t.Context(), Query{
+	_, err := s.Search(t.Context(), query.Query{
 		Size:    5000,
-		Filters: []Filter{{Field: "statsu", Values: []string{"paid"}}, {Field: "lines", Values: []string{"two"}}, {Field: "customer", Values: []string{"x"}}, {Field: "raw", Values: []string{"x"}}},
-		Sort:    []Sort{{Field: "plain"}},
+		Filters: []query.Filter{{Field: "statsu", Values: []string{"paid"}}, {Field: "lines", Values: []string{"two"}}, {Field: "customer", Values: []string{"x"}}, {Field: "raw", Values: []string{"x"}}},
+		Sort:    []query.Sort{{Field: "plain"}},
 		Facets:  []string{"country"},
 	})
-	if !errors.Is(err, ErrBadQuery) {
+	if !errors.Is(err, query.ErrBadQuery) {
 		t.Fatal(err)
 	}
 	for _, part := range []string{"5000", `"statsu"; did you mean "status"?`, `"two" is not a whole number`, `"customer" is an object`, `"raw" is not indexed`, `"plain" cannot be sorted by`, `did you mean "customer.country"?`} {
@@ -443,28 +443,28 @@ func TestBadQueriesNameEveryProblem(t *testing.T) {
 			t.Errorf("%q is not in: %v", part, err)
 		}
 	}
-	for _, f := range []Filter{
+	for _, f := range []query.Filter{
 		{Field: "placed_at", Values: []string{"yesterday"}},
 		{Field: "placed_at", Values: []string{"2026-13-45"}},
 		{Field: "placed_at", Values: []string{"2026-02-30T10:00:00Z"}},
-		{Field: "placed_at", Op: Lt, Values: []string{"2026-02-03T25:00"}},
+		{Field: "placed_at", Op: query.Lt, Values: []string{"2026-02-03T25:00"}},
 		{Field: "paid", Values: []string{"yes"}},
-		{Field: "paid", Op: Gt, Values: []string{"true"}},
-		{Field: "total", Op: Lt, Values: []string{"1,5"}},
-		{Field: "lines", Values: []string{"99999999999"}, Op: Gt}, // more than an integer holds
-		{Field: "lines", Values: []string{"-1e10"}, Op: Gt},
+		{Field: "paid", Op: query.Gt, Values: []string{"true"}},
+		{Field: "total", Op: query.Lt, Values: []string{"1,5"}},
+		{Field: "lines", Values: []string{"99999999999"}, Op: query.Gt}, // more than an integer holds
+		{Field: "lines", Values: []string{"-1e10"}, Op: query.Gt},
 		{Field: "lines", Values: []string{"99999999999999999999"}},
-		{Field: "lines", Op: Prefix, Values: []string{"1"}},
+		{Field: "lines", Op: query.Prefix, Values: []string{"1"}},
 		{Field: "lines"},
-		{Field: "lines", Op: Gt, Values: []string{"1", "2"}},
-		{Field: "lines", Op: Exists, Values: []string{"1"}},
+		{Field: "lines", Op: query.Gt, Values: []string{"1", "2"}},
+		{Field: "lines", Op: query.Exists, Values: []string{"1"}},
 		{Field: "lines", Op: 99, Values: []string{"1"}},
 		{Field: "", Values: []string{"1"}},
 		{Field: checkpointField, Values: []string{"1"}},
 		{Field: "_id", Values: []string{"1"}},
 	} {
-		r, err := s.Search(t.Context(), Query{Filters: []Filter{f}})
-		if !errors.Is(err, ErrBadQuery) {
+		r, err := s.Search(t.Context(), query.Query{Filters: []query.Filter{f}})
+		if !errors.Is(err, query.ErrBadQuery) {
 			t.Errorf("%+v: %+v, %v; want a bad query", f, r, err)
 		}
 	}
@@ -502,17 +502,17 @@ func TestNestedInNested(t *testing.T) {
 	put(t, g, 5,
 		doc("1", `{"a":[{"n":1,"b":[{"k":"x","v":1},{"k":"y","v":9}]}]}`),
 		doc("2", `{"a":[{"n":2,"b":[{"k":"x","v":9}]},{"n":3,"b":[]}]}`))
-	if r := found(t, s, Query{After: 5, Filters: []Filter{{Field: "a.b.k", Values: []string{"x"}}, {Field: "a.b.v", Op: Gt, Values: []string{"5"}}}}); strings.Join(ids(r.Hits), " ") != "2" {
+	if r := found(t, s, query.Query{After: 5, Filters: []query.Filter{{Field: "a.b.k", Values: []string{"x"}}, {Field: "a.b.v", Op: query.Gt, Values: []string{"5"}}}}); strings.Join(ids(r.Hits), " ") != "2" {
 		t.Errorf("same element: %v", ids(r.Hits))
 	}
-	if r := found(t, s, Query{Sort: []Sort{{Field: "a.b.v", Descending: false}, {Field: "a.n", Descending: true}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "1 2" || fmt.Sprintf("%s=%d", r.Facets[0].Buckets[0].Value, r.Facets[0].Buckets[0].Count) != `"x"=2` {
+	if r := found(t, s, query.Query{Sort: []query.Sort{{Field: "a.b.v", Descending: false}, {Field: "a.n", Descending: true}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "1 2" || fmt.Sprintf("%s=%d", r.Facets[0].Buckets[0].Value, r.Facets[0].Buckets[0].Count) != `"x"=2` {
 		t.Errorf("sorted %v, facets %+v", ids(r.Hits), r.Facets)
 	}
-	inner := []Filter{{Field: "a.b.v", Values: []string{"9"}}}
-	if r := found(t, s, Query{Filters: inner, Sort: []Sort{{Field: "a.b.k"}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "2 1" || r.Facets[0].Buckets[0].Count != 1 {
+	inner := []query.Filter{{Field: "a.b.v", Values: []string{"9"}}}
+	if r := found(t, s, query.Query{Filters: inner, Sort: []query.Sort{{Field: "a.b.k"}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "2 1" || r.Facets[0].Buckets[0].Count != 1 {
 		t.Errorf("selected elements: sorted %v, facets %+v", ids(r.Hits), r.Facets)
 	}
-	if r := found(t, s, Query{Text: "y", Highlight: true}); strings.Join(ids(r.Hits), " ") != "1" {
+	if r := found(t, s, query.Query{Text: "y", Highlight: true}); strings.Join(ids(r.Hits), " ") != "1" {
 		t.Errorf("text: %v", ids(r.Hits))
 	}
 }

@@ -60,7 +60,7 @@ func (p *plan) checkNestedKeys() error {
 		}
 		if (s.ByKey || s.Labels != nil) && p.Selection(s.On.Nest) != nil {
 			return fmt.Errorf("%w: sort: Elasticsearch cannot sort by %q as in SQL together with a filter on the nested list %q; "+
-				"sort by a number or a date of the list, or by a field outside it", ErrBadQuery, s.Field, s.On.Nest)
+				"sort by a number or a date of the list, or by a field outside it", query.ErrBadQuery, s.Field, s.On.Nest)
 		}
 		read = append(read, s.On)
 	}
@@ -76,7 +76,7 @@ func refuseKeysInBraces(filters []query.PlannedFilter, inBraces bool) error {
 	for _, f := range filters {
 		if inBraces && f.Keys != nil {
 			return fmt.Errorf("%w: filter: Elasticsearch cannot compare %q as in SQL in braces, or together with another condition, a facet, "+
-				"a range or a sort on the nested list %q; leave out one of them, or add a field with cel for the filter", ErrBadQuery, f.Field, f.On.Nest)
+				"a range or a sort on the nested list %q; leave out one of them, or add a field with cel for the filter", query.ErrBadQuery, f.Field, f.On.Nest)
 		}
 		if err := refuseKeysInBraces(slices.Concat(f.Planned...), inBraces || f.Op == query.Element); err != nil {
 			return err

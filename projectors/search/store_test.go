@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -39,10 +40,10 @@ func TestGenerations(t *testing.T) {
 	if err := s.Promote(ctx, 1); !errors.Is(err, projectors.ErrNoGeneration) {
 		t.Fatalf("promote what is not there: %v", err)
 	}
-	if _, err := s.Search(ctx, Query{}); !errors.Is(err, ErrNotReady) {
+	if _, err := s.Search(ctx, query.Query{}); !errors.Is(err, query.ErrNotReady) {
 		t.Fatalf("search before a promotion: %v", err)
 	}
-	if _, _, err := s.Get(ctx, "1"); !errors.Is(err, ErrNotReady) {
+	if _, _, err := s.Get(ctx, "1"); !errors.Is(err, query.ErrNotReady) {
 		t.Fatalf("get before a promotion: %v", err)
 	}
 	when := time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC)
@@ -207,11 +208,11 @@ search: {settings: {number_of_shards: 1}, mappings: {items: {type: nested}}}
 	s := client(t).Store(list[0])
 	g := live(t, s, 1)
 	put(t, g, 5, doc("1", `{"id":1,"status":"paid","customer":{"name":"Ada"},"items":[{"sku":"A"},{"sku":"B"}],"item_count":2}`))
-	filters, err := ParseFilters("status:paid customer.name:Ada items.sku:B item_count>1 id:1")
+	filters, err := query.ParseFilters("status:paid customer.name:Ada items.sku:B item_count>1 id:1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := found(t, s, Query{After: 5, Filters: filters, Text: "ada", Facets: []string{"items.sku"}, Sort: []Sort{{Field: "item_count"}}}); r.Total != 1 || len(r.Facets[0].Buckets) != 1 {
+	if r := found(t, s, query.Query{After: 5, Filters: filters, Text: "ada", Facets: []string{"items.sku"}, Sort: []query.Sort{{Field: "item_count"}}}); r.Total != 1 || len(r.Facets[0].Buckets) != 1 {
 		t.Errorf("found %+v", r)
 	}
 }
@@ -261,10 +262,10 @@ func TestSettingsReachTheIndex(t *testing.T) {
 		t.Errorf("checkpoint in a strict index: %v", err)
 	}
 	put(t, g, 5, doc("1", `{"items":[{"sku":"123456789"}],"note":"Loud"}`))
-	if r := found(t, s, Query{After: 5, Text: "loud"}); r.Total != 1 {
+	if r := found(t, s, query.Query{After: 5, Text: "loud"}); r.Total != 1 {
 		t.Errorf("analyzed text: %d hits", r.Total)
 	}
-	if r := found(t, s, Query{Filters: []Filter{{Field: "items.sku", Values: []string{"123456789"}}}}); r.Total != 0 {
+	if r := found(t, s, query.Query{Filters: []query.Filter{{Field: "items.sku", Values: []string{"123456789"}}}}); r.Total != 0 {
 		t.Errorf("ignore_above was not laid over: %d hits", r.Total)
 	}
 }
@@ -301,7 +302,7 @@ func TestCheckpoint(t *testing.T) {
 	}
 	// Readers do not see it.
 	put(t, g, 5, doc("1", `{"id":1}`))
-	if r := found(t, s, Query{After: 5}); r.Total != 1 {
+	if r := found(t, s, query.Query{After: 5}); r.Total != 1 {
 		t.Errorf("search finds %v", ids(r.Hits))
 	}
 	if _, ok, err := s.Get(ctx, checkpointID); ok || err != nil {
@@ -380,7 +381,7 @@ func TestPromoteIsOneStepForReaders(t *testing.T) {
 	for range 4 {
 		readers.Go(func() error {
 			for after := event.Offset(5); ctx.Err() == nil; {
-				r, err := s.Search(t.Context(), Query{After: after, SinglePage: true})
+				r, err := s.Search(t.Context(), query.Query{After: after, SinglePage: true})
 				if err != nil {
 					return err
 				}
@@ -431,7 +432,7 @@ func TestPromotionDoesNotUndoARefresh(t *testing.T) {
 					return err
 				}
 			}
-			r, err := s.Search(t.Context(), Query{After: version, SinglePage: true, Filters: []Filter{{Field: "id", Values: []string{id}}}})
+			r, err := s.Search(t.Context(), query.Query{After: version, SinglePage: true, Filters: []query.Filter{{Field: "id", Values: []string{id}}}})
 			if err != nil {
 				return err
 			}

@@ -119,4 +119,4 @@ func (p *plan) orderings() string {
 	return all.String()
 }
 
-var errOtherOrder = fmt.Errorf("%w: the order of a sort field has changed", ErrCursorExpired)
+var errOtherOrder = fmt.Errorf("%w: the order of a sort field has changed", query.ErrCursorExpired)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
@@ -49,12 +50,12 @@ text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "pu
 		"friends.mail:ANN": body, "-friends.mail:ANN": "{}", "friends.mail:ANN friends.id:1": "cannot compare",
 		"(friends.mail:ANN | friends.id:2)": body, "(mail:ZOE | friends.id:2)": body, "(mail:a | -friends{mail:ANN id:1})": "cannot compare",
 	} {
-		filters, err := search.ParseFilters(text)
+		filters, err := query.ParseFilters(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		result, err := s.Search(t.Context(), search.Query{Filters: filters})
-		if errors.Is(err, search.ErrBadQuery) && strings.Contains(err.Error(), want) {
+		result, err := s.Search(t.Context(), query.Query{Filters: filters})
+		if errors.Is(err, query.ErrBadQuery) && strings.Contains(err.Error(), want) {
 			continue
 		}
 		if err != nil || len(result.Hits) != 1 || string(result.Hits[0].Source) != want {
@@ -62,10 +63,10 @@ text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "pu
 		}
 	}
 	mail := []string{"friends.mail"}
-	counted := search.Query{Filters: []search.Filter{{Field: mail[0], Values: []string{"ANN"}}}, Facets: mail}
-	sorted := search.Query{Filters: []search.Filter{{Field: "friends.id", Op: search.Exists}}, Sort: []search.Sort{{Field: mail[0]}}}
-	for want, q := range map[string]search.Query{"cannot compare": counted, "cannot sort": sorted} {
-		if _, err := s.Search(t.Context(), q); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {
+	counted := query.Query{Filters: []query.Filter{{Field: mail[0], Values: []string{"ANN"}}}, Facets: mail}
+	sorted := query.Query{Filters: []query.Filter{{Field: "friends.id", Op: query.Exists}}, Sort: []query.Sort{{Field: mail[0]}}}
+	for want, q := range map[string]query.Query{"cannot compare": counted, "cannot sort": sorted} {
+		if _, err := s.Search(t.Context(), q); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/typed"
 )
@@ -91,7 +92,7 @@ func spellingClause(n *match.Node, field, mark string, right int) object {
 }
 
 // listClause selects the documents of Query.List, and gives them its scores.
-func listClause(list []Ranked) object {
+func listClause(list []query.Ranked) object {
 	clauses := []object{{"match_none": object{}}}
 	for _, entry := range list {
 		clauses = append(clauses, constantScore(object{"ids": object{"values": []string{entry.ID}}}, entry.Score))

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestIDsOrderEqualDocuments(t *testing.T) {
@@ -15,7 +17,7 @@ func TestIDsOrderEqualDocuments(t *testing.T) {
 	put(t, live(t, writer.Redefined(prepared), 2), 1, doc("10", body), doc("9", body), doc("8", body), doc("2", body))
 	wantPage := func(from, want string) string {
 		t.Helper()
-		page := found(t, reader, Query{After: 1, Sort: []Sort{{Field: "tenant", Descending: true}}, Size: 2, Cursor: from})
+		page := found(t, reader, query.Query{After: 1, Sort: []query.Sort{{Field: "tenant", Descending: true}}, Size: 2, Cursor: from})
 		if got := fmt.Sprint(ids(page.Hits)); got != want {
 			t.Fatalf("got %s, want %s", got, want)
 		}

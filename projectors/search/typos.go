@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
@@ -37,12 +38,12 @@ const (
 )
 
 // corrections answers the step typed.Correct.
-func (s *Store) corrections(ctx context.Context, p *plan) (*Result, error) {
+func (s *Store) corrections(ctx context.Context, p *plan) (*query.Result, error) {
 	found, err := p.Query.Typed.Read(ctx, p.Scope, visibleWords{s, p})
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Reading: found, Corrections: found.Corrections(p.Query.Typed)}, nil
+	return &query.Result{Reading: found, Corrections: found.Corrections(p.Query.Typed)}, nil
 }
 
 func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {

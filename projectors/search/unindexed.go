@@ -66,7 +66,7 @@ func (s *Store) refuseUnindexed(ctx context.Context, p *plan) error {
 	}
 	for _, path := range paths {
 		if slices.ContainsFunc(p.namedFields(), func(f *query.Field) bool { return f != nil && strings.HasPrefix(f.Path+".", path+".") }) {
-			return fmt.Errorf("%w: %s", ErrBadQuery, s.notIndexed(path))
+			return fmt.Errorf("%w: %s", query.ErrBadQuery, s.notIndexed(path))
 		}
 		if p.Text != nil && s.terms == nil && p.Query.Restriction == nil {
 			p.Notes = append(p.Notes, s.notIndexed(path))

@@ -22,7 +22,7 @@ func TestFuzzyTermsAndOddFieldNames(t *testing.T) {
 		scalar("a^b", "a^b", row.String, "text", ""), scalar("note", "note", row.String, "text", ""),
 	}, nil)
 	put(t, live(t, s, 1), 1, doc("1", `{"a^b":"pizza","note":"a late night"}`))
-	hits := found(t, s, Query{Text: "piza~1 night -(late day)", Highlight: true, After: 1}).Hits
+	hits := found(t, s, query.Query{Text: "piza~1 night -(late day)", Highlight: true, After: 1}).Hits
 	const want = "map[a^b:[<em>pizza</em>] note:[a late <em>night</em>]]"
 	if len(hits) != 1 || fmt.Sprint(hits[0].Highlight) != want {
 		t.Errorf("hits %+v, want the highlights %s", hits, want)
@@ -110,37 +110,37 @@ func TestNoQueryHarmsTheNode(t *testing.T) {
 		s := newStore(c, fmt.Sprintf("width%d", width), fields, nil)
 		body := `{` + repeated(`"fN":"`+strings.Repeat("red w1 v2 灯 ", 30)+`wN",`, width) + `"id":1}`
 		put(t, live(t, s, 1), 1, doc("1", body), doc("2", `{"f0":"red","f1":"red"}`))
-		ask := func(q Query) {
+		ask := func(q query.Query) {
 			t.Helper()
 			q.After, q.Highlight, q.SinglePage = 1, true, true
 			_, err := s.Search(t.Context(), q)
-			if err != nil && !errors.Is(err, ErrBadQuery) {
+			if err != nil && !errors.Is(err, query.ErrBadQuery) {
 				t.Fatalf("%d fields, q %q, filter %.100v: %v", width, q.Text, q.Filters, err)
 			}
 		}
 		for _, text := range hardTexts() {
-			if _, err := s.plan(Query{Text: text}); err != nil {
+			if _, err := s.plan(query.Query{Text: text}); err != nil {
 				t.Errorf("%.40q is not within the limits: %v", text, err)
 			}
-			ask(Query{Text: text})
+			ask(query.Query{Text: text})
 		}
 		for _, beyondLimits := range []string{nested("-(", 650), repeated("#|%+", 500) + "red", repeated("# ", 2000)} {
-			ask(Query{Text: beyondLimits})
+			ask(query.Query{Text: beyondLimits})
 		}
 		for range 200 / width {
-			ask(Query{Text: randomText(random)})
+			ask(query.Query{Text: randomText(random)})
 		}
 		for _, expression := range []string{
 			repeated("-f1:vN* ", query.FiltersMax), "f1:" + repeated("vN,", query.FilterValuesMax-1) + "v",
 			"f1:" + strings.Repeat("a", query.FilterBytesMax-4) + "*", "f1>" + strings.Repeat("a", query.FilterBytesMax-4),
 		} {
-			filters, err := ParseFilters(expression)
+			filters, err := query.ParseFilters(expression)
 			if err != nil {
 				t.Fatal(err)
 			}
-			ask(Query{Filters: filters})
+			ask(query.Query{Filters: filters})
 		}
-		if total := found(t, s, Query{Text: "red"}).Total; total != 2 {
+		if total := found(t, s, query.Query{Text: "red"}).Total; total != 2 {
 			t.Errorf("afterwards, red finds %d documents", total)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -214,7 +215,7 @@ func TestBulkFaults(t *testing.T) {
 			}
 			limit.calls.Store(tc.times) // the fault is over
 			put(t, g, 5, docs...)       // what a caller does after an error
-			if got := found(t, s, Query{After: 5}).Total; got != int64(len(docs)) {
+			if got := found(t, s, query.Query{After: 5}).Total; got != int64(len(docs)) {
 				t.Errorf("%d documents, want %d", got, len(docs))
 			}
 		})
@@ -241,7 +242,7 @@ func TestTooLargeRequestsAreSplit(t *testing.T) {
 	if len(failures) != 1 || failures[0].Index != 300 || projectors.Class(failures[0].Err) != projectors.Permanent {
 		t.Fatalf("failures %v, want document 300 only, permanent", failures)
 	}
-	if got := found(t, s, Query{After: 5}).Total; got != 300 {
+	if got := found(t, s, query.Query{After: 5}).Total; got != 300 {
 		t.Errorf("%d documents, want 300", got)
 	}
 }
@@ -295,7 +296,7 @@ func TestLargeWriteKeepsItsBounds(t *testing.T) {
 		}
 	}
 	mu.Unlock()
-	if got := found(t, s, Query{After: 5, ExactTotal: true}).Total; got != int64(len(docs)) {
+	if got := found(t, s, query.Query{After: 5, ExactTotal: true}).Total; got != int64(len(docs)) {
 		t.Errorf("%d documents, want %d", got, len(docs))
 	}
 	if got := c.size.Bytes(); got <= 4<<10 {
@@ -321,7 +322,7 @@ func TestCompressedBodiesAndADeadNode(t *testing.T) {
 	for version := range event.Offset(4) {
 		put(t, g, 5+version, many(100)...)
 	}
-	if r := found(t, s, Query{After: 8}); r.Total != 100 || r.Hits[0].Version != 8 {
+	if r := found(t, s, query.Query{After: 8}); r.Total != 100 || r.Hits[0].Version != 8 {
 		t.Errorf("%d documents", r.Total)
 	}
 	if gzipped.Load() == 0 {

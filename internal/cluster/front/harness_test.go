@@ -25,13 +25,13 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -251,16 +251,16 @@ func (w *world) eventually(what string, is func() bool) {
 }
 
 // Get returns a document with the name of the node. The document "large" has a megabyte more.
-func (n *node) Get(_ context.Context, id string) (cache.Document, error) {
+func (n *node) Get(_ context.Context, id string) (query.Document, error) {
 	padding := ""
 	if id == "large" {
 		padding = strings.Repeat(" ", 1<<20)
 	}
-	return cache.Document{ID: id, Version: 1, Body: fmt.Appendf(nil, `{"id":%q,"by":%q%s}`, id, n.name, padding)}, nil
+	return query.Document{ID: id, Version: 1, Body: fmt.Appendf(nil, `{"id":%q,"by":%q%s}`, id, n.name, padding)}, nil
 }
 
-func (n *node) Lookup(context.Context, string, string, string, int) (cache.Page, error) {
-	return cache.Page{}, nil
+func (n *node) Lookup(context.Context, string, string, string, int) (query.Page, error) {
+	return query.Page{}, nil
 }
 
 func (n *node) Status() projectors.Status {

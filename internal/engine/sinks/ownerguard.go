@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // LiveGeneration returns the generation that readers see. It reports false if no generation is live.
@@ -90,16 +89,16 @@ type guardedDocuments struct {
 	guard     *ownerGuard
 }
 
-func (d guardedDocuments) Get(ctx context.Context, id string) (cache.Document, error) {
+func (d guardedDocuments) Get(ctx context.Context, id string) (query.Document, error) {
 	if err := d.guard.admit(ctx); err != nil {
-		return cache.Document{}, err
+		return query.Document{}, err
 	}
 	return d.documents.Get(ctx, id)
 }
 
-func (d guardedDocuments) Lookup(ctx context.Context, lookup, value, after string, limit int) (cache.Page, error) {
+func (d guardedDocuments) Lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
 	if err := d.guard.admit(ctx); err != nil {
-		return cache.Page{}, err
+		return query.Page{}, err
 	}
 	return d.documents.Lookup(ctx, lookup, value, after, limit)
 }
@@ -110,14 +109,14 @@ type guardedSearcher struct {
 	guard    *ownerGuard
 }
 
-func (s guardedSearcher) Get(ctx context.Context, id string) (search.Hit, bool, error) {
+func (s guardedSearcher) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	if err := s.guard.admit(ctx); err != nil {
-		return search.Hit{}, false, err
+		return query.Hit{}, false, err
 	}
 	return s.searcher.Get(ctx, id)
 }
 
-func (s guardedSearcher) Search(ctx context.Context, q search.Query) (*search.Result, error) {
+func (s guardedSearcher) Search(ctx context.Context, q query.Query) (*query.Result, error) {
 	if err := s.guard.admit(ctx); err != nil {
 		return nil, err
 	}

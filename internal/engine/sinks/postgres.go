@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -55,7 +56,7 @@ func (s *postgresSink) Redefined(store projectors.Store, v *views.View) projecto
 func (s *postgresSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
 	return func(ctx context.Context, id string) (verify.Held, error) {
 		doc, err := store.(*postgres.Store).Documents().Get(ctx, id)
-		if errors.Is(err, cache.ErrNotFound) {
+		if errors.Is(err, query.ErrNotFound) {
 			err = nil
 		}
 		return verify.Held{Body: doc.Body, Version: doc.Version}, err
