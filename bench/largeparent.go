@@ -137,7 +137,7 @@ func (d *daemon) readAfterCommit(ctx context.Context, conn *pgx.Conn, document, 
 	if err := conn.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&token); err != nil {
 		return nil, 0, err
 	}
-	url := fmt.Sprintf("%s/v1/views/%s?wait=30s&after=%s", d.base, document, token) + d.waitFor(waitFor)
+	url := fmt.Sprintf("%s/v1/views/%s?wait=30s&after=%s", d.base, document, token) + "&wait_for=" + waitFor
 	began := time.Now()
 	answer, code, err := get(ctx, url)
 	if err != nil || code != http.StatusOK {

@@ -36,7 +36,6 @@ type session struct {
 
 	known    map[string]string // the values that the daemon has accepted, by setting
 	ofConfig []harness.Setting // what each configuration gets
-	ofViews  []harness.Setting // what each view gets
 
 	dir    string
 	prefix string // of all names in Redis and Elasticsearch

@@ -81,7 +81,7 @@ func (c cluster) changeRows(ctx context.Context, plan clusterPlan, status string
 		return err
 	}
 	for i := 0; i < len(plan.views); {
-		url := fmt.Sprintf("%s/v1/views/%s/%d?wait=30s&after=%s", c[i%len(c)].base, plan.views[i].Name, rows, mark) + c[0].waitFor("sink")
+		url := fmt.Sprintf("%s/v1/views/%s/%d?wait=30s&after=%s&wait_for=sink", c[i%len(c)].base, plan.views[i].Name, rows, mark)
 		switch body, code, err := get(ctx, url); {
 		case code == http.StatusOK && strings.Contains(string(body), status):
 			i++

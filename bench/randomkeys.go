@@ -235,7 +235,7 @@ func (d *daemon) restartAndRead(ctx context.Context) (out sample, err error) {
 func (d *daemon) awaitMark(ctx context.Context, document, token, mark string) error {
 	var failed error
 	_, err := d.until(ctx, func(status) bool {
-		answer, code, err := get(ctx, d.base+"/v1/views/"+document+"?wait=30s&after="+token+d.waitFor("sink"))
+		answer, code, err := get(ctx, d.base+"/v1/views/"+document+"?wait=30s&after="+token+"&wait_for=sink")
 		if err == nil && (code == http.StatusServiceUnavailable || code == http.StatusGatewayTimeout) {
 			return false
 		}

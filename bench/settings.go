@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/testing/harness"
@@ -22,22 +21,12 @@ events: {consumers: {}}
 // spoolSize is source.spool in the one measurement that has it.
 const spoolSize = "4GiB"
 
-// editionDefaults replace the edition for a daemon that has none, so that versions are compared with equal settings.
-var editionDefaults = []harness.Setting{
-	{Path: "source.schema_change", Value: "follow"},
-	{Path: "source.on_gap", Value: "recover"},
-	{Path: "mirror.index_columns", Value: "true"},
-	{Path: "snapshot.range_rows", Value: "1000000"},
-	{Path: "http.wait_for", Value: "mirror"},
-}
-
 // findSettings asks the daemon which settings it knows, because an older one refuses some.
 func (s *session) findSettings(ctx context.Context) error {
-	edition := []harness.Setting{{Path: "edition", Value: "2027"}}
 	optional := []harness.Setting{{Path: "source.gather", Value: pgbenchGather}, {Path: "source.spool", Value: spoolSize}}
 	s.known = map[string]string{}
 	file := filepath.Join(s.dir, "settings.yaml")
-	for _, tried := range slices.Concat(edition, editionDefaults, optional) {
+	for _, tried := range optional {
 		text, err := harness.Add(idleConfig, tried)
 		if err := errors.Join(err, os.WriteFile(file, []byte(text), 0o600)); err != nil {
 			return err
@@ -53,39 +42,19 @@ func (s *session) findSettings(ctx context.Context) error {
 		}
 	}
 	if s.options.usedColumns { // a daemon without the setting then fails
-		s.ofConfig = append(edition, harness.Setting{Path: "source.columns", Value: "used"})
-		return nil
+		s.ofConfig = []harness.Setting{{Path: "source.columns", Value: "used"}}
 	}
-	if s.known["edition"] != "" {
-		s.ofConfig = edition
-		return nil
-	}
-	s.ofConfig = slices.DeleteFunc(slices.Clone(editionDefaults), func(one harness.Setting) bool { return s.known[one.Path] == "" })
-	program, err := os.ReadFile(s.binary)
-	if bytes.Contains(program, []byte("values: sql")) { // the command config does not read views
-		s.ofViews = []harness.Setting{{Path: "values", Value: "sql"}}
-	}
-	return err
+	return nil
 }
 
-// waitFor returns the parameter wait_for of a URL, or "" for a daemon that always waits for the sink.
-func (s *session) waitFor(what string) string {
-	if what == "sink" && s.known["http.wait_for"] == "" {
-		return ""
-	}
-	return "&wait_for=" + what
-}
-
-// writeConfig writes the configuration, with the edition or the settings that replace it.
+// writeConfig writes the configuration, with the settings that the options ask for.
 func (d *daemon) writeConfig(text string) error {
 	text, err := harness.Add(text, d.ofConfig...)
 	return errors.Join(err, os.WriteFile(d.configFile(), []byte(text), 0o600))
 }
 
-// writeView is writeConfig for a file of views.
 func (d *daemon) writeView(name string, definition []byte) error {
-	text, err := harness.Add(string(definition), d.ofViews...)
-	return errors.Join(err, os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o600))
+	return os.WriteFile(filepath.Join(d.dir, name), definition, 0o600)
 }
 
 func (d *daemon) configFile() string { return filepath.Join(d.dir, "lanternist.yaml") }

@@ -196,7 +196,7 @@ func (d *productsDaemon) readOwnNames(ctx context.Context, stretch string) (phas
 			return 0, err
 		}
 		return timed(func() error {
-			answer, code, err := get(ctx, url+d.waitFor("sink"))
+			answer, code, err := get(ctx, url+"&wait_for=sink")
 			if err != nil || code != http.StatusOK || !strings.Contains(string(answer), mark) {
 				return refused(fmt.Sprintf("read product %d with %q", id, mark), answer, code, err)
 			}

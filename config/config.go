@@ -19,9 +19,6 @@ import (
 
 // Config is the content of lanternist.yaml.
 type Config struct {
-	// Edition is 2027 if the file was read with the defaults of that edition, and else 0. The defaults that these
-	// comments name, and that SetDefaults fills in, are the older ones.
-	Edition int `yaml:"edition,omitempty"`
 	// Source is the Postgres database that is read.
 	Source Source `yaml:"source"`
 	// Journal is the durable stream of events.
@@ -76,7 +73,7 @@ type Config struct {
 	warnings Problems           // see Overlooked
 	settings map[Problem]string // see SettingOf
 
-	redelivery Duration // the edition's default for FirstRedelivery, or 0
+	redelivery Duration // the default of FirstRedelivery, or 0 if projectors.backoff_first is set
 }
 
 // Source is the Postgres database that is read.
@@ -109,14 +106,14 @@ type Source struct {
 	Spool Size `yaml:"spool,omitempty"`
 	// SchemaChange is what happens to the views of a table that has changed. "follow" continues those that can still be
 	// compiled. Until the change is acknowledged, "evolve" pauses those that use what has changed, and "halt" pauses all
-	// views of the table. Default evolve.
+	// views of the table. Default follow.
 	SchemaChange string `yaml:"schema_change"`
 	// SchemaChangeExcept lists the tables that use "halt", or "evolve" if SchemaChange is "halt". Default none.
 	SchemaChangeExcept []string `yaml:"schema_change_except"`
 	// SchemaCheck is how often the catalog is checked for changes that the stream does not send. Default 5s.
 	SchemaCheck Duration `yaml:"schema_check"`
 	// OnGap is what the daemon does if changes can no longer be read: "exit", "wait" for a person, or "recover".
-	// Default exit.
+	// Default recover.
 	OnGap string `yaml:"on_gap"`
 }
 
@@ -177,8 +174,8 @@ type Mirror struct {
 	Dir string `yaml:"dir"`
 	// Cache is the memory for blocks that were read and for rows not yet on disk. Default 64MiB, at least 32MiB.
 	Cache Size `yaml:"cache"`
-	// IndexColumns makes the index of a join also hold the columns that views read. Default false.
-	IndexColumns bool `yaml:"index_columns"`
+	// IndexColumns makes the index of a join also hold the columns that views read. Default true.
+	IndexColumns *bool `yaml:"index_columns"`
 }
 
 // Control says where small durable state is.
@@ -259,7 +256,7 @@ type HTTP struct {
 	// MaxWaiters bounds the requests that wait for a token at once. Default 10000.
 	MaxWaiters int `yaml:"max_waiters"`
 	// WaitFor is what a read by id with a token waits for: sink, or mirror, which composes the document if the sink is
-	// behind or unavailable. Default sink.
+	// behind or unavailable. Default mirror.
 	WaitFor string `yaml:"wait_for"`
 	// MaxComposing bounds the requests that compose documents from the mirror at once. Default 0: half of the
 	// processors, and at least 1.
@@ -333,7 +330,7 @@ type Snapshot struct {
 	Rate int `yaml:"rate"`
 	// Session is how long one snapshot is held on the source before it is renewed. Default 5m.
 	Session Duration `yaml:"session"`
-	// RangeRows is about how many rows one range has. Default 50000.
+	// RangeRows is about how many rows one range has. Default 1000000.
 	RangeRows int `yaml:"range_rows"`
 }
 
@@ -357,8 +354,8 @@ func (c *Config) SetDefaults() {
 		c.Source.Create = &yes
 	}
 	or(&c.Source.BatchBytes, 1<<20)
-	orString(&c.Source.SchemaChange, "evolve")
-	orString(&c.Source.OnGap, "exit")
+	orString(&c.Source.SchemaChange, "follow")
+	orString(&c.Source.OnGap, "recover")
 	or(&c.Source.SchemaCheck, Duration(5*time.Second))
 	c.Journal.setDefaults()
 	if c.Archive != nil {
@@ -372,6 +369,9 @@ func (c *Config) SetDefaults() {
 	}
 	orString(&c.Mirror.Dir, "data/mirror")
 	or(&c.Mirror.Cache, 64<<20)
+	if c.Mirror.IndexColumns == nil {
+		c.Mirror.IndexColumns = new(true)
+	}
 	orString(&c.Control.Dir, "data/control")
 	if c.Elasticsearch != nil {
 		or(&c.Elasticsearch.BulkBytes, 5<<20)
@@ -400,10 +400,12 @@ func (c *Config) SetDefaults() {
 	or(&c.HTTP.MaxWaiters, 10000)
 	or(&c.HTTP.MaxLive, 10000)
 	or(&c.HTTP.LiveMemory, 256<<20)
-	orString(&c.HTTP.WaitFor, "sink")
+	orString(&c.HTTP.WaitFor, "mirror")
 	or(&c.HTTP.ReadTimeout, Duration(10*time.Second))
 	or(&c.Projectors.MaxAttempts, 3)
-	or(&c.Projectors.BackoffFirst, Duration(50*time.Millisecond))
+	if c.Projectors.BackoffFirst == 0 {
+		c.Projectors.BackoffFirst, c.redelivery = Duration(50*time.Millisecond), Duration(10*time.Second)
+	}
 	or(&c.Projectors.BackoffMax, Duration(30*time.Second))
 	orString(&c.Projectors.OnPermanent, Park)
 	orString(&c.Projectors.OnFatal, Stop)
@@ -424,7 +426,7 @@ func (c *Config) SetDefaults() {
 	}
 	or(&c.Snapshot.Workers, 4)
 	or(&c.Snapshot.Session, Duration(5*time.Minute))
-	or(&c.Snapshot.RangeRows, 50000)
+	or(&c.Snapshot.RangeRows, 1_000_000)
 	if c.Views.AutoRebuild == nil {
 		yes := true
 		c.Views.AutoRebuild = &yes

@@ -80,7 +80,6 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	if root != nil {
 		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines, settings: p.settings}
 		p.decode(root, c)
-		p.applyEdition(root, c)
 		c.SetDefaults()
 		p.reportEmptyReferences(c)
 		p.validate(c)
@@ -96,6 +95,10 @@ func (p *parser) parse(data []byte) (*Config, error) {
 
 // decode resolves the references of a mapping of sections, and stores its values in c.
 func (p *parser) decode(root *yaml.Node, c *Config) {
+	root, mistakes := yamlfile.WithoutRetired(root)
+	for _, m := range mistakes {
+		p.add(m.Line, "%s", m.Text)
+	}
 	p.walk(root, reflect.TypeFor[Config](), "")
 	if err := root.Decode(c); err != nil {
 		p.yaml(err)
@@ -132,7 +135,6 @@ type parser struct {
 	lines    map[string]int  // dotted path of a key → its line
 	refused  map[string]bool // paths of values that have a problem and are left empty
 	running  bool            // env is that of a running daemon
-	edition  int             // replaces that of the file, unless it is 0
 	problems Problems
 	warnings Problems           // see Config.warnings
 	settings map[Problem]string // see Config.SettingOf

@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/lanternist/lanternist/internal/base/edition"
 )
 
 // tableRow is a row of a table of docs/reference/configuration.md: a setting in code, then its default.

@@ -9,3 +9,6 @@ func (s *Source) Halts(table string) bool {
 
 // Follows reports whether views follow migrations by themselves, except for those of the tables for which Halts is true.
 func (s *Source) Follows() bool { return s.SchemaChange == "follow" }
+
+// SetsSchemaChange reports whether the file has the setting source.schema_change.
+func (c *Config) SetsSchemaChange() bool { return c.lines["source.schema_change"] > 0 }

@@ -43,7 +43,7 @@ func CompileFolds(folds []*Fold, registry *contracts.Registry) ([]*Fold, error) 
 
 // compile compiles all expressions.
 func (f *Fold) compile() (mistakes []ruleMistake) {
-	s := newScope(map[string]tableVersions{"state": {then: f.schema}, "event": {then: storedEvents}}, map[string]*cel.Type{"data": cel.DynType}, inFold)
+	s := newScope(map[string]tableVersions{"state": {then: f.schema}, "event": {then: storedEvents}}, map[string]*cel.Type{"data": cel.DynType}, false)
 	cases := make(map[string]*foldCase, len(f.cases))
 	for typ, given := range f.cases {
 		c := *given

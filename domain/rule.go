@@ -5,7 +5,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
@@ -28,23 +27,6 @@ type Rule struct {
 	subject expression // empty: that of the change
 	data    template
 	with    []*withRows
-	values  comparison
-	edition int // 0 if neither it nor its configuration names one
-}
-
-// UseEdition gives the edition of a configuration to a rule that names none.
-func (r *Rule) UseEdition(year int) {
-	if r.edition == 0 {
-		r.edition = year
-	}
-	if r.edition >= edition.Of2027 {
-		r.values = asStrictSQL
-	} else if r.edition == edition.OfRelease4 && r.values == asTexts {
-		r.values = asTypes
-	}
-	for _, w := range r.with {
-		w.values = r.values
-	}
 }
 
 // String names the rule in messages: "rule order.shipped (events/shop.yaml:3)".
@@ -66,12 +48,11 @@ type template struct {
 
 // withRows are rows of another table that the same transaction wrote. They become a list in the data.
 type withRows struct {
-	name   string // of the list
-	line   int
-	table  string
-	on     []joined
-	data   template   // over "row"; empty: the whole row
-	values comparison // that of the rule
+	name  string // of the list
+	line  int
+	table string
+	on    []joined
+	data  template // over "row"; empty: the whole row
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.

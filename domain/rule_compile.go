@@ -34,7 +34,7 @@ type compiledData struct {
 // compile compiles the rule for a version of its table. now is the present definition, when that is known.
 func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
 	versions := tableVersions{then, now}
-	s := newScope(map[string]tableVersions{"before": versions, "after": versions}, map[string]*cel.Type{"changed": cel.ListType(cel.StringType)}, r.values)
+	s := newScope(map[string]tableVersions{"before": versions, "after": versions}, map[string]*cel.Type{"changed": cel.ListType(cel.StringType)}, true)
 	c := &compiledRule{Rule: r}
 	var mistakes []ruleMistake
 	optional := func(e expression, what string, wanted types.Kind, want string) *program {
@@ -91,7 +91,7 @@ func (s *scope) template(t *template, what string) (*compiledData, []ruleMistake
 // compile compiles the template for rows of the other table, for one version of it.
 func (w *withRows) compile(then, now *row.Schema) (*compiledData, []ruleMistake) {
 	versions := tableVersions{then, now}
-	s := newScope(map[string]tableVersions{"row": versions}, nil, w.values)
+	s := newScope(map[string]tableVersions{"row": versions}, nil, true)
 	of := w.data
 	if !of.object && of.text == "" {
 		of.text, of.line = "row", w.line

@@ -19,26 +19,15 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// comparison is how expressions compare the values of columns.
-type comparison int
-
-const (
-	asTexts     comparison = iota // a rule without "values: sql"
-	asTypes                       // the same in a deployment that comes from 0.4.0
-	asSQL                         // a rule with it
-	asStrictSQL                   // a rule of the edition 2027, which also fails at each division by zero
-	inFold                        // as texts; a fold has no such setting
-)
-
 // scope has the variables that expressions can name.
 type scope struct {
-	env   *expr.Env
-	typed *expr.Env                // finds where "values: sql" would matter; nil unless values are compared asTexts
-	rows  map[string]tableVersions // by variable
+	env  *expr.Env
+	rows map[string]tableVersions // by variable
 }
 
-// newScope returns the scope of rows and of other variables.
-func newScope(rows map[string]tableVersions, others map[string]*cel.Type, values comparison) *scope {
+// newScope returns the scope of rows and of other variables. With asSQL, expressions compare values by their types in
+// Postgres, as those of rules do. Otherwise they compare texts, as those of folds do.
+func newScope(rows map[string]tableVersions, others map[string]*cel.Type, asSQL bool) *scope {
 	provider := &rowTypes{Provider: expr.StandardTypes(), tables: map[string]tableVersions{}}
 	declared := map[string]*cel.Type{}
 	maps.Copy(declared, others)
@@ -46,16 +35,11 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type, values
 		provider.tables[rowType(v.then)] = v
 		declared[name] = types.NewObjectType(rowType(v.then))
 	}
-	plain := expr.Config{Variables: declared, Types: provider, AllTimes: values != inFold}
-	typed := plain
-	typed.Columns = &expr.Columns{Origin: provider.origin, SQL: values == asSQL || values == asStrictSQL, RefuseZeroDivisor: values == asStrictSQL}
-	switch values {
-	case asTypes, asSQL, asStrictSQL:
-		return &scope{env: expr.NewEnv(typed), rows: rows}
-	case asTexts:
-		return &scope{env: expr.NewEnv(plain), typed: expr.NewEnv(typed), rows: rows}
+	cfg := expr.Config{Variables: declared, Types: provider, AllTimes: asSQL}
+	if asSQL {
+		cfg.Columns = &expr.Columns{Origin: provider.origin}
 	}
-	return &scope{env: expr.NewEnv(plain), rows: rows}
+	return &scope{env: expr.NewEnv(cfg), rows: rows}
 }
 
 // program is a compiled expression. It is safe for concurrent use.
@@ -87,7 +71,6 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 	for _, warning := range slices.Concat(compiled.Warnings(nil), compiled.Findings().Impossible) {
 		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
 	}
-	p.warnings = append(p.warnings, s.differencesFromSQL(e, what)...)
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
 		variable, member := expr.Selection(root)
 		if v, ok := s.rows[variable]; ok {
@@ -95,26 +78,6 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 		}
 	}
 	return p, nil
-}
-
-// differencesFromSQL returns the warnings about an expression that compares texts where SQL would not.
-func (s *scope) differencesFromSQL(e expression, what string) (warnings []ruleMistake) {
-	if s.typed == nil {
-		return nil
-	}
-	compiled, problems := s.typed.Compile(e.text)
-	if compiled != nil {
-		found := compiled.Findings()
-		isComparison := func(rule string) bool { return strings.HasPrefix(rule, "expressions ") }
-		if problems = found.Impossible; len(found.Unlike) > 0 || slices.ContainsFunc(found.Rules, isComparison) {
-			warnings = append(warnings, ruleMistake{e.line, what + ": values are compared by their texts, and SQL can give another result; " +
-				`to compare them by their types, add "values: sql" to the rule`})
-		}
-	}
-	for _, problem := range problems {
-		warnings = append(warnings, ruleMistake{e.line + problem.Line, what + ": " + problem.String()})
-	}
-	return warnings
 }
 
 // ruleMistake is one mistake of a rule, on a line of its file.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -23,7 +22,7 @@ func ParseRules(file string, data []byte) ([]*Rule, error) {
 	p := &ruleParser{yamlfile.Walker{File: file}}
 	var rules []*Rule
 	p.documents(data, func(n *yaml.Node) {
-		if r := p.rule(n); r != nil {
+		if r := p.rule(p.SkipRetired(n)); r != nil {
 			rules = append(rules, r)
 		}
 	})
@@ -52,7 +51,7 @@ func (p *ruleParser) expression(n *yaml.Node, what string) expression {
 	return expression{p.Text(n, what), n.Line}
 }
 
-var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with", "values", "edition"}
+var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with"}
 
 // rule reads one rule.
 func (p *ruleParser) rule(n *yaml.Node) *Rule {
@@ -65,12 +64,6 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 			if err := value.Decode(&r.Version); err != nil || r.Version < 1 {
 				p.Addf(value.Line, "version must be a number from 1")
 			}
-		case "values":
-			if r.values = asSQL; value.Value != "sql" {
-				p.Addf(value.Line, "values must be sql; without the key, the texts of values are compared")
-			}
-		case "edition":
-			r.edition = edition.Read(&p.Walker, value)
 		case "name":
 			r.Name = p.Text(value, "name")
 		case "on":
@@ -98,7 +91,6 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 	if yamlfile.Find(n, "data") == nil && len(r.with) == 0 {
 		p.Addf(n.Line, `the rule has no "data": expressions by member, for example {order_id: after.id}, or one for all, as in data: after`)
 	}
-	r.UseEdition(r.edition)
 	for _, w := range r.with {
 		if slices.ContainsFunc(r.data.members, func(t template) bool { return t.name == w.name }) {
 			p.Addf(w.line, "data has %q already", w.name)

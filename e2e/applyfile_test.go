@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -42,7 +41,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 	check(t, os.Remove(own))
 	configure("{work: {queue: {}}}", "mirror: {cache: 40MiB}")
 	d.signal(syscall.SIGHUP)
-	_, err := pipe.WriteString(harness.MustConfig(t, string(in.onlyConsumers("jobs", "{}", ""))))
+	_, err := pipe.Write(in.onlyConsumers("jobs", "{}", ""))
 	check(t, err)
 	check(t, pipe.Close())
 	d.ready()

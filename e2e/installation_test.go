@@ -131,7 +131,6 @@ func (in *installation) write(name string, text []byte) {
 	in.t.Helper()
 	if name == "lanternist.yaml" && !in.verbatim {
 		in.writeVerbatim(ownSettings, text)
-		text = []byte(harness.MustConfig(in.t, string(text)))
 	}
 	in.writeVerbatim(name, text)
 }

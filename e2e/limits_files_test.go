@@ -12,7 +12,6 @@ import (
 
 	checkcommand "github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // fileLimits are the limits of definitions and settings.
@@ -130,8 +129,8 @@ func (s *limitSite) checkFile(kind, text string, moreTables ...string) string {
 	file := filepath.Join(dir, "lanternist.yaml")
 	s.t.Setenv("URL", s.database.URL())
 	check(s.t, os.WriteFile(filepath.Join(dir, "file.yaml"), []byte(text), 0o600))
-	check(s.t, os.WriteFile(file, []byte(harness.MustConfig(s.t, "source: {url: '${URL}', tables: [public.t, lanternist.events"+
-		strings.Join(moreTables, "")+"]}\npostgres: {url: '${URL}'}\nevents: {store: {url: '${URL}'}, "+settings+"\n")), 0o600))
+	check(s.t, os.WriteFile(file, []byte("source: {url: '${URL}', tables: [public.t, lanternist.events"+
+		strings.Join(moreTables, "")+"]}\npostgres: {url: '${URL}'}\nevents: {store: {url: '${URL}'}, "+settings+"\n"), 0o600))
 
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -83,8 +83,6 @@ type Config struct {
 	// WaitFor is what a read by id with a token waits for if it has no wait_for=. "sink" waits until the sink has the
 	// write. "mirror" composes the document if the sink is behind or unavailable. Default "sink".
 	WaitFor string
-	// SyncWaitsForSink exempts sync from WaitFor, so that a read after it needs no token.
-	SyncWaitsForSink bool
 	// MaxComposing bounds the requests that compose documents from the mirror at once; more wait for a free slot or for
 	// the sink. Default: half of the processors, and at least 1.
 	MaxComposing int

@@ -52,11 +52,6 @@ type viewPlanner interface {
 	Plan(v *views.View, rows map[uint32]int64) *plan.Plan // rows has the sizes of its tables, by OID
 }
 
-// editionSource is a Designer that knows the edition of the configuration.
-type editionSource interface {
-	Edition() int
-}
-
 // designRoutes answers requests for tables and previews, and saves views.
 type designRoutes struct {
 	designer Designer
@@ -75,7 +70,6 @@ type tablesBody struct {
 	Tables   []tableEntry `json:"tables"`
 	Sections []string     `json:"sections" doc:"The sections for sinks that a view can have."`
 	Editable bool         `json:"editable" doc:"Views can be saved: views.editable is set."`
-	Edition  int          `json:"edition,omitempty" doc:"The edition of views that name none. Absent for 2026."`
 	Notes    []string     `json:"notes,omitempty" doc:"Why foreign keys are missing."`
 }
 
@@ -149,9 +143,6 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 		return nil, noDesigner()
 	}
 	body := tablesBody{Tables: []tableEntry{}, Sections: s.designer.Sections(), Editable: s.designer.Editable()}
-	if source, ok := s.designer.(editionSource); ok {
-		body.Edition = source.Edition()
-	}
 	keys, err := s.designer.ForeignKeys(ctx)
 	if err != nil && ctx.Err() == nil {
 		s.log.Warn("foreign keys not read", "error", err)

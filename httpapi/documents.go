@@ -408,7 +408,7 @@ func convertValues(v *views.View, l views.Lookup, parts []string) error {
 	for i, name := range l.Fields {
 		t := lookupType(v, name)
 		text, err := lookupValue(t, parts[i])
-		if err == nil && v.SQLValues() {
+		if err == nil {
 			err = checkAsSQL(t, parts[i])
 		}
 		if err != nil {

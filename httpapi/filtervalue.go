@@ -24,7 +24,7 @@ func addStoredForms(v *views.View, filters []query.Filter) error {
 	size := 0
 	for i, f := range filters {
 		t := comparedAsText(v, f.Field)
-		if f.Op != query.In || t == nil || t.Class == row.Float && !v.SQLValues() {
+		if f.Op != query.In || t == nil {
 			continue
 		}
 		values := slices.Clone(f.Values)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -17,7 +18,7 @@ type syncRequest struct {
 	Token   string   `json:"token" minLength:"1" maxLength:"96" doc:"The token that the answer must reflect, as in after=." example:"xid:7341"`
 	IDs     []string `json:"ids,omitempty" maxItems:"100" doc:"Ids of the documents to return. Without ids, the request only waits until the view reflects the token."`
 	Wait    string   `json:"wait,omitempty" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
-	WaitFor string   `json:"wait_for,omitempty" enum:"sink,mirror" doc:"Whether the documents must come from the sink, or may be composed from the mirror. A request without ids always waits for the sink. Default: sink in the edition 2027, and else the setting http.wait_for."`
+	WaitFor string   `json:"wait_for,omitempty" enum:"sink,mirror" doc:"Whether the documents must come from the sink, or may be composed from the mirror. A request without ids always waits for the sink. Default: sink."`
 }
 
 type syncOutput struct {
@@ -62,11 +63,7 @@ func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput,
 	for i, id := range in.Body.IDs {
 		ids[i] = r.view.Definition.StoredID(id)
 	}
-	waitFor := in.Body.WaitFor
-	if waitFor == "" && s.cfg.SyncWaitsForSink {
-		waitFor = fromSink
-	}
-	got, err := s.findDocuments(ctx, r, ids, f, 0, waitFor)
+	got, err := s.findDocuments(ctx, r, ids, f, 0, cmp.Or(in.Body.WaitFor, fromSink)) // so a later read needs no token
 	if err != nil {
 		return nil, err
 	}

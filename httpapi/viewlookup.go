@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/access/rules"
@@ -41,13 +40,7 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 		return query.Page{}, err
 	}
 	read := func(after string, limit int) (query.Page, error) {
-		page, err := r.lookUpCurrent(ctx, l.Name(), l.Value(values...), after, limit)
-		for _, other := range l.Others() {
-			if errors.Is(err, query.ErrNoLookup) { // another version of Lanternist has built the live generation
-				page, err = r.lookUpCurrent(ctx, other.Name(), other.Value(values...), after, limit)
-			}
-		}
-		return page, err
+		return r.lookUpCurrent(ctx, l.Name(), l.Value(values...), after, limit)
 	}
 	return readGuarded(ctx, r, r.projector(), func() (query.Page, error) {
 		switch {
@@ -101,7 +94,6 @@ func (r *viewReader) excludes(l views.Lookup, values []string) bool {
 
 // contradicts reports whether no document of a lookup can meet all the conditions.
 func (r *viewReader) contradicts(conditions []rules.Condition, l views.Lookup, values []string) bool {
-	forms := append(l.Others(), l)
 	for _, c := range conditions {
 		i := slices.Index(l.Fields, c.Field)
 		if i < 0 {
@@ -113,7 +105,7 @@ func (r *viewReader) contradicts(conditions []rules.Condition, l views.Lookup, v
 		granted := slices.Clone(values)
 		if !slices.ContainsFunc(c.Values, func(value string) bool {
 			granted[i] = value
-			return slices.ContainsFunc(forms, func(l views.Lookup) bool { return l.Value(granted...) == l.Value(values...) })
+			return l.Value(granted...) == l.Value(values...)
 		}) {
 			return true
 		}

@@ -89,7 +89,6 @@ func (r *run) look(ctx context.Context, p *Point, feed func(hand func(task) erro
 		g.Go(func() error {
 			c := r.view.Composer()
 			c.SetContext(ctx)
-			c.RefuseFailedFolds()
 			c.IgnoreSummaries() // so they are verified, too
 			for t := range tasks {
 				if err := r.lookAt(ctx, p, c, t, saw); err != nil {

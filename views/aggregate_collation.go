@@ -15,7 +15,7 @@ func (c *compiler) collateInput(a *aggregate, def *fieldDef) {
 		return
 	}
 	if len(origin.Collations()) > 1 {
-		c.notAsSQL(def.of.line, "%s of %q: %s is made of columns with different collations, so it can only be compared by its bytes; "+
+		c.failf(def.of.line, "%s of %q: %s is made of columns with different collations, so it can only be compared by its bytes; "+
 			"aggregate each column by itself", a.op, def.of.text, a.computed.name)
 		return
 	}
@@ -28,14 +28,11 @@ func (c *compiler) typeInput(a *aggregate, def *fieldDef, origin expr.Origin) {
 	if t == nil || comparesAsText(*t, a.isExtreme()) {
 		return
 	}
-	switch {
-	case err != nil:
-		c.notAsSQL(def.of.line, "%s of %q: %v", a.op, def.of.text, err)
-	case c.def.sqlValues:
-		a.of = *t
-	default:
-		c.unlikeSQL(def.of.line, "%s of %q: %s is compared as a text, and not as %s", a.op, def.of.text, a.computed.name, t.Name)
+	if err != nil {
+		c.failf(def.of.line, "%s of %q: %v", a.op, def.of.text, err)
+		return
 	}
+	a.of = *t
 }
 
 // comparesAsText reports whether a type has the order, or else the equality, of a text with its collation.

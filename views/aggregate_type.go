@@ -45,17 +45,12 @@ func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 	default:
 		a.typ = numericType
 	}
-	if a.typ == realType && a.isPlain() {
-		if a.inReals = c.def.sqlValues; !a.inReals {
-			c.unlikeSQL(def.of.line, "sum of %q: reals are added as doubles, so the last digit can differ", def.of.text)
-		}
-	}
+	a.inReals = a.typ == realType && a.isPlain()
 	c.noteSumOfDomain(&a.of, a.op)
 	return ok
 }
 
-// noteSumOfDomain notes a sum or an average that differs from that of releases. They took a domain over bigint for an
-// integer, and one over real for a double precision.
+// noteSumOfDomain notes a sum or an average whose type depends on the base of a domain.
 func (c *compiler) noteSumOfDomain(t *row.Type, op string) {
 	if t.Base == realType.Name || t.Base == bigintType.Name && op == "sum" {
 		c.dependsOn("sum of a domain over " + t.Base)
@@ -86,20 +81,17 @@ func (c *compiler) distinctInputs(a *aggregate, def *fieldDef) bool {
 	t, place := &a.of, c.nextPlace()
 	var err error
 	switch a.equality, err = sqlvalue.EqualityOf(t); {
-	case err != nil && t.Class == row.String:
-		c.notAsSQL(def.of.line, "distinct %s of %q: values can only be compared by their bytes, because %v", a.op, def.of.text, err)
 	case err != nil:
 		c.failf(def.of.line, "distinct %s of %q: %v", a.op, def.of.text, err)
 		return false
-	case t.Class == row.String && a.equality != releasedEquality(t):
+	case t.Class == row.String && a.equality != impliedEquality(t):
 		c.dependsOn(strings.TrimSpace(fmt.Sprintf("%s distinct %s %s", place, a.equality, a.equality.Rules())))
 	}
 	return true
 }
 
-// releasedEquality returns an equality with the results that the distinct counts of releases had for a text type. They
-// saw neither through domains nor collations, but padding to a fixed length makes no difference.
-func releasedEquality(t *row.Type) sqlvalue.Equality {
+// impliedEquality returns the equality of a text type that needs no rule in the binding of a view.
+func impliedEquality(t *row.Type) sqlvalue.Equality {
 	switch {
 	case sqlvalue.IsCaseless(t) && t.Base == "":
 		return sqlvalue.Lower

@@ -48,15 +48,13 @@ func (c *compiler) alphabetical(def alphabetDef) {
 		return
 	}
 	t, spec := f.Type.Element(), c.made.specOf(f)
-	switch equality, err := sqlvalue.EqualityOf(t); {
+	switch _, err := sqlvalue.EqualityOf(t); {
 	case t.Collation.Nondeterministic:
-		c.failf(line, "alphabetical: %q has a nondeterministic collation; leave it out, and `values: sql` sorts by that collation", path)
+		c.failf(line, "alphabetical: %q has a nondeterministic collation; leave it out, and searches sort by that collation", path)
 	case t.Class != row.String || err != nil || f.isDuration:
 		c.failf(line, "alphabetical: %q is no text; convert it with cel and string(…), or leave it out", path)
 	case spec == nil || spec.NoKeys:
 		c.failf(line, `alphabetical: %q is not indexed as a whole text; remove its "as" or its mapping, or leave it out`, path)
-	case equality != sqlvalue.Same && !c.def.sqlValues:
-		c.failf(line, "alphabetical: %q is of the type %s, which needs `values: sql` in the view", path, t.Name)
 	default:
 		spec.Type.Collation = def.collation
 		c.compareBy(f, spec)

@@ -71,7 +71,7 @@ func (c *compiler) compareAsKey(line int, o *object, parent, on [2]*term) {
 	by := looseForm(t)
 	for _, pair := range [][2]*term{parent, on} {
 		if was := pair[0].key(); t.Class == row.String && (was.Lower != by.Lower || was.Casing != by.Casing || was.Equal != by.Equal) {
-			c.notAsSQL(line, "ancestors compare values as the primary key %s does, and = in SQL compares them in another way; "+
+			c.failf(line, "ancestors compare values as the primary key %s does, and = in SQL compares them in another way; "+
 				"give the columns of on and parent the type and the collation of that key", key.qualified(o))
 		}
 		pair[0].by, pair[1].by = by, by

@@ -20,8 +20,8 @@ func (v *View) Same(other *View) bool {
 	return v.hash == other.hash && v.binding == other.binding && v.sameTypes(other, comparesAlike)
 }
 
-// rulesSeparator precedes the part of a binding that identifies the view's dependencies. A view without any has the
-// binding that releases gave it.
+// rulesSeparator precedes the part of a binding that identifies the view's dependencies. A view without any lacks
+// that part.
 const rulesSeparator = "-"
 
 // SameRules reports whether two bindings are of views that compare values by the same rules.
@@ -40,7 +40,7 @@ func bindingOf(v *View) string {
 		}
 		for _, s := range o.declaredSlots() {
 			h.add("column", s.column.Number)
-			if t := s.typ.Element(); t.Class == row.Enum && o.tracksTypes {
+			if t := s.typ.Element(); t.Class == row.Enum {
 				h.add("enum", t.OID, t.Labels == "") // another one of the same name may have another order
 			}
 		}

@@ -51,42 +51,14 @@ func (t *celTypes) columnPathOf(o *object, e ast.Expr) *columnPath {
 	return path
 }
 
-// keepColumn gives a computed field the type and the text of its column, if its expression only names one. Without
-// "values: sql", it warns if the field shows the value in another way than the column.
-func (c *compiler) keepColumn(o *object, def *fieldDef, p *program) {
+// keepColumn gives a computed field the type and the text of its column, if its expression only names one.
+func (c *compiler) keepColumn(o *object, p *program) {
 	path := c.env.columnPathOf(o, p.program.Tree())
 	if path == nil {
 		return
 	}
 	t, many := path.field.valueType()
-	switch {
-	case c.def.sqlValues:
-		p.column, p.typ, p.many = path, *t, many
-	case !def.hidden && slices.Contains([]row.Class{row.Numeric, row.Money, row.Date, row.Timestamp}, t.Class):
-		c.unlikeSQL(p.def.line, "%s has the type %s in an expression, and not %s%s", p.def.text, p.typ.Name, t.Name, path.advice(o))
-	}
-}
-
-// advice returns how to show the column without an expression, or "". o is the object of the expression.
-func (p *columnPath) advice(o *object) string {
-	path, key := "", "value"
-	for _, j := range p.joins {
-		path, o = joinPath(path, j.name), j.target
-	}
-	switch f := p.field; {
-	case f.kind == columnField && path == "":
-		key, path = "column", o.slots[f.slot].name
-	case f.kind == columnField:
-		path = joinPath(path, o.slots[f.slot].name)
-	case f.kind == joinField:
-		if f.join.many {
-			key = "list"
-		}
-		path = joinPath(joinPath(path, f.name), f.join.target.slots[f.join.value].name)
-	default:
-		return ""
-	}
-	return fmt.Sprintf("; {%s: %s} keeps the type", key, path)
+	p.column, p.typ, p.many = path, *t, many
 }
 
 // keepsColumn reports whether the field is an expression that has the type and the text of a column.

@@ -3,16 +3,13 @@ package views
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
 // exprColumns describes the columns of the view to its expressions.
 func (c *compiler) exprColumns() *expr.Columns {
-	return &expr.Columns{
-		Origin: c.env.origin, SQL: c.def.sqlValues, RefuseZeroDivisor: c.def.edition >= edition.Of2027, Strxfrm: c.def.precedent.Release != 0,
-	}
+	return &expr.Columns{Origin: c.env.origin}
 }
 
 // operandColumns describes the operands of a function that merges values of type t. Its result must not depend on their
@@ -66,30 +63,20 @@ func (f *field) valueType() (t *row.Type, many bool) {
 	return &f.typ, f.isList()
 }
 
-// reportFindings reports where an expression differs from SQL, and notes the rules that its result depends on.
+// reportFindings reports where an expression cannot give the result of SQL, and notes the rules that its result depends on.
 func (c *compiler) reportFindings(p *program) {
 	found := p.program.Findings()
-	for _, problem := range found.Unlike {
-		c.unlikeSQL(p.def.line+problem.Line, "%s", problem)
-	}
 	for _, problem := range found.Impossible {
-		c.notAsSQL(p.def.line+problem.Line, "%s", problem)
+		c.failf(p.def.line+problem.Line, "%s", problem)
 	}
 	if place := c.nextPlace(); len(found.Rules) > 0 {
 		c.dependsOn(place + found.Placed)
 	}
-	if !c.def.sqlValues { // a view with it follows all labels anyway
-		for _, labels := range found.Labels {
-			c.dependsOn("labels " + labels)
-		}
-	}
 }
 
-// identity returns a text that is the same for two expressions over the same columns only if their results are.
+// identity returns a text that is the same for two expressions over the same columns only if their results are. The
+// mirror stores summaries under it, so it must not change.
 func (p *program) identity() string {
 	found := p.program.Findings()
-	if !p.sqlValues && len(found.Rules) == 0 {
-		return p.def.text
-	}
-	return fmt.Sprintf("%s\x00%t %q %q", p.def.text, p.sqlValues, found.Placed, found.Labels)
+	return fmt.Sprintf("%s\x00true %q %q", p.def.text, found.Placed, found.Labels)
 }

@@ -27,38 +27,21 @@ const cheapCostLimit = 1000
 
 // program is a compiled expression. It is safe for concurrent use.
 type program struct {
-	what      string // "field big", "where of items": for messages
-	place     string // file:line
-	def       *exprDef
-	program   *expr.Program
-	cheap     *expr.Program // the same with cheapCostLimit; only for the expressions of a reduction that use row alone
-	usesDoc   bool
-	sqlValues bool // of the view
-	celType   *cel.Type
-	typ       row.Type    // of the result, or of the elements when it is a list
-	column    *columnPath // set if the field keeps the type and the text of a column
-	many      bool
+	what    string // "field big", "where of items": for messages
+	place   string // file:line
+	def     *exprDef
+	program *expr.Program
+	cheap   *expr.Program // the same with cheapCostLimit; only for the expressions of a reduction that use row alone
+	usesDoc bool
+	celType *cel.Type
+	typ     row.Type    // of the result, or of the elements when it is a list
+	column  *columnPath // set if the field keeps the type and the text of a column
+	many    bool
 }
 
 // program compiles an expression over the row of an object and, if withDoc, over the object's fields. It returns nil
 // after a problem.
 func (c *compiler) program(o *object, def *exprDef, withDoc bool) *program {
-	p := c.objectExpression(o, def, withDoc)
-	c.warnOfMissing(p, false)
-	return p
-}
-
-// warnOfMissing names the members of JSON whose absence gives another result than in SQL. p may be nil.
-func (c *compiler) warnOfMissing(p *program, isCondition bool) {
-	if p == nil {
-		return
-	}
-	for _, problem := range p.program.MissingMembers(isCondition) {
-		c.unlikeSQL(p.def.line+problem.Line, "%s", problem)
-	}
-}
-
-func (c *compiler) objectExpression(o *object, def *exprDef, withDoc bool) *program {
 	p := c.expression(def, expr.Config{Variables: o.variables(withDoc)}, func(message string) (string, diag.Kind) { return c.meantInExpr(o, message, "row", withDoc) })
 	if p == nil {
 		return nil
@@ -121,9 +104,9 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 	for _, warning := range compiled.Warnings(nil) {
 		c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: def.line + warning.Line, Text: warning.String()})
 	}
-	p := &program{def: def, program: compiled, sqlValues: c.def.sqlValues, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
+	p := &program{def: def, program: compiled, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
 	p.typ, p.many = resultType(p.celType)
-	if c.def.sqlValues && p.typ.Class == row.String {
+	if p.typ.Class == row.String {
 		p.typ.Collation = compiled.Origin().Collation()
 	}
 	c.reportFindings(p)
@@ -151,11 +134,10 @@ func (c *compiler) joinFilters(j *join, d *joinDef) {
 
 // condition compiles the filter that has the given key in the join at path, or in the view if path is "".
 func (c *compiler) condition(o *object, def *exprDef, withDoc bool, key, path string) *program {
-	p := c.objectExpression(o, def, withDoc)
+	p := c.program(o, def, withDoc)
 	if p == nil {
 		return nil
 	}
-	c.warnOfMissing(p, true)
 	c.warnOfNullsKept(o, p)
 	if kind := p.celType.Kind(); kind != types.BoolKind && kind != types.DynKind {
 		c.failf(def.line, "%s must be true or false, and is %s", key, expr.TypeName(p.celType))

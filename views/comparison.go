@@ -115,10 +115,8 @@ func (c *compiler) equate(line int, child *object, a *term, parent *object, b *t
 		c.failf(line, "%s cannot be joined to %s: %s%s", left, right, by.refusal, joinHint(child, a, parent, b))
 		return false
 	case by.inexact != nil && (!a.form.Lower || !b.form.Lower):
-		c.notAsSQL(line, "%s is joined to %s by the bytes of their texts, because %v; to ignore case, write lower() on both sides",
+		c.failf(line, "%s is joined to %s by the bytes of their texts, because %v; to ignore case, write lower() on both sides",
 			left, right, by.inexact)
-	case by.left.Lower && a.form.Step+b.form.Step > 0:
-		c.unlikeSQL(line, "%s is joined to %s in any letter case, but in SQL a prefix of a citext is text", left, right)
 	case sqlvalue.IsCaseless(&a.typ) != sqlvalue.IsCaseless(&b.typ):
 		c.warnf(line, "%s is joined to %s as text, as in SQL, so case matters; write lower() on both sides to ignore case, "+
 			"or text() of the citext to keep it", left, right)
@@ -127,8 +125,8 @@ func (c *compiler) equate(line int, child *object, a *term, parent *object, b *t
 	return true
 }
 
-// dependsOnComparisons notes how the terms of a join or of group_by are compared, unless releases compared them in the
-// same way. They only knew citext with the simple casing, and not under a domain.
+// dependsOnComparisons notes how the terms of a join or of group_by are compared, unless they are plain, or citext
+// with the simple casing and not under a domain.
 func (c *compiler) dependsOnComparisons(what string, terms []term) {
 	if !slices.ContainsFunc(terms, func(t term) bool { return !t.by.Plain() && (!t.by.Lower || t.typ.Base != "" || t.by.Casing != "") }) {
 		return

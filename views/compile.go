@@ -178,10 +178,9 @@ func (c *compiler) finish(v *View) {
 	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
 	v.prepared = c.def.prepared()
 	c.warnOfCollations(v)
-	v.trackTypes()
 	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v), outlineOf(v, c.def)
 	if c.scope == nil {
-		v.source = c.def.Source()
+		v.source, v.storedSource = c.def.Source(), c.def.StoredSource()
 	}
 }
 

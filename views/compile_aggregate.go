@@ -39,12 +39,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	for named {
 		o, w := j.target, word{name, def.of.line}
 		f, declared := c.env.members[o][name]
-		isColumn := o.column(name) >= 0
-		if isColumn && f.hidesColumn() {
-			if isColumn = !c.def.sqlValues && !a.copiesInputs(); isColumn {
-				c.unlikeSQL(w.line, "%s of %q reads the column of %s, and not the field of the same name", a.op, def.of.text, o.schema.QualifiedName())
-			}
-		}
+		isColumn := o.column(name) >= 0 && !f.hidesColumn()
 		if isColumn || f != nil && f.kind == columnField {
 			a.slot = c.memberSlot(o, w)
 			a.of = o.slots[a.slot].typ
@@ -120,7 +115,9 @@ func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
 		a.of = numericType // expressions calculate with exact decimals
 	}
 	if f.kind == exprField && f.program.celType.Kind() == types.DurationKind {
-		c.durationInput(a, def)
+		if a.distinct || !a.copiesInputs() { // it is added or ordered
+			a.of = intervalType
+		}
 	} else if a.of.OID == textType.OID && !f.keepsColumn() {
 		c.collateInput(a, def)
 	}
@@ -129,16 +126,6 @@ func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
 		return false
 	}
 	return true
-}
-
-// durationInput makes a computed duration an interval, where it is added or ordered. Releases ordered it as a text.
-func (c *compiler) durationInput(a *aggregate, def *fieldDef) {
-	switch {
-	case a.isExtreme() && !c.def.sqlValues:
-		c.unlikeSQL(def.of.line, `%s of %q: a duration is ordered as a text, so "90s" is more than "100s"`, a.op, def.of.text)
-	case a.distinct || !a.copiesInputs():
-		a.of = intervalType
-	}
 }
 
 // findJoin returns the compiled join of that name, and reports whether one is declared at all.
@@ -169,7 +156,7 @@ func joinNames(defs []*fieldDef) []string {
 // mergedSlot is memberSlot for a merge, which cannot read a computed field.
 func (c *compiler) mergedSlot(o *object, w word) int {
 	if f := c.env.members[o][w.text]; o.column(w.text) >= 0 && f.hidesColumn() && !f.isBroken() {
-		c.notAsSQL(w.line, "a merge reads the column %q of %s, and cannot read the field of the same name; rename the field", w.text, o.schema.QualifiedName())
+		c.failf(w.line, "a merge reads the column %q of %s, and cannot read the field of the same name; rename the field", w.text, o.schema.QualifiedName())
 	}
 	return c.memberSlot(o, w)
 }

@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
@@ -18,37 +17,25 @@ var (
 	fullTextTypes = []string{"text", "match_only_text", "search_as_you_type"}
 )
 
-// comparedFields sets Field.SQL and Field.Rounded in a searched view with "values: sql". In any other searched view, it
-// warns of the fields that filters and sorts compare in another way than Postgres.
+// comparedFields sets Field.SQL and Field.Rounded in a searched view.
 func (c *compiler) comparedFields() {
 	if !c.def.searched() {
 		return
 	}
-	var unlike []string
 	eachLeaf(c.made.fields, func(f *Field) {
-		f.Rounded = c.def.sqlValues && isRounded(f.Type.Element(), c.made.indexedAs(f))
+		f.Rounded = isRounded(f.Type.Element(), c.made.indexedAs(f))
 		spec := c.made.specOf(f)
 		if spec == nil || slices.ContainsFunc(c.def.alphabets, func(a alphabetDef) bool { return a.path.text == f.Path }) {
 			return
 		}
-		comparer := spec.Comparer()
-		if !c.def.sqlValues {
-			if comparer.HasKeys() || comparer.IsEnum() && !slices.IsSorted(comparer.Labels()) {
-				unlike = append(unlike, f.Path)
-			}
-			return
-		}
 		c.compareBy(f, spec)
 	})
-	if len(unlike) > 0 {
-		c.unlikeSQL(cmp.Or(lineOf(c.def.fields, unlike[0]), c.def.Line), "filters and sorts compare the bytes of %s", strings.Join(unlike, ", "))
-	}
 }
 
 // compareBy makes searches compare a field as spec says.
 func (c *compiler) compareBy(f *Field, spec *fieldvalue.Spec) {
 	collation := spec.Type.Collation
-	f.SQL, spec.Strcoll = spec, collation.Locale != "" && !collation.ICU && c.def.precedent.Release == 0
+	f.SQL, spec.Strcoll = spec, collation.Locale != "" && !collation.ICU
 	if comparer := spec.Comparer(); comparer.HasKeys() {
 		c.dependsOn("keys of " + f.Path + " " + comparer.Rules())
 	}

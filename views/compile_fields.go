@@ -157,7 +157,7 @@ func (c *compiler) exprField(o *object, def *fieldDef) *field {
 		return nil
 	}
 	p.what = "field " + joinPath(o.path, def.name.text)
-	c.keepColumn(o, def, p)
+	c.keepColumn(o, p)
 	f := &field{name: def.name.text, kind: exprField, as: def.as, program: p, typ: p.typ, computed: len(o.exprs)}
 	o.exprs = append(o.exprs, f)
 	return f

@@ -19,9 +19,6 @@ type Precedent struct {
 	Required []string `json:"required,omitempty"`
 	// Earlier may be nil. If one of its tenants cannot be compiled, that keeps its tables from Earlier, and must be paused.
 	Earlier *View `json:"-"`
-	// Release is 0, or the minor version whose results the view gives, so that a generation of it stays current until it
-	// is rebuilt. Up to 4, the key form lower and the keys of groups had other results. Up to 5, some collations had.
-	Release int `json:"-"`
 }
 
 // After returns a copy of the definition that is compiled with a precedent.
@@ -157,7 +154,7 @@ func (c *compiler) leaveOutOtherTypes(v *View) {
 
 // fieldConflict returns why two branches cannot be in one union, or "".
 func fieldConflict(a, b *branch) (why string) {
-	m := fieldMerger{first: map[string]string{}, branch: a.name, sqlValues: b.view.SQLValues(), fail: func(path, text string) {
+	m := fieldMerger{first: map[string]string{}, branch: a.name, fail: func(path, text string) {
 		why = cmp.Or(why, fmt.Sprintf("field %q %s", path, text))
 	}}
 	fields := m.merge(nil, a.view.fields)

@@ -147,12 +147,7 @@ func (c *compiler) hasOneText(t *row.Type, line int, what string) bool {
 	if sqlvalue.HasOneText(t) {
 		return true
 	}
-	const message = "%s: values of this type can be equal and look different"
-	if t.Class == row.String && (t.Base != "" || !sqlvalue.IsCaseless(t)) { // releases have accepted these
-		c.notAsSQL(line, message, what)
-		return true
-	}
-	c.failf(line, message, what)
+	c.failf(line, "%s: values of this type can be equal and look different", what)
 	return false
 }
 
@@ -252,7 +247,7 @@ func (c *compiler) setMarks(s *elementSet, target *object, d *mergeDef) bool {
 		return false
 	}
 	if (t.Class == row.Enum || t.Class == row.Time || t.Class == row.Network) && s.removed.typ.BaseName() != t.BaseName() {
-		c.notAsSQL(d.removed.line, "%q (%s) and %q (%s) need the same type", d.at[0].text, t.Name, d.removed.text, s.removed.typ.Name)
+		c.failf(d.removed.line, "%q (%s) and %q (%s) need the same type", d.at[0].text, t.Name, d.removed.text, s.removed.typ.Name)
 	}
 	return true
 }

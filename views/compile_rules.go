@@ -110,16 +110,13 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 
 // ruleEquality reports a condition that grants other documents than the same comparison in SQL.
 func (c *compiler) ruleEquality(rule string, path word, t *row.Type) {
-	switch equality, err := sqlvalue.EqualityOf(t); {
-	case err != nil && t.Class == row.String:
-		c.notAsSQL(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)
-	case equality != sqlvalue.Same && !c.def.sqlValues && (equality != sqlvalue.Trimmed || RuleWidth(c.made, t) == 0):
-		c.unlikeSQL(path.line, "rule %s: field %q must have the same bytes as the claim", rule, path.text)
+	if _, err := sqlvalue.EqualityOf(t); err != nil && t.Class == row.String {
+		c.failf(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)
 	}
 	// The equality of another branch would grant documents that SQL does not find.
-	if equality := RuleEquality(c.made, t); equality != sqlvalue.Same {
+	if equality := RuleEquality(t); equality != sqlvalue.Same {
 		for _, b := range c.made.branches {
-			if own := b.view.RuleType(path.text); own != nil && RuleEquality(c.made, own) != equality {
+			if own := b.view.RuleType(path.text); own != nil && RuleEquality(own) != equality {
 				c.failf(path.line, "rule %s: field %q is compared in another way in branch %s; give it one type and collation in all branches", rule, path.text, b.name)
 				break
 			}

@@ -71,7 +71,7 @@ func (c *compiler) declaredBranches(v *View) {
 
 // branch compiles one branch and adds it to the view. It returns what it has to report.
 func (c *compiler) branch(v *View, def *Definition, scope branchScope) (problems diag.List, warnings Problems) {
-	scope.union, scope.firstObject, def.precedent = c.def, len(v.objects), Precedent{Release: c.def.precedent.Release}
+	scope.union, scope.firstObject, def.precedent = c.def, len(v.objects), Precedent{}
 	own := &compiler{ctx: c.ctx, def: def, catalog: c.catalog, tables: c.tables, problems: &problems, scope: &scope, survey: c.survey}
 	made := own.view()
 	if made.root != nil && c.ctx.Err() == nil {
@@ -121,7 +121,7 @@ func (c *compiler) unionLookups(v *View) {
 			path.lookup.Fields, types = append(path.lookup.Fields, w.text), append(types, t)
 			path.parts = append(path.parts, lookupPart{field: &field{typ: *t}})
 		}
-		path.lookup.setTypes(types, c.def.sqlValues)
+		path.lookup.setTypes(types)
 		complete := false
 		for _, b := range v.branches {
 			own := &b.view.lookups[i]

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -34,8 +33,6 @@ type settings struct {
 	find     Finder   // reads all rows in place of the snapshot; or nil
 	scans    bool     // summaries are neither used nor requested
 	cheap    bool     // expressions fail beyond cheapCostLimit
-
-	strictFolds bool // see RefuseFailedFolds
 
 	onRead func() error // if set, is called for each row of a join that is read; its error ends the read
 }
@@ -70,7 +67,7 @@ type Composer struct {
 // Composer returns a new composer for the view, with DefaultMaxDocument as its limit.
 func (v *View) Composer() *Composer {
 	c := &Composer{settings: settings{ctx: context.Background(), view: v, max: DefaultMaxDocument}}
-	c.visit, c.strictFolds = c.onRow, v.def.edition >= edition.Of2027
+	c.visit = c.onRow
 	return c
 }
 

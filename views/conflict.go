@@ -113,7 +113,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	}
 	if t := &now.Columns[at].Type; !sameMeaning(&s.typ, t) {
 		c.open.Causef(needsAck, file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
-	} else if change := s.comparisonChange(o, now, at); change != "" {
+	} else if change := s.comparisonChange(now, at); change != "" {
 		c.replaced.Addf(file, line, "column %q of %s %s", s.name, table, change)
 	}
 }

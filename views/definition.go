@@ -1,6 +1,7 @@
 package views
 
 import (
+	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -17,8 +18,6 @@ type Definition struct {
 	fields       []*fieldDef
 	where        *exprDef
 	versionField word // the field that counts the root row's versions, or ""
-	sqlValues    bool // values: sql
-	edition      int  // 0 if neither it nor its configuration names one
 	search       *searchDef
 	cache        *cacheDef
 
@@ -69,11 +68,24 @@ type schemasDef struct {
 
 // Source is Text without the rules and the Tuning. Generations store it, so an edit of these changes nothing in them. A
 // view that can be searched has "access: prepared" in place of the rules; see View.Prepared.
-func (d *Definition) Source() string {
+func (d *Definition) Source() string { return d.sourceWith() }
+
+// StoredSource is Source with the line "edition: 2027", which is part of the stored form. Stored digests of definitions
+// cover that line, and a node of an earlier release compiles a text without it to another view.
+func (d *Definition) StoredSource() string {
+	return d.sourceWith(&yaml.Node{Kind: yaml.ScalarNode, Value: "edition"}, &yaml.Node{Kind: yaml.ScalarNode, Value: "2027"})
+}
+
+// sourceWith returns Source with further keys and values.
+func (d *Definition) sourceWith(pairs ...*yaml.Node) string {
 	if d.node == nil {
 		return ""
 	}
-	n := withoutTuning(withoutKey(d.node, "access"))
+	whole := *d.node
+	if whole.Kind == yaml.MappingNode {
+		whole.Content = slices.Concat(whole.Content, pairs)
+	}
+	n := withoutTuning(withoutKey(&whole, "access"))
 	if d.prepared() {
 		n = withPrepared(n)
 	}

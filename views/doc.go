@@ -44,12 +44,10 @@
 // in place of fields either gives the values of one column. Through a link table, on is between the link table and
 // this one, to between the joined table and the link table; a row that several links lead to is there once.
 //
-// With "values: sql", rows are sorted as Postgres sorts them. Without it, texts are sorted by their bytes, enums by label,
-// and nulls are last in both directions.
+// Rows are sorted as Postgres sorts them.
 //
 // An aggregate is over the rows of a join declared beside it that match the join's where, ignoring its limit.
-// "items.price" is the join's field price, else the table's column. Without "values: sql", the column wins over a
-// computed field. As in SQL, nulls are ignored,
+// "items.price" is the join's field price, else the table's column. As in SQL, nulls are ignored,
 // the count of no rows is 0, and their sum, min and max are null. Sums of integers and numerics are exact.
 //
 // {value: a.b.c} is the column at the end of a path of one joins, and {list: a.b.c} has all values at a path, in the

@@ -27,7 +27,6 @@ func (d *Definition) Drift(other *Definition) Drift {
 	own, rules := d.rootsByBranch(), d.Rules()
 	for branch, was := range other.rootsByBranch() {
 		now, kept := own[branch]
-		was.otherValues = d.sqlValues != other.sqlValues
 		sameRows := kept && now.rows == was.rows
 		drift.Documents = drift.Documents || !sameRows || now.excludesMore(was)
 		for _, path := range shownPaths("", was.fields) {
@@ -65,7 +64,7 @@ func (d *Definition) SameValue(other *Definition, path, text string) (same bool)
 		if now, kept := own[branch]; kept {
 			c := func() *fieldComparison {
 				c := newComparison(was)
-				c.expressions, c.otherValues = c.expressions+text, d.sqlValues != other.sqlValues
+				c.expressions += text
 				return c
 			}
 			if same = now.rows == was.rows && c().samePath(was.fields, now.fields, path) && c().samePath(now.fields, was.fields, path); !same {
@@ -83,8 +82,6 @@ type declaredRoot struct {
 	fields  []*fieldDef
 	where   *exprDef
 	grouped *joinDef // the rows of a group; nil without group_by
-
-	otherValues bool // only one of the compared definitions has "values: sql"
 }
 
 // excludesMore reports whether the root may exclude a document that another root of the same rows has.

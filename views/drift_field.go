@@ -14,13 +14,12 @@ type fieldComparison struct {
 	// whole is set if the value may contain joined objects. Otherwise only their members that expressions name count.
 	whole       bool
 	expressions string // of the earlier definition
-	otherValues bool   // only one definition has "values: sql", so equal conditions and orders may have other results
 	seen        map[*fieldDef]bool
 }
 
 func newComparison(was declaredRoot) *fieldComparison {
 	expressions := exprSource(was.where) + expressionsOf(was.fields)
-	return &fieldComparison{expressions: expressions, otherValues: was.otherValues, seen: map[*fieldDef]bool{}}
+	return &fieldComparison{expressions: expressions, seen: map[*fieldDef]bool{}}
 }
 
 func expressionsOf(fields []*fieldDef) string {
@@ -91,13 +90,10 @@ func (c *fieldComparison) sameField(was, now []*fieldDef, name string) bool {
 	case exprField:
 		return c.sameExpr(was, now, a.expr, b.expr)
 	case aggregateField:
-		if c.otherValues && (a.op.text == "min" || a.op.text == "max") {
-			return false
-		}
 		return a.op.text == b.op.text && a.of.text == b.of.text && a.distinct == b.distinct && c.sameInput(was, now, a.of.text)
 	case mergeField:
 		join, _, _ := cutPath(a.merge.of.text)
-		rows := &fieldComparison{whole: true, otherValues: c.otherValues, seen: map[*fieldDef]bool{}}
+		rows := &fieldComparison{whole: true, seen: map[*fieldDef]bool{}}
 		return sameHash(hasher.merge, a.merge, b.merge) && c.sameInput(was, now, a.merge.of.text) && rows.sameField(was, now, join)
 	default:
 		return c.sameRows(a.join, b.join) && c.sameMembers(a.join, b.join)
@@ -106,9 +102,6 @@ func (c *fieldComparison) sameField(was, now []*fieldDef, name string) bool {
 
 // sameRows reports whether two joins find the same rows.
 func (c *fieldComparison) sameRows(a, b *joinDef) bool {
-	if c.otherValues && (a.when != nil || a.throughWhere != nil || len(a.orderBy) > 0 && (!a.many || a.limit > 0)) {
-		return false
-	}
 	selection := func(h hasher, j *joinDef) {
 		bare := *j
 		bare.fields, bare.where, bare.hidden = nil, nil, false
@@ -137,7 +130,7 @@ var docUse = regexp.MustCompile(`\bdoc\b(?:\s*\.\??\s*(\w+))?`)
 
 // sameExpr compares two expressions, which may be nil, and the fields that they read.
 func (c *fieldComparison) sameExpr(was, now []*fieldDef, a, b *exprDef) bool {
-	if exprSource(a) != exprSource(b) || c.otherValues && a != nil {
+	if exprSource(a) != exprSource(b) {
 		return false
 	}
 	for _, use := range docUse.FindAllStringSubmatch(exprSource(a), -1) {

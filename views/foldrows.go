@@ -31,13 +31,9 @@ func (o *object) declaredSlots() []slot {
 	return o.slots
 }
 
-// RefuseFailedFolds makes a document fail if it joins a failed row of a fold, as all do in the edition 2027. In 2026,
-// only the row's own document fails.
-func (c *Composer) RefuseFailedFolds() { c.strictFolds = true }
-
 // checkFold returns an error that wraps ErrEvaluate if the values are those of a row that guardFold refuses.
 func (c *Composer) checkFold(o *object, values []row.Value) error {
-	if !o.guardsFold || len(values) == 0 || !values[len(values)-1].IsText() || o.parent != nil && !c.strictFolds {
+	if !o.guardsFold || len(values) == 0 || !values[len(values)-1].IsText() {
 		return nil
 	}
 	return fmt.Errorf("%w: a row of %s has stopped at %s; correct the fold or the event", ErrEvaluate, o.schema.QualifiedName(), values[len(values)-1].Text)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -100,7 +99,7 @@ func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 		c.failf(w.line, "group_by %q: rows cannot be grouped by %s (%s): %s", name, t.qualified(of), typeName(&t.typ), notGroupable(of, t, by))
 	default:
 		if by.inexact != nil && !t.form.Lower {
-			c.notAsSQL(w.line, "group_by %q: texts are compared by their bytes, because %v; to ignore case, write %q",
+			c.failf(w.line, "group_by %q: texts are compared by their bytes, because %v; to ignore case, write %q",
 				name, by.inexact, keyform.Form{Lower: true}.Format(table.Columns[t.column].Name))
 		}
 		t.by = by.left
@@ -136,13 +135,13 @@ func (c *compiler) groupFields() []*fieldDef {
 }
 
 // spellKey makes a field that shows a key of a group show it as a row does, if equal texts can have other letters. It
-// takes the first spelling in the order of bytes. A plain citext stays in lower case, as in every release.
+// takes the first spelling in the order of bytes. A plain citext stays in lower case.
 func (c *compiler) spellKey(o *object, f *field) {
 	if o.group == nil || f == nil || f.typ.Class != row.String || isNarrow(&f.typ) {
 		return
 	}
 	k, rows := o.group.keys[f.slot], o.joins[0]
-	if k.form != k.by || k.by.Rules() == "" || c.def.precedent.Release == edition.OfRelease4 {
+	if k.form != k.by || k.by.Rules() == "" {
 		return
 	}
 	f.kind, f.spellsKey = aggregateField, true

@@ -45,9 +45,7 @@ func (h hasher) view(v *View, def *Definition) string {
 	if v.version != "" {
 		h.add("version", v.version)
 	}
-	if def.sqlValues {
-		h.add("values", valuesSQL)
-	}
+	h.add("values", "sql") // part of every stored hash
 	for _, a := range def.alphabets {
 		h.add("alphabetical", a.path.text, a.collation.Locale)
 	}

@@ -38,12 +38,9 @@ const (
 	indexedLengthMax = 512
 )
 
-// InexactLines returns the lines at which reads of a view with "values: sql" can differ from SQL, in the order of its
+// InexactLines returns the lines at which reads of a view can differ from SQL, in the order of its
 // fields. elasticsearch chooses the engine that answers searches.
 func InexactLines(v *View, elasticsearch bool) (list []Inexact) {
-	if !v.SQLValues() {
-		return nil
-	}
 	if v.NeedsExactIDs() {
 		list = append(list, Inexact{InexactIDs, v.def.File, cmp.Or(v.def.from.line, v.def.Line)})
 	}

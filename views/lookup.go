@@ -54,7 +54,7 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 				c.checkLookupType(w, len(path.parts), part.field)
 			}
 		}
-		lookup.setTypes(fieldTypes, c.def.sqlValues)
+		lookup.setTypes(fieldTypes)
 		path.lookup = lookup
 		for _, other := range c.made.cache.Lookups {
 			if other.Name() == lookup.Name() {
@@ -66,22 +66,21 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 	}
 }
 
-// checkLookupType reports a type whose equal values the lookup can miss, and notes where releases have stored other
-// values.
+// checkLookupType reports a type whose equal values the lookup can miss, and notes the rules of its values.
 func (c *compiler) checkLookupType(w word, part int, f *field) {
 	t, computed := &f.typ, f.kind == exprField && !f.keepsColumn()
 	if _, err := sqlvalue.EqualityOf(t); err != nil && !computed {
-		c.notAsSQL(w.line, "lookup %q finds only the same text, because %v; if that is enough, look up a field with cel: string(row.COLUMN)",
+		c.failf(w.line, "lookup %q finds only the same text, because %v; if that is enough, look up a field with cel: string(row.COLUMN)",
 			w.text, err)
 	}
 	if computed && t.Class == row.Float {
-		c.notAsSQL(w.line, "lookup %q can miss a computed double with over 15 digits; look up a column, or put int(…) or string(…) around the expression", w.text)
+		c.failf(w.line, "lookup %q can miss a computed double with over 15 digits; look up a column, or put int(…) or string(…) around the expression", w.text)
 	}
-	if t.Class == row.Bytea && (f.kind == exprField || f.kind == mergeField) { // releases doubled the backslash
+	if t.Class == row.Bytea && (f.kind == exprField || f.kind == mergeField) {
 		c.dependsOn("lookup of computed bytes")
 	}
-	if e := lookupEquality(t, c.def.sqlValues); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
-		c.dependsOn(lookupRule + fmt.Sprintf("%d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
+	if e := lookupEquality(t); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
+		c.dependsOn(fmt.Sprintf("lookup by value %d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
 	}
 	if sqlvalue.IsCaseless(t) && t.Casing != "" {
 		c.dependsOn("lookup with casing " + t.Casing)

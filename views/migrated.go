@@ -60,7 +60,7 @@ func (s *slot) change(o *object, now *row.Schema, last string) string {
 	case !sameMeaning(&s.typ, &now.Columns[at].Type):
 		return fmt.Sprintf("was %s and is now %s", typeText(&s.typ), typeText(&now.Columns[at].Type))
 	}
-	return s.comparisonChange(o, now, at)
+	return s.comparisonChange(now, at)
 }
 
 // Differences returns where the view's file differs from the newest definitions of its tables although the view

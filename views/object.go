@@ -40,9 +40,8 @@ type object struct {
 	tree  *tree  // set if the rows are ancestors
 	group *group // set for the virtual root of a view with group_by
 
-	tracksTypes bool // the view must be compiled again when a column gets other labels or another collation
-	takesAny    bool // of a shown one join that has neither order_by nor where to choose among several rows
-	guardsFold  bool // the last slot is the error of a fold's row
+	takesAny   bool // of a shown one join that has neither order_by nor where to choose among several rows
+	guardsFold bool // the last slot is the error of a fold's row
 
 	layouts atomic.Pointer[[]layout]
 }
@@ -142,7 +141,7 @@ func (o *object) layout(s *row.Schema) *layout {
 		made.gone = fmt.Errorf("%w: %s was replaced in a failover, a restore or a move", ErrMisfit, o.schema.QualifiedName())
 		made.misfit = made.gone
 	}
-	if made.misfit == nil && o.tracksTypes && o.hasNewerLabels(s) {
+	if made.misfit == nil && o.hasNewerLabels(s) {
 		made.misfit = fmt.Errorf("%w: an enum of %s has a new label", ErrMisfit, s.QualifiedName())
 	}
 	var next []layout

@@ -47,16 +47,9 @@ func (c *compiler) orderColumn(o *object, def orderDef) (orderColumn, bool) {
 	if i < 0 {
 		return orderColumn{}, false
 	}
-	by := orderColumn{slot: o.slot(i), descending: def.descending, nullsFirst: nulls == "first"}
+	by := orderColumn{slot: o.slot(i), descending: def.descending, nullsFirst: nulls == "first" || def.descending && nulls == ""}
 	var ok bool
 	by.order, ok = c.orderOf(&o.slots[by.slot].typ, w.line, sortingBy(o, w.text))
-	switch {
-	case !def.descending || nulls != "":
-	case c.def.sqlValues:
-		by.nullsFirst = true
-	case ok && !o.schema.Columns[i].NotNull:
-		c.unlikeSQL(w.line, `%s: nulls are last, and DESC has them first; to keep them last, write "-%s nulls last"`, sortingBy(o, w.text), w.text)
-	}
 	return by, ok
 }
 

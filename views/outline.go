@@ -38,9 +38,7 @@ func outlineOf(v *View, def *Definition) []Line {
 	if v.version != "" {
 		o.add("version", v.version)
 	}
-	if def.sqlValues {
-		o.add("values", valuesSQL)
-	}
+	o.add("values", "sql") // part of every stored outline, with which plans compare this one
 	for _, a := range def.alphabets {
 		o.add("alphabetical."+a.path.text, a.collation.Locale)
 	}

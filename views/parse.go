@@ -8,7 +8,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
@@ -17,8 +16,15 @@ import (
 // Parse reads the views of one file: one per YAML document, or a list of them. file is used only in messages. The error
 // is Problems: every mistake that can be found without the tables. The definitions that could be read are returned with
 // it, only so that Compile can find the other mistakes too.
-func Parse(file string, data []byte) ([]*Definition, error) {
-	p := &parser{Walker: yamlfile.Walker{File: file, UnknownKey: unknownKey}}
+func Parse(file string, data []byte) ([]*Definition, error) { return parse(file, data, false) }
+
+// ParseStoredFile is like Parse, for the text of a whole file that this or an earlier release has stored.
+func ParseStoredFile(file, text string) ([]*Definition, error) {
+	return parse(file, []byte(text), true)
+}
+
+func parse(file string, data []byte, stored bool) ([]*Definition, error) {
+	p := &parser{Walker: yamlfile.Walker{File: file, Stored: stored, UnknownKey: unknownKey}}
 	var defs []*Definition
 	roots := p.Documents(data)
 	misread := len(p.Problems) > 0
@@ -27,7 +33,7 @@ func Parse(file string, data []byte) ([]*Definition, error) {
 			continue
 		}
 		for _, n := range yamlfile.Items(root) {
-			def := p.view(n)
+			def := p.view(p.SkipRetired(n))
 			if def.rules != nil && misread {
 				def.rules.broken = true
 			}
@@ -53,7 +59,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access", "text", "embedding", "values", "alphabetical", "edition", "contains",
+	"access", "text", "embedding", "alphabetical", "contains",
 }
 
 // view reads one view.
@@ -73,10 +79,6 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			p.rootKey(def, key, value)
 		case "version":
 			def.versionField = p.text(value, "version")
-		case "values":
-			def.sqlValues = p.values(value)
-		case "edition":
-			def.edition = edition.Read(&p.Walker, value)
 		case "alphabetical":
 			def.alphabets = p.alphabets(value)
 		case "contains":
@@ -105,7 +107,6 @@ func (p *parser) view(n *yaml.Node) *Definition {
 	for _, b := range def.union {
 		b.def.Name = def.Name
 	}
-	def.applyEdition()
 	usable := p.grouping(def, keys)
 	if usable = p.checkShape(def, keys) && usable; !usable {
 		def.from, def.group, def.union, def.schemas = word{}, nil, nil, nil // the compiler would misread the fields

@@ -18,7 +18,7 @@ func (v *View) Reduced(paths []string) *View {
 
 func (d *Definition) reduced(paths []string) *Definition {
 	next := &Definition{
-		Name: d.Name, File: d.File, Line: d.Line, node: d.node, from: d.from, where: d.where, sqlValues: d.sqlValues, edition: d.edition,
+		Name: d.Name, File: d.File, Line: d.Line, node: d.node, from: d.from, where: d.where,
 		group: d.group, schemas: d.schemas, expanded: d.expanded,
 	}
 	for _, b := range d.union {

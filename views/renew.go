@@ -16,35 +16,18 @@ func (v *View) Renews(earlier *View) bool {
 	return v.binding == earlier.binding && (v.hash == earlier.hash || v.reindexes(earlier)) && v.sameTypes(earlier, keepsLabelOrder)
 }
 
-// labelsRule begins the dependency of a view that uses the order of an enum's labels.
-const labelsRule = "labels"
-
-// trackTypes marks the objects of a view that has "values: sql" or depends on labels. It removes the labels themselves
-// from the dependencies, because a new one needs no build.
-func (v *View) trackTypes() {
-	for i, rule := range v.dependencies {
-		if strings.HasPrefix(rule, labelsRule) {
-			v.dependencies[i] = labelsRule
-		}
-	}
-	v.dependencies = slices.Compact(v.dependencies)
-	for _, o := range v.objects {
-		o.tracksTypes = o.tracksTypes || v.SQLValues() || slices.Contains(v.dependencies, labelsRule)
-	}
-}
-
 // UsesLabels reports whether the view must be compiled again when an enum gets a label.
 func (v *View) UsesLabels() bool {
 	return slices.ContainsFunc(v.objects, func(o *object) bool {
-		return o.tracksTypes && slices.ContainsFunc(o.slots, func(s slot) bool { return s.typ.Element().Class == row.Enum })
+		return slices.ContainsFunc(o.slots, func(s slot) bool { return s.typ.Element().Class == row.Enum })
 	})
 }
 
-// sameTypes compares the types of the columns of two views with the same hash. Only those of objects that track
-// types can make a difference that hash and binding do not show.
+// sameTypes compares the types of the columns of two views with the same hash. They can differ in what hash and
+// binding do not show.
 func (v *View) sameTypes(other *View, same func(a, b *row.Type) bool) bool {
 	return v == other || slices.EqualFunc(v.objects, other.objects, func(a, b *object) bool {
-		return !a.tracksTypes || slices.EqualFunc(a.slots, b.slots, func(a, b slot) bool { return same(&a.typ, &b.typ) })
+		return slices.EqualFunc(a.slots, b.slots, func(a, b slot) bool { return same(&a.typ, &b.typ) })
 	})
 }
 
@@ -69,8 +52,8 @@ func comparisonChange(was, now *row.Type) string {
 }
 
 // comparisonChange returns why the view must be compiled again although a column has kept its kind of type, or "".
-func (s *slot) comparisonChange(o *object, now *row.Schema, at int) string {
-	if !o.tracksTypes || now.Incomplete {
+func (s *slot) comparisonChange(now *row.Schema, at int) string {
+	if now.Incomplete {
 		return ""
 	}
 	// Releases before 0.5.0 stored no casing and no currency. The view continues while it is rebuilt with them.
@@ -104,9 +87,9 @@ func (o *object) hasNewerLabels(s *row.Schema) bool {
 	})
 }
 
-// checkComplete refuses a table for "values: sql" if its collations and labels are not known.
+// checkComplete refuses a table if its collations and labels are not known.
 func (c *compiler) checkComplete(line int, s *row.Schema) {
-	if c.def.sqlValues && s.Incomplete {
-		c.failf(line, "`values: sql` needs the collations of %s, which an earlier version has not stored: let the daemon connect to the source first", s.QualifiedName())
+	if s.Incomplete {
+		c.failf(line, "the view needs the collations of %s, which an earlier version has not stored: let the daemon connect to the source first", s.QualifiedName())
 	}
 }

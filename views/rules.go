@@ -148,8 +148,8 @@ func (v *View) RuleType(path string) *row.Type {
 }
 
 // RuleEquality returns the equality by which the rules of a view compare the values of a RuleType, which may be nil.
-func RuleEquality(v *View, t *row.Type) sqlvalue.Equality {
-	if t == nil || !v.SQLValues() {
+func RuleEquality(t *row.Type) sqlvalue.Equality {
+	if t == nil {
 		return sqlvalue.Same
 	}
 	equality, err := sqlvalue.EqualityOf(t)
@@ -159,11 +159,10 @@ func RuleEquality(v *View, t *row.Type) sqlvalue.Equality {
 	return equality
 }
 
-// RuleWidth returns the number of characters to which the rules of a view pad the values of a RuleType, or 0. Only
-// "values: sql" does that for a domain over character(n), because it grants more than releases did.
-func RuleWidth(v *View, t *row.Type) int {
+// RuleWidth returns the number of characters to which the rules of a view pad the values of a RuleType, or 0.
+func RuleWidth(t *row.Type) int {
 	const oidChar = 1042
-	if t == nil || t.OID != oidChar && (!v.SQLValues() || !sqlvalue.IsPadded(t)) {
+	if t == nil || t.OID != oidChar && !sqlvalue.IsPadded(t) {
 		return 0
 	}
 	return max(0, int(t.Mod)-4)

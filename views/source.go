@@ -39,10 +39,20 @@ func withoutKey(n *yaml.Node, key string) *yaml.Node {
 }
 
 // RepairSource returns the Source of the definition that a stored Source was made from. Earlier releases stored some
-// folded scalars (>) with other line breaks, which changes the hash of the view. Any other text is returned unchanged.
+// folded scalars (>) with other line breaks, which changes the hash of the view. They also stored the keys of
+// yamlfile.WithoutRetired. Any other text is returned unchanged.
 func RepairSource(stored string) string {
-	if root := yamlfile.Repair([]byte(stored)); root != nil {
-		return cmp.Or(sourceOf(root), stored)
+	root := yamlfile.Repair([]byte(stored))
+	changed := root != nil
+	if !changed {
+		roots, mistakes := yamlfile.ReadBounded([]byte(stored))
+		if len(roots) != 1 || len(mistakes) > 0 {
+			return stored
+		}
+		root = roots[0]
+	}
+	if rest, _ := yamlfile.WithoutRetired(root); changed || rest != root {
+		return cmp.Or(sourceOf(rest), stored)
 	}
 	return stored
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
@@ -46,8 +45,6 @@ type StarterOptions struct {
 	Named func(*row.Schema) bool
 	// OneToOne has the keys whose columns are unique. The referencing row becomes an object, and not a list.
 	OneToOne []ForeignKey
-	// Edition is that of the configuration. From 2027 on, views need no "values: sql", and tables of codes get no view.
-	Edition int
 }
 
 // Starter guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
@@ -134,9 +131,6 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 	}
 	g.line(0, "view: %s", name)
 	g.line(0, "from: %s", yamlWord(s.QualifiedName()))
-	if g.options.Edition < edition.Of2027 {
-		g.line(0, "values: sql   # compare and sort as Postgres does")
-	}
 	g.line(0, "fields:")
 	taken := map[string]bool{}
 	var found []string // columns by which documents can be looked up

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -76,7 +75,7 @@ var codeTable = regexp.MustCompile(`\b(type|status(es)?|state|kind|format|packag
 // Such a table references only others of its kind.
 func (g *guesser) hasCodes(table string) bool {
 	isOther := func(table string) bool { return !codeTable.MatchString(spacedWords(table)) }
-	return g.options.Edition >= edition.Of2027 && !isOther(table) &&
+	return !isOther(table) &&
 		slices.ContainsFunc(g.incoming[table], func(fk ForeignKey) bool { return g.byName[fk.Table] != nil && isOther(fk.Table) }) &&
 		!slices.ContainsFunc(g.outgoing[table], func(fk ForeignKey) bool { return isOther(fk.RefTable) && !namesEditor(fk) })
 }

@@ -153,7 +153,7 @@ func newShareEvaluator(v *View, s *joinSummary) *shareEvaluator {
 		SortKeys: make([][]byte, len(s.spec.Orders)),
 		Distinct: make([]row.Value, s.spec.Distinct),
 	}}
-	e.composer.cheap, e.composer.strictFolds = true, true // views of both editions may share the summary
+	e.composer.cheap = true
 	return e
 }
 

@@ -120,11 +120,11 @@ const expandedComment = "\n# schemas: "
 // aliasesComment begins the line of a stored text that has the view's Aliases, in format 1.
 const aliasesComment = "\n# aliases 1: "
 
-// Stored returns the text that a generation stores, and that ParseStored reads. It is Source, followed for a view with
+// Stored returns the text that a generation stores, and that ParseStored reads. It is StoredSource, followed for a view with
 // schemas by a comment that lists them. So the generation keeps its tenants when the pattern matches others. Another
 // comment has the Aliases, if there are any.
 func (v *View) Stored() string {
-	source := v.source
+	source := v.storedSource
 	if source != "" && len(v.aliases) > 0 {
 		text, _ := json.Marshal(v.aliases) // texts and numbers do not fail
 		source = strings.TrimSuffix(source, "\n") + aliasesComment + string(text) + "\n"
@@ -144,9 +144,9 @@ func ParseStored(file, stored string) ([]*Definition, error) {
 	source, list, expanded := strings.Cut(stored, expandedComment)
 	source, aliases, aliased := strings.Cut(source, aliasesComment)
 	if !expanded && !aliased {
-		return Parse(file, []byte(RepairSource(stored)))
+		return ParseStoredFile(file, RepairSource(stored))
 	}
-	defs, err := Parse(file, []byte(source+"\n"))
+	defs, err := ParseStoredFile(file, source+"\n")
 	if err != nil {
 		return defs, err
 	}

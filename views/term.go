@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
@@ -61,7 +60,7 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 		c.failf(w.line, "%s of %s: %v", w.text, o.schema.QualifiedName(), err)
 		return term{}, false
 	}
-	if form.Step > 0 && sqlvalue.IsCaseless(&typ) && (c.def.sqlValues || typ.Base != "") { // left() gives text
+	if form.Step > 0 && sqlvalue.IsCaseless(&typ) { // left() gives text
 		collation := typ.Collation
 		typ = textType
 		typ.Collation = collation
@@ -69,9 +68,7 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if form = form.For(&o.schema.Columns[column].Type); form.Trim {
 		c.dependsOn("forms without padding")
 	}
-	if c.def.precedent.Release == edition.OfRelease4 {
-		form.Casing = sqlvalue.SimpleCasing
-	} else if form.Casing != sqlvalue.SimpleCasing {
+	if form.Casing != sqlvalue.SimpleCasing {
 		c.dependsOn(w.text + " with casing " + string(form.Casing))
 	}
 	return term{column: column, form: form, typ: typ}, true

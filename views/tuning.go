@@ -23,19 +23,13 @@ type Tuning struct {
 	Boost string
 	// MinSimilarity is the least cosine similarity of a document that is found by meaning; 0 is no limit.
 	MinSimilarity float64
-	// Edition is that of the view, or 0. It decides which rare words count as typos.
-	Edition int
 }
 
 // tuningKeys has the keys of Tuning, by section.
 var tuningKeys = map[string][]string{"text": {"synonyms", "shared_statistics", "boost"}, "embedding": {"min_similarity"}}
 
 // Tuning returns the settings that concern only queries.
-func (d *Definition) Tuning() Tuning {
-	t := d.tuning
-	t.Edition = d.edition
-	return t
-}
+func (d *Definition) Tuning() Tuning { return d.tuning }
 
 // Outline lists the statements of the settings, as View.Outline does for the rest of a definition. A group of synonyms
 // is named by its first entry.

@@ -15,15 +15,13 @@ type fieldMerger struct {
 	first  map[string]string // by path, the first branch that has the field
 	branch string            // that is being merged
 	fail   func(path, text string)
-	// sqlValues reports that the view has "values: sql". A field then needs one order in all branches.
-	sqlValues bool
 }
 
 // unionFields returns the fields of all branches, in the order in which they first appear. A document has only those of
 // its branch.
 func (c *compiler) unionFields(branches []*branch) (fields []Field) {
 	failed := map[string]bool{}
-	m := fieldMerger{first: map[string]string{}, sqlValues: c.def.sqlValues}
+	m := fieldMerger{first: map[string]string{}}
 	for i, b := range branches {
 		defs := c.def.fields
 		if c.def.schemas == nil {
@@ -69,7 +67,7 @@ func (m *fieldMerger) merge(all, own []Field) []Field {
 			m.fail(f.Path, fmt.Sprintf("has as: %s in branch %s and as: %s in branch %s; a sink has one type for it", was.As, m.first[f.Path], f.As, m.branch))
 		}
 		was.As, was.Decimal = cmp.Or(was.As, f.As), was.Decimal && f.Decimal
-		if why := orderConflict(&was.Type, &f.Type); why != "" && m.sqlValues {
+		if why := orderConflict(&was.Type, &f.Type); why != "" {
 			m.fail(f.Path, fmt.Sprintf("has %s in branch %s than in branch %s; give both the same one, or give the fields different names", why, m.branch, m.first[f.Path]))
 		}
 		if !m.widen(was, f) {

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
@@ -14,33 +13,34 @@ import (
 // View is a compiled definition. It is immutable and safe for concurrent use; documents are composed by a
 // Composer, which is not.
 type View struct {
-	name     string
-	file     string
-	hash     string
-	binding  string
-	source   string
-	roots    roots
-	rootOIDs map[uint32]bool
-	root     *object   // nil in a union
-	group    *group    // nil unless the view has group_by
-	objects  []*object // the root and every joined table, link tables included, parents first
-	byTable  map[uint32][]*object
-	tables   []uint32
-	indexes  []mirror.Index
-	fields   []Field
-	where    *program
-	version  string
-	search   *SearchOptions
-	cache    *CacheOptions
-	postgres *PostgresOptions
-	lookups  []lookupPath
-	outline  []Line
-	def      *Definition
-	warnings Problems
-	schemas  []*row.Schema
-	byRow    bool
-	filtered bool
-	prepared bool
+	name         string
+	file         string
+	hash         string
+	binding      string
+	source       string
+	storedSource string // see Definition.StoredSource
+	roots        roots
+	rootOIDs     map[uint32]bool
+	root         *object   // nil in a union
+	group        *group    // nil unless the view has group_by
+	objects      []*object // the root and every joined table, link tables included, parents first
+	byTable      map[uint32][]*object
+	tables       []uint32
+	indexes      []mirror.Index
+	fields       []Field
+	where        *program
+	version      string
+	search       *SearchOptions
+	cache        *CacheOptions
+	postgres     *PostgresOptions
+	lookups      []lookupPath
+	outline      []Line
+	def          *Definition
+	warnings     Problems
+	schemas      []*row.Schema
+	byRow        bool
+	filtered     bool
+	prepared     bool
 
 	refusedRules Problems
 	dependencies []string // see compiler.dependsOn
@@ -104,7 +104,7 @@ type Field struct {
 	Many     bool     // the value is a list: a many join, or a computed list
 	Children []Field  // of a joined object, or of each object in the list; empty for scalars
 
-	// SQL is set in a searched view with "values: sql", for a field whose values the engines would compare as texts.
+	// SQL is set in a searched view, for a field whose values the engines would compare as texts.
 	// It is also set for a field of the section alphabetical.
 	SQL *fieldvalue.Spec
 	// Rounded is set in such a view for a number that Elasticsearch rounds to a double, or a time that it cuts to
@@ -128,21 +128,6 @@ type SearchOptions struct {
 type CacheOptions struct {
 	TTL     time.Duration // how long a document stays without a change; 0 is for ever
 	Lookups []Lookup
-}
-
-// LookupsByText returns the same view with lookups that compare the texts of all values. Older versions, which have
-// only this form, have built generations with it. It returns nil if the view has no other form.
-func (v *View) LookupsByText() *View {
-	if v.cache == nil || !v.ByKey() || !slices.ContainsFunc(v.cache.Lookups, Lookup.hasForms) {
-		return nil
-	}
-	cache, other := *v.cache, *v
-	cache.Lookups, other.lookups, other.cache = slices.Clone(cache.Lookups), slices.Clone(v.lookups), &cache
-	for i := range cache.Lookups {
-		cache.Lookups[i].byText, other.lookups[i].lookup.byText = true, true
-	}
-	other.hash, other.outline = hashOf(&other, v.def), outlineOf(&other, v.def)
-	return &other
 }
 
 // Document is one composed document. Its memory belongs to the Composer until Reset.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -17,8 +16,6 @@ type checkCmd struct {
 	configFlag
 	JSON bool `help:"Print as JSON."`
 	SQL  bool `name:"sql" help:"Print only the SQL that gives a role the least privileges it needs. Everything else goes to stderr."`
-
-	Edition string `nonempty:"" placeholder:"YEAR" help:"List what this edition would change in the deployment, and check the files with it."`
 
 	SchemaOnly bool   `help:"Check only the files and the tables, as in CI. It needs no replication, sink, daemon or secret."`
 	Save       string `nonempty:"" placeholder:"FILE" help:"With --schema-only: store the tables and views in this file, before a migration."`
@@ -38,8 +35,6 @@ func (c *checkCmd) Run(a *app) error {
 		if err := output.JSON(a.stdout, r); err != nil {
 			return err
 		}
-	} else if c.Edition != "" {
-		printEditionReport(a.stdout, r, c.Edition)
 	} else if c.SchemaOnly {
 		printSchemaReport(a.stdout, r)
 	} else {
@@ -63,14 +58,6 @@ func (c *checkCmd) report(ctx context.Context) (*check.Report, error) {
 	switch {
 	case !c.SchemaOnly && (c.Save != "" || c.Before != ""):
 		return nil, badInput(errors.New("--save and --before need --schema-only"))
-	case c.Edition != "" && (c.SchemaOnly || c.SQL):
-		return nil, badInput(errors.New("--edition cannot be used with --schema-only or --sql"))
-	case c.Edition != "":
-		year, err := edition.Parse(c.Edition)
-		if err != nil {
-			return nil, badInput(err)
-		}
-		return check.Edition(ctx, c.File, year), nil
 	case !c.SchemaOnly:
 		return check.Run(ctx, c.File, c.SQL), nil
 	case c.SQL:
@@ -94,17 +81,6 @@ func printReport(out io.Writer, r *check.Report) {
 		fmt.Fprintln(out, r.Estimate.Text())
 	}
 	printFindings(out, r, " Next: "+r.NextStep())
-}
-
-// printEditionReport prints what an edition changes, before the problems that the files have with it.
-func printEditionReport(out io.Writer, r *check.Report, year string) {
-	next := " The edition changes nothing."
-	if len(r.Changes) > 0 {
-		printList(out, "With edition: "+year, r.Changes)
-		fmt.Fprintln(out)
-		next = " Next: write that line into the configuration, and run: lanternist check"
-	}
-	printFindings(out, r, next)
 }
 
 // printFindings prints the notes, the problems and the verdict.

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/demo"
@@ -85,7 +84,7 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 	search, cache := c.sinkURLs()
 	starters, used := views.StarterWith(found.tables, found.keys, views.StarterOptions{
 		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne,
-		Edition: edition.Of2027, Elasticsearch: search != "", Redis: cache != "",
+		Elasticsearch: search != "", Redis: cache != "",
 	})
 	found.captured = slices.DeleteFunc(slices.Clone(found.tables), func(s *row.Schema) bool {
 		return len(found.roots) > 0 && !slices.Contains(used, s) && !found.named(s)
@@ -126,7 +125,7 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 	}
 }
 
-// compile returns the problems that the written views have in the edition of the configuration.
+// compile returns the problems that the written views have.
 func (c *initCmd) compile(starters []views.StarterView, tables []*row.Schema) error {
 	var all []*views.Definition
 	for _, s := range starters {
@@ -139,7 +138,6 @@ func (c *initCmd) compile(starters []views.StarterView, tables []*row.Schema) er
 		if err != nil {
 			return err
 		}
-		defs[0].UseEdition(edition.Of2027)
 		all = append(all, defs[0])
 	}
 	_, err := views.Compile(all, tables)

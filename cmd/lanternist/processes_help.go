@@ -20,7 +20,6 @@ DEFINITIONS. A YAML file has a process in each document:
 - versions: {TYPE: number}: the versions of contracts that the definition is written for. Events are cast to them, and emitted in them.
 - metadata: [NAME]: the members of the start event's metadata that events and calls get. Without it, events and SQL steps get all, or none with a privacy section.
 - start_from: end (default) or beginning: where a new process begins to read the journal.
-- values: sql refuses a key that is a column whose equal values can look different, such as citext. The edition 2027 implies it.
 
 A STATE has
 - do: an action that runs when the state is entered.

@@ -29,8 +29,6 @@ type verifyCmd struct {
 	Query   string `help:"Compare with the rows of the SELECT in this file. Its columns are the fields, and the key or _id." placeholder:"FILE"`
 	Rate    int    `help:"Check at most this many documents per second (default 5,000)." placeholder:"N"`
 	JSON    bool   `help:"Print the outcome as JSON."`
-
-	excusesUnsettled bool // as the edition 2026 does
 }
 
 // verifyAnswer is the API's status of a comparison.
@@ -118,11 +116,6 @@ func (c *verifyCmd) print(a *app, answer *verifyAnswer) error {
 	}
 	if !c.JSON {
 		c.printResult(a.stdout, answer)
-	}
-	if c.excusesUnsettled {
-		for i := range answer.Result.Sinks {
-			answer.Result.Sinks[i].Unsettled = 0
-		}
 	}
 	if !answer.Result.Equal() || slices.ContainsFunc(answer.Result.Sinks, func(s verify.SinkResult) bool { return s.Uncomposable > 0 }) {
 		return &exitError{code: exitDifferent}

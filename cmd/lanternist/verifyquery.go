@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -29,7 +28,6 @@ func (c *verifyCmd) compareWithQuery(ctx context.Context, bar *output.Progress) 
 	if err != nil {
 		return nil, err
 	}
-	c.excusesUnsettled = cfg.Edition < edition.Of2027
 	query.Source = capture.SourceConfig(cfg)
 	query.Source.ApplicationName = "lanternist verify"
 	_, client, err := c.connect()

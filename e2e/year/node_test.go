@@ -60,7 +60,7 @@ func newNode(y *world, name string) *node {
 	if y.report.Nodes > 1 {
 		config = fmt.Appendf(config, "cluster: {node: %s}\n", name)
 	}
-	y.must(n.write("lanternist.yaml", harness.MustConfig(y.t, string(config))))
+	y.must(n.write("lanternist.yaml", string(config)))
 	n.log, err = os.Create(filepath.Join(y.dir, name+".log"))
 	y.must(err)
 	y.t.Cleanup(n.close)

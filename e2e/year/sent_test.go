@@ -122,7 +122,7 @@ func startSending(t *testing.T, nodes int) *sending {
 		}
 		var err error
 		n.log, err = os.Create(filepath.Join(s.dir, n.name+".log"))
-		s.must(errors.Join(err, n.write("lanternist.yaml", harness.MustConfig(t, config)), n.write("orders.yaml", fmt.Sprintf(sentView, s.column))))
+		s.must(errors.Join(err, n.write("lanternist.yaml", config), n.write("orders.yaml", fmt.Sprintf(sentView, s.column))))
 		t.Cleanup(n.close)
 		s.must(n.start())
 		s.nodes = append(s.nodes, n)

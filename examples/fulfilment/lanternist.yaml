@@ -1,4 +1,3 @@
-edition: 2027
 source:
   url: ${DATABASE_URL}
   tables: [lanternist.events, fulfilment.customers, fulfilment.products]

@@ -1,5 +1,4 @@
 # The daemon of the example page. `lanternist demo` fills in the variables.
-edition: 2027
 source:
   url: ${DATABASE_URL}
   tables: [public.orders]

@@ -20,15 +20,6 @@ type Set struct {
 
 	Rules     *List // only a start reads rules and contracts
 	Contracts *Contracts
-	Edition   int // with which Rules were read
-}
-
-// RulesEdition returns the edition of the rules, given that of the configuration, which an apply may have changed.
-func (s Set) RulesEdition(configured int) int {
-	if s.Rules == nil {
-		return configured
-	}
-	return s.Edition
 }
 
 // File is a file with its text, or with the error of reading it.

@@ -97,7 +97,7 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
 	accepted := map[string]acceptance{}
 	err := jsonrecord.Each(ctx, c.stores.Control, keyAccepted, jsonrecord.First, func(view string, a *acceptance) error {
-		a.Source = views.RepairSource(a.Source)
+		a.Source, a.Rejected.Source = views.RepairSource(a.Source), views.RepairSource(a.Rejected.Source)
 		a.Rejected.Names = follow.WithoutReusedOIDs(a.Rejected.Names, c.stores.Registry)
 		accepted[view] = *a
 		return nil

@@ -12,7 +12,6 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
@@ -111,8 +110,7 @@ func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Con
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), RenewableSourceURL: c.Source.URL.Renewable(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
-		SyncWaitsForSink: c.Edition >= edition.Of2027,
-		WaitFor:          c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,
+		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,
 		Origins: a.Origins, Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness, Ages: &a.Ages,
 	}
 }

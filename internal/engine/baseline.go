@@ -23,8 +23,7 @@ type Baseline struct {
 	Sinks    sinks.Names              `json:"sinks"`
 	Models   map[string]baselineModel `json:"models,omitempty"` // by embedder
 	Files    map[string]string        `json:"view_files"`       // texts by name
-	Edition  int                      `json:"edition,omitempty"`
-	Tables   []*row.Schema            `json:"tables"` // also those of folds
+	Tables   []*row.Schema            `json:"tables"`           // also those of folds
 }
 
 type baselineModel struct {
@@ -36,7 +35,7 @@ type baselineModel struct {
 func NewBaseline(cfg *config.Config, tables []*row.Schema) (Baseline, error) {
 	b := Baseline{
 		Names: cfg.Source.Tables, Excluded: cfg.Source.ExcludeColumns, Mode: cfg.Source.SchemaChange, Except: cfg.Source.SchemaChangeExcept,
-		Sinks: sinks.Configured(cfg), Models: map[string]baselineModel{}, Files: map[string]string{}, Tables: tables, Edition: cfg.Edition,
+		Sinks: sinks.Configured(cfg), Models: map[string]baselineModel{}, Files: map[string]string{}, Tables: tables,
 	}
 	for name, e := range cfg.Embedders {
 		b.Models[name] = baselineModel{e.Model, e.Dimensions}
@@ -72,11 +71,10 @@ func (b Baseline) Validate() error {
 
 func (b Baseline) definitions() (defs []*views.Definition, err error) {
 	for file, text := range b.Files {
-		some, parsing := views.Parse(file, []byte(text))
+		some, parsing := views.ParseStoredFile(file, text)
 		defs, err = append(defs, some...), errors.Join(err, parsing)
 	}
 	for _, def := range defs {
-		def.UseEdition(b.Edition)
 		name, _ := def.Embedder()
 		if model, ok := b.Models[name]; ok {
 			def.UseModel(model.Name, model.Dimensions)

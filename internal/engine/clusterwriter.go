@@ -35,8 +35,8 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 		return err
 	}
 	d.stored = stored.Target != nil && !d.options.Adopt
-	digest, digestErr := shared.DigestOf(d.cfg)
 	if !d.stored {
+		digest, digestErr := shared.DigestOf(d.cfg)
 		files, filesErr := shared.TargetOf(d.cfg)
 		d.shared = shared.Config{Target: files, Digest: digest}
 		if err := errors.Join(digestErr, filesErr); err != nil {
@@ -48,6 +48,7 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 	if l := d.options.leader; l != nil { // the former leader's last apply may be newer than the node's last look
 		l.Settings.SetStored(stored)
 	}
+	digest, digestErr := shared.DigestLike(d.cfg, stored.Digest)
 	if digestErr != nil {
 		return badinput.Mark(fmt.Errorf("%w: %w", shared.ErrOtherSettings, digestErr))
 	}

@@ -85,7 +85,7 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 		return nil, views.Problems{{File: DraftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
 	}
 	inForce := cmp.Or(d.host.state.get().config, d.host.Config)
-	useSettings(inForce, defs)
+	useModels(inForce, defs)
 	compiled, compiling := views.CompileContext(ctx, withPrecedents(d.host.state.get(), d.host.Registry, defs...), d.Tables())
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -126,9 +126,6 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 	}
 	return plan.New(deployed, &wanted, plan.Options{})
 }
-
-// Edition returns the edition of views that name none, or 0.
-func (d *designer) Edition() int { return cmp.Or(d.host.state.get().config, d.host.Config).Edition }
 
 func (d *designer) Editable() bool { return d.host.Config.Views.Editable }
 

@@ -49,8 +49,7 @@ func (d *definitions) placements(v *views.View) (all []placement) {
 	return all
 }
 
-// compileStored compiles the definition that a generation has stored, with the present tables. The lookups are those of
-// the generation.
+// compileStored compiles the definition that a generation has stored, with the present tables.
 func (d *definitions) compileStored(built projectors.Info) (*views.View, error) {
 	defs, err := views.ParseStored(storedFile, built.Definition)
 	if err != nil {
@@ -70,11 +69,6 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 			return was, nil
 		}
 	}
-	if len(defs) == 1 && built.Binding != "" {
-		if found := d.compileAsReleased(defs[0], built); found != nil {
-			return found, nil
-		}
-	}
 	list, err := views.Compile(defs, d.state.get().tables.usable())
 	if err != nil {
 		return nil, err
@@ -82,25 +76,7 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 	if len(list) != 1 {
 		return nil, fmt.Errorf("%s: %d views, want one", storedFile, len(list))
 	}
-	if earlier := list[0].WithEarlierLookups(built.Hash); earlier != nil {
-		return earlier, nil
-	}
 	return list[0], nil
-}
-
-// compileAsReleased returns the view of a generation whose rules an upgrade has corrected, or nil.
-func (d *definitions) compileAsReleased(def *views.Definition, built projectors.Info) *views.View {
-	now := d.state.get()
-	v := now.view(def.Name)
-	if v.wanted == nil || views.SameRules(built.Binding, v.wanted.Binding()) {
-		return nil
-	}
-	earlier := follow.AsReleased(def, v.startNames)
-	found := follow.Reproduce(built.Hash, built.Binding, earlier, now.tables.usable(), follow.Definitions(v.accepted.Tables, d.stores.Registry))
-	if found == nil || !now.tables.fit(found) {
-		return nil
-	}
-	return found
 }
 
 // compileFor returns projectors.Config.Compile for the projector of a view in a sink.

@@ -34,10 +34,9 @@ func newEmbedders(inForce func() *config.Config) *embedder.Set {
 	})
 }
 
-// useSettings gives each definition the edition, and the model of its embedder.
-func useSettings(cfg *config.Config, defs []*views.Definition) {
+// useModels gives each definition the model of its embedder.
+func useModels(cfg *config.Config, defs []*views.Definition) {
 	for _, def := range defs {
-		def.UseEdition(cfg.Edition)
 		name, _ := def.Embedder()
 		if e, ok := cfg.Embedders[name]; ok {
 			def.UseModel(e.Model, e.Dimensions)

@@ -117,7 +117,7 @@ func (p PlacedView) LatestIDs() map[uint32]uint32 {
 func (p PlacedView) NeedsLeader() bool {
 	v, r, now := p.deployed, p.of.reconciler, p.of.now
 	changes := func(one *runner) bool {
-		return !v.wants(one) || len(one.Paused()) > 0 || r.joinRepair.due(one) != "" || now.tables.follows && len(one.Stale().Paused) > 0
+		return !v.wants(one) || len(one.Paused()) > 0 || now.tables.follows && len(one.Stale().Paused) > 0
 	}
 	_, inGroup := now.group[v.name]
 	switchesLater := v.prepared != nil || inGroup || now.preparation != nil && r.runners.access.RulesOf(v.name) != nil

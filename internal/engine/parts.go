@@ -35,7 +35,7 @@ func zeroAsNone(setting *int) int {
 func WithTexts(c *config.Config) *config.Config {
 	next, read := *c, configtexts.Read
 	next.Texts = configtexts.Set{
-		Views: read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles), Edition: c.Edition,
+		Views: read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles),
 		Contracts: configtexts.ReadContracts(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility),
 	}
 	return &next
@@ -65,7 +65,7 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 		if err != nil {
 			problems = append(problems, err.Error())
 		}
-		useSettings(c, some)
+		useModels(c, some)
 		defs = append(defs, some...)
 	}
 	if len(problems) > 0 {

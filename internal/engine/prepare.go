@@ -43,7 +43,7 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 		if t.compiled = append(t.compiled, list...); err != nil && n.awaits(t) {
 			t.waiting[def.Name] = &follow.Ahead{File: def, Problem: follow.Reason(err, next.Source.Tables)}
 		} else if err != nil {
-			errs = append(errs, fmt.Errorf("%w; a file can wait for its migration only with edition: 2027 and schema_change: follow", err))
+			errs = append(errs, fmt.Errorf("%w; a file can wait for its migration only with schema_change: follow", err))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -29,7 +29,6 @@ var rules = []func(*reconciler, *state) []schedule.Step{
 	buildPrepared,                  // when a prepared view fits the tables
 	switchGroup,                    // when all views that must switch together are built
 	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
-	(*reconciler).repairJoins,      // when an earlier release may have written the live generation through a stale index
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
 	(*reconciler).retireRemoved,    // when the projector has stopped
 	releaseKept,                    // when no view is served by an earlier definition than its file has

@@ -30,17 +30,15 @@ type reconciler struct {
 	// accessMu is held while rules, stand-ins, the group or the preparation are changed.
 	accessMu sync.Mutex
 
-	columns    columnUse
-	joinRepair *joinRepair
-	placer     Placer      // nil without a cluster
-	deferred   atomic.Bool // a build that waits for an upgrade was logged
+	columns  columnUse
+	placer   Placer      // nil without a cluster
+	deferred atomic.Bool // a build that waits for an upgrade was logged
 }
 
 // newReconciler returns the reconciler of a state. It does no I/O.
 func newReconciler(cfg *config.Config, open *stores.Stores, now *stateStore, source catalog, log *slog.Logger) *reconciler {
 	return &reconciler{
 		viewParts: newViewParts(cfg, open, now, log), cfg: cfg, log: log, stores: open, catalog: source,
-		joinRepair: &joinRepair{log: log, stores: open},
 	}
 }
 

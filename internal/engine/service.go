@@ -59,7 +59,7 @@ type services struct {
 
 // openServices opens the objects of all kinds.
 func openServices(ctx context.Context, h *host) (all services, err error) {
-	if h.rules, err = events.ReadRules(h.Config, h.Contracts, h.KeptEdition); err != nil {
+	if h.rules, err = events.ReadRules(h.Config, h.Contracts); err != nil {
 		return services{}, badinput.Mark(err)
 	}
 	var objects []*kind.ObjectKind

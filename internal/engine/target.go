@@ -83,7 +83,6 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
 	merged.HTTP.CORS, merged.Source.ExcludeColumns = cfg.HTTP.CORS, cfg.Source.ExcludeColumns
-	merged.Edition = cfg.Edition // the views of the files may rely on it
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
 	var files *shared.NodeFiles

@@ -11,17 +11,12 @@ import (
 )
 
 // Columns describes a place whose values come from columns. Its expressions compare them by their types in Postgres.
+// What JSON or a list lacks is null there, and a division by zero is an error for all numbers.
 type Columns struct {
 	// Origin returns the origin of a member of an object type, or of a variable if object is "".
 	Origin func(object, name string) Origin
-	// SQL chooses the results of SQL also where expressions have other documented ones. Findings.Unlike lists those.
-	SQL bool
-	// RefuseZeroDivisor makes a division by zero an error for all numbers, and not only for integers.
-	RefuseZeroDivisor bool
 	// BreakTies lets bytes decide between two equal values that look different, unless one is a literal.
 	BreakTies bool
-	// Strxfrm orders texts by sqlvalue.Order.ByStrxfrm.
-	Strxfrm bool
 }
 
 // Origin lists the column types and literals that a value, or each element of a list, can come from. The zero value lists none.

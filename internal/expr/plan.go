@@ -35,7 +35,7 @@ func (p *planner) decorate(n node) (node, error) {
 		return c, nil
 	}
 	c.numeric, c.own, c.takesNull = numberOperators[name], ownFunctions[name], slices.Contains(takeNull, name)
-	if name == operators.Divide && p.cfg.Columns != nil && p.cfg.Columns.RefuseZeroDivisor {
+	if name == operators.Divide && p.cfg.Columns != nil {
 		c.numeric = refusingZero(c.numeric)
 	}
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]

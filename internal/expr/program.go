@@ -32,9 +32,7 @@ func newProgram(env *cel.Env, checked *ast.AST, text string, cfg *Config) (*Prog
 	t := &tracer{Columns: cfg.Columns, checked: checked, comparers: map[int64]*comparer{}, casts: map[int64][]string{}}
 	var origin Origin
 	if cfg.Columns != nil {
-		if t.SQL {
-			t.castMissing()
-		}
+		t.castMissing()
 		origin = t.trace(checked.Expr(), nil)
 	}
 	r := newRewriter(checked, text, t.casts)
@@ -56,7 +54,7 @@ func (p *Program) Tree() ast.Expr { return p.checked.Expr() }
 // Origin returns what the result comes from. It needs Config.Columns.
 func (p *Program) Origin() Origin { return p.origin }
 
-// Findings returns where the expression differs from SQL, and the rules that it uses. It needs Config.Columns.
+// Findings returns where the expression cannot give the result of SQL, and the rules that it uses. It needs Config.Columns.
 func (p *Program) Findings() Findings { return p.findings }
 
 // Result is the result of an evaluation.

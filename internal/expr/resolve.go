@@ -36,7 +36,7 @@ func (t *tracer) compare(e ast.Expr, operands []ast.Expr, origins []Origin, p pu
 		return
 	}
 	t.widenCompared(e, operands, origins)
-	m := &comparer{knowsNaN: t.SQL && len(all.numbers) > 0, breaksTies: t.BreakTies && len(all.literals) == 0}
+	m := &comparer{knowsNaN: len(all.numbers) > 0, breaksTies: t.BreakTies && len(all.literals) == 0}
 	typ, err := comparedType(origins, all)
 	if typ != nil {
 		for i, o := range origins {
@@ -46,7 +46,7 @@ func (t *tracer) compare(e ast.Expr, operands []ast.Expr, origins []Origin, p pu
 			}
 		}
 		if m.literals, err = readLiterals(typ, all.literals); err == nil && p == forOrder {
-			err = t.chooseOrder(e, m, typ, all.Collations())
+			err = t.chooseOrder(m, typ, all.Collations())
 		} else if err == nil {
 			err = t.chooseEquality(m, typ, all)
 		}
@@ -71,7 +71,7 @@ func (t *tracer) widenCompared(e ast.Expr, operands []ast.Expr, origins []Origin
 	}
 	for i, o := range origins {
 		if o.isReal() && !origins[1-i].isReal() && !fitsReal(operands[1-i]) {
-			t.widen(operands[i])
+			t.cast(operands[i], asWidened)
 		}
 	}
 }
@@ -206,20 +206,11 @@ func (t *tracer) chooseEquality(m *comparer, typ *row.Type, all Origin) (err err
 
 var errCollations = errors.New("the texts have different collations")
 
-func (t *tracer) chooseOrder(e ast.Expr, m *comparer, typ *row.Type, collations []row.Collation) (err error) {
-	isPlain := typ.Class == row.String && !sqlvalue.IsCaseless(typ) && !sqlvalue.IsPadded(typ) && !typ.Collation.Nondeterministic
-	switch {
-	case isPlain && !t.SQL:
-		if typ.Collation != (row.Collation{}) {
-			t.unlike(e, "texts are ordered by their bytes, not by the collation %s", typ.Collation.Locale)
-		}
-		return nil
-	case len(collations) > 1 && !typ.Collation.Nondeterministic:
+func (t *tracer) chooseOrder(m *comparer, typ *row.Type, collations []row.Collation) (err error) {
+	if len(collations) > 1 && !typ.Collation.Nondeterministic {
 		return errCollations
 	}
-	if m.order, err = sqlvalue.OrderOf(typ); t.Strxfrm {
-		m.order = m.order.ByStrxfrm()
-	}
+	m.order, err = sqlvalue.OrderOf(typ)
 	if m.order != (sqlvalue.Order{}) {
 		t.depend("expressions order by " + m.order.Name())
 	}

@@ -15,10 +15,8 @@ import (
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 )
 
-// Findings lists where an expression differs from SQL, and the comparison rules that it uses.
+// Findings lists where an expression cannot give the result of SQL, and the comparison rules that it uses.
 type Findings struct {
-	// Unlike has the places that give the result of SQL only with Columns.SQL. With it, there are none.
-	Unlike []Problem
 	// Impossible has the comparisons that SQL refuses, or that cannot be done as in SQL. They compare bytes.
 	Impossible []Problem
 	// Rules names the orders and equalities that the result depends on, other than those of bytes and of numbers.
@@ -75,7 +73,7 @@ func (t *tracer) trace(e ast.Expr, vars bindings) (o Origin) {
 		o.members = map[string]Origin{}
 		for _, entry := range e.AsMap().Entries() {
 			m := entry.AsMapEntry()
-			t.useAsText(m.Key(), t.trace(m.Key(), vars), "a key")
+			t.useAsText(m.Key(), t.trace(m.Key(), vars))
 			o.members[textOf(m.Key())] = o.members[textOf(m.Key())].or(t.trace(m.Value(), vars))
 		}
 	case ast.ComprehensionKind:
@@ -126,7 +124,7 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 	switch name := e.AsCall().FunctionName(); name {
 	case operators.Equals, operators.NotEquals, operators.In, "hasValue":
 		if t.typeOf(operands[len(operands)-1]).Kind() == types.MapKind {
-			t.useAsText(operands[0], first, "a key")
+			t.useAsText(operands[0], first)
 		} else if len(operands) == 2 && !slices.ContainsFunc(operands, isNull) {
 			t.compare(e, operands, origins, forEquality)
 		}
@@ -147,9 +145,9 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 	case "math.@min", "math.@max":
 		t.compare(e, operands, origins, forOrder)
 	case operators.Conditional:
-		return t.choice(last.or(origins[1]), operands[1:], origins[1:], "?:") // SQL looks at ELSE first
+		return t.choice(last.or(origins[1]), operands[1:], origins[1:]) // SQL looks at ELSE first
 	case coalesce, "or", "orValue":
-		return t.choice(first.or(last), operands, origins, callName(name))
+		return t.choice(first.or(last), operands, origins)
 	case "dyn", asNullable, asChoice, "optional.of", "optional.ofNonZeroValue", "value", "slice", "optional.unwrap", "unwrapOpt", operators.Negate, "math.abs":
 		return first
 	case "first", "last":
@@ -163,10 +161,10 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 		if first.depth > 0 || t.typeOf(operands[1]).Kind() == types.IntKind && first.members == nil {
 			return first.element()
 		}
-		t.useAsText(operands[1], last, "a key")
+		t.useAsText(operands[1], last)
 		return first.member(textOf(operands[1]))
 	case operators.Divide:
-		if divisor, _ := literalNumber(operands[1]); t.RefuseZeroDivisor && divisor == 0 && t.typeOf(e).Kind() != types.IntKind {
+		if divisor, _ := literalNumber(operands[1]); divisor == 0 && t.typeOf(e).Kind() != types.IntKind {
 			t.depend("no division by zero")
 		}
 	case "lower", "upper":
@@ -176,10 +174,10 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 }
 
 // choice returns the origin of a call that gives one of its operands. If the result is a text, so becomes a character(n).
-func (t *tracer) choice(all Origin, operands []ast.Expr, origins []Origin, user string) Origin {
+func (t *tracer) choice(all Origin, operands []ast.Expr, origins []Origin) Origin {
 	if typ := all.textType(); typ != nil && !sqlvalue.IsPadded(typ) {
 		for i, operand := range operands {
-			t.useAsText(operand, origins[i], user)
+			t.useAsText(operand, origins[i])
 		}
 	}
 	return all
@@ -202,48 +200,25 @@ func (t *tracer) function(e ast.Expr, operands []ast.Expr, origins []Origin) Ori
 	}
 	for i, operand := range operands {
 		if (origins[i].depth == 0 || name == "join") && !slices.Contains(seePadding, name) {
-			t.useAsText(operand, origins[i], callName(name))
+			t.useAsText(operand, origins[i])
 		}
 		if (isArithmetic(e) || name == overloads.TypeConvertDouble || slices.Contains(powerFunctions, name)) && origins[i].isReal() {
-			t.widen(operand)
+			t.cast(operand, asWidened) // SQL keeps its binary value, and not its shortest text
 		}
 	}
 	if isArithmetic(e) && origins[0].isReal() && origins[1].isReal() {
-		if t.SQL {
-			t.cast(e, asReal)
-		}
+		t.cast(e, asReal)
 		return all
 	}
 	all.binary = name == "math.sqrt" || slices.Contains(powerFunctions, name) || all.binary && name != "round"
 	return all.computed(t.checked.GetType(e.ID()))
 }
 
-// callName returns a function or an operator as it is written.
-func callName(name string) string {
-	if symbol, ok := operators.FindReverse(name); ok {
-		return symbol
-	}
-	return name
-}
-
 // useAsText notes that an operand is converted to a text. SQL then drops the blanks that fill a character(n).
-func (t *tracer) useAsText(operand ast.Expr, o Origin, user string) {
-	switch {
-	case !o.isPadded():
-	case t.SQL:
+func (t *tracer) useAsText(operand ast.Expr, o Origin) {
+	if o.isPadded() {
 		t.cast(operand, asUnpadded)
-	default:
-		t.unlike(operand, "%s gets a character(n) with the blanks that fill it", user)
 	}
-}
-
-// widen notes that a real is converted to a double. SQL then keeps its binary value, and not its shortest text.
-func (t *tracer) widen(operand ast.Expr) {
-	if t.SQL {
-		t.cast(operand, asWidened)
-		return
-	}
-	t.unlike(operand, "a real is taken as the number that it shows, such as 0.1, and not as 0.100000001490116")
 }
 
 func (t *tracer) cast(e ast.Expr, function string) {
@@ -253,10 +228,6 @@ func (t *tracer) cast(e ast.Expr, function string) {
 func (t *tracer) depend(rule string) {
 	t.Rules = union(t.Rules, []string{rule})
 	t.Placed += fmt.Sprintf(", %d: %s", t.calls, rule)
-}
-
-func (t *tracer) unlike(e ast.Expr, format string, args ...any) {
-	t.Unlike = append(t.Unlike, problemAt(t.checked, e, fmt.Sprintf(format, args...)))
 }
 
 func (t *tracer) impossible(e ast.Expr, err error) {

@@ -49,9 +49,6 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 		}
 		for _, e := range p.readersOf(typ) {
 			problems := append(p.checkData(e, of), p.checkComparisons(e, "data", of.table)...)
-			if !p.SQLValues {
-				problems = append(problems, p.checkKeyType(e, of)...)
-			}
 			if problems != nil && !reported[e] {
 				all, reported[e] = append(all, problems...), true
 			}
@@ -63,11 +60,8 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 	return all
 }
 
-// RefusedKeys returns the keys that "values: sql" does not allow. Without that setting, CheckEvents warns of them.
+// RefusedKeys returns the keys that are columns whose equal values can look different.
 func (p *Process) RefusedKeys(tables []*row.Schema) (all []diag.Problem) {
-	if !p.SQLValues {
-		return nil
-	}
 	for _, typ := range p.Types() {
 		if of, e := findTableEvent(tables, typ), cmp.Or(p.Keys[typ], p.Keys[""]); of != nil && e != nil {
 			all = append(all, p.checkKeyType(e, of)...)

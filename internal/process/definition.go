@@ -26,10 +26,6 @@ type Process struct {
 	Metadata []string
 	// FromBeginning reports that a new process also reads the events that the journal already has.
 	FromBeginning bool
-	// SQLValues reports that the definition has "values: sql", which refuses a key whose equal values can look different.
-	SQLValues bool
-	// Edition is the one that the definition names, or 0.
-	Edition int
 	// Versions is completed by processfile.UseContracts, before the process is used.
 	Versions Versions
 

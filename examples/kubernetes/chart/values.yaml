@@ -10,7 +10,6 @@ imagePullSecrets: []
 secret: ""
 
 # The text of lanternist.yaml: --set-file config=lanternist.yaml. Required.
-# Begin a new file with `edition: 2027`, as `lanternist init` does.
 # The chart replaces the folders, http.listen, cluster.node and the pattern of the views.
 config: ""
 # Selects one of its environments, in place of LANTERNIST_ENV. Required if it has that section.

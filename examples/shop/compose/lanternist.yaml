@@ -1,6 +1,5 @@
 # Lanternist beside the services of compose.yaml, with the settings that `lanternist init` writes.
 # No other deployment uses these services, so the slot and the prefixes keep their default names.
-edition: 2027
 source:
   url: ${DATABASE_URL}
   tables:

@@ -29,7 +29,7 @@ type Condition struct {
 // newCondition returns a condition without values.
 func newCondition(served *views.View, field string) Condition {
 	t := served.RuleType(field)
-	return Condition{Field: field, quoted: isQuoted(t), equality: views.RuleEquality(served, t)}
+	return Condition{Field: field, quoted: isQuoted(t), equality: views.RuleEquality(t)}
 }
 
 // ComparesText reports whether a document that meets the condition has one of Values, and not only an equal value.

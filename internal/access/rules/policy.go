@@ -48,7 +48,7 @@ func PolicyOf(set *Set) *Policy { return &Policy{set: set} }
 
 // DigestOf identifies a definition without its rules. It returns "" for a definition that is too large to have a text.
 func DigestOf(def *views.Definition) string {
-	source := def.Source()
+	source := def.StoredSource()
 	if source == "" {
 		return ""
 	}

@@ -259,7 +259,7 @@ func (e *expression) fill(c *Condition, served *views.View, claims map[string]an
 		return err
 	}
 	t := served.RuleType(c.Field)
-	values, err := valuesOf(result, t, views.RuleWidth(served, t))
+	values, err := valuesOf(result, t, views.RuleWidth(t))
 	if err == nil {
 		err = c.setValues(values)
 	}

@@ -22,7 +22,6 @@ type Config struct {
 func (c Config) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `# ${NAME} is a variable of the environment. To see all settings, run: lanternist config
-edition: 2027
 
 source:
   url: ${DATABASE_URL}

@@ -21,6 +21,7 @@ const (
 // The nodes that it returns or passes on are never aliases.
 type Walker struct {
 	File     string // for messages
+	Stored   bool   // the daemon has stored the text, and no user can correct it
 	Problems diag.List
 	// UnknownKey returns the message about a key that a mapping cannot have. Default: it lists the known keys.
 	UnknownKey func(what, key string, known []string) string

@@ -22,7 +22,7 @@ const savingMin = 100 << 20
 func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
 	use := used.ReadersOf(s.cfg).With(s.compiled, nil)
 	return sizing.Run(ctx, sizing.Request{
-		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !s.cfg.Mirror.IndexColumns},
+		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !*s.cfg.Mirror.IndexColumns},
 		Tables: s.report.Tables, Views: s.compiled, SinksOf: sinks.Configured(s.cfg).Of,
 		IsUsed: func(table *row.Schema, column string) bool {
 			selects := use(table)

@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/mutate"
 	"github.com/lanternist/lanternist/migrations"
 )
@@ -55,10 +54,10 @@ func newFuzzProject(t testing.TB) *fuzzProject {
 	}
 	t.Setenv("URL", db.URL())
 	for kind, setting := range []string{"}\nviews: [f.yaml]", "rules: [f.yaml]}\nviews: []", "folds: [f.yaml]}\nviews: []", "processes: [f.yaml]}\nviews: []"} {
-		p.write(t, definitionKinds[kind], harness.MustConfig(t, `source: {url: "${URL}", tables: [public.*, lanternist.events, lanternist.locks]}
+		p.write(t, definitionKinds[kind], `source: {url: "${URL}", tables: [public.*, lanternist.events, lanternist.locks]}
 postgres: {url: "${URL}"}
 access: {keys: {k: {sha256: [`+strings.Repeat("ab", 32)+`], claims: {customer: 1, roles: [support]}}}}
-events: {store: {url: "${URL}"}, consumers: {q: {queue: {}}}, `+setting+"\n"))
+events: {store: {url: "${URL}"}, consumers: {q: {queue: {}}}, `+setting+"\n")
 	}
 	var err error
 	if p.tables, err = cdc.PreflightSchema(t.Context(), newSchemaCheck(filepath.Join(p.dir, "view")).source); err != nil {

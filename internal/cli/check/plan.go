@@ -33,8 +33,6 @@ type Report struct {
 
 	Views []engine.Prediction `json:"views,omitzero"`  // with --before
 	Saved string              `json:"saved,omitempty"` // the file that --save has written
-
-	Changes []string `json:"changes,omitempty"` // with --edition
 }
 
 // Values of Report.Against.

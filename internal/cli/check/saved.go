@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	savedFormat   = 2 // format 1 has no edition
+	savedFormat   = 2 // format 1 is read in the same way
 	savedBytesMax = 256 << 20
 	saveAgain     = "run `lanternist check --schema-only --save FILE`, and then migrate the same database"
 )

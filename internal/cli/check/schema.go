@@ -34,10 +34,8 @@ type schemaCheck struct {
 }
 
 // newSchemaCheck reads and checks the files.
-func newSchemaCheck(file string) *schemaCheck { return schemaCheckOf(config.LoadWithoutSecrets(file)) }
-
-// schemaCheckOf checks the files of a configuration. err is the error with which it was loaded.
-func schemaCheckOf(cfg *config.Config, err error) *schemaCheck {
+func newSchemaCheck(file string) *schemaCheck {
+	cfg, err := config.LoadWithoutSecrets(file)
 	c := &schemaCheck{Report: &Report{Problems: []kind.Problem{}}, cfg: cfg}
 	if cfg == nil {
 		c.add(problemsOf("configuration", err))

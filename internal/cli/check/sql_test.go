@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // runWith checks a configuration that has the given text, and the given files next to it.
 func runWith(t *testing.T, text string, files map[string]string) *Report {
 	t.Helper()
 	dir := t.TempDir()
-	files["lanternist.yaml"] = harness.MustConfig(t, text+"\nhttp: {listen: '127.0.0.1:0'}\n")
+	files["lanternist.yaml"] = text + "\nhttp: {listen: '127.0.0.1:0'}\n"
 	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

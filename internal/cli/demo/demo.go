@@ -180,8 +180,7 @@ func (c *demonstration) configure(ctx context.Context, dir, database string) ([]
 	if err := os.WriteFile(file+".postgres", []byte(database), 0o600); err != nil {
 		return nil, err
 	}
-	text := fmt.Sprintf(`edition: 2027
-source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
+	text := fmt.Sprintf(`source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
 postgres: {url: "${file:%[1]s.postgres}"}
 views: {files: [views/*.yaml], editable: true}
 events:

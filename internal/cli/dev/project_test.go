@@ -54,11 +54,8 @@ func (p *project) must(err error) {
 	}
 }
 
-// save replaces a file as an editor does. A configuration gets the settings of init.
+// save replaces a file as an editor does.
 func (p *project) save(name, text string) {
-	if strings.HasPrefix(text, "source:") {
-		text = harness.MustConfig(p, text)
-	}
 	file := filepath.Join(p.dir, name)
 	p.must(os.WriteFile(file+"~", []byte(text), 0o600))
 	p.must(os.Rename(file+"~", file))

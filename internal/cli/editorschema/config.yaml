@@ -281,9 +281,6 @@ properties:
     type:
       - object
       - "null"
-  edition:
-    $ref: '#/definitions/int'
-    description: 'The set of defaults. Write 2027: the defaults on this page are those of that edition. Default: 2026.'
   elasticsearch:
     description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'
     properties:
@@ -378,9 +375,6 @@ properties:
         deadletters:
           $ref: '#/properties/deadletters'
           description: deadletters configures the alert about documents and events that sinks refuse.
-        edition:
-          $ref: '#/properties/edition'
-          description: 'The set of defaults. Write 2027: the defaults on this page are those of that edition. Default: 2026.'
         elasticsearch:
           $ref: '#/properties/elasticsearch'
           description: 'elasticsearch holds the views with a search section. Default: Postgres holds them.'

@@ -24,8 +24,6 @@ properties:
     type: object
     additionalProperties: {$ref: "#/definitions/pairs"}
   moved: {$ref: "#/definitions/pairs", description: "Renamed states and steps, as {OLD: NEW}."}
-  edition: {enum: [2027, 2026], description: "The defaults of this definition. Default: the edition of the configuration."}
-  values: {enum: [sql], description: "With sql, the key cannot be a column whose equal values can look different, such as a citext."}
   versions:
     description: "The versions of event types that the process reads and emits, as {TYPE: number}."
     type: object

@@ -11,8 +11,6 @@ definitions:
       from: &from {$ref: "#/definitions/text", description: The root table. Each of its rows has one document. The schema public is optional.}
       fields: &fields {$ref: "#/definitions/fields", description: The fields of the document. A name without a value is the column of that name.}
       where: &where {$ref: "#/definitions/text", description: A CEL condition over row and doc. Other rows have no document.}
-      edition: {enum: [2027, 2026], description: "The defaults of this definition. Default: the edition of the configuration."}
-      values: {enum: [sql], description: "With sql, values are compared and sorted as in Postgres."}
       alphabetical:
         description: "Fields that searches sort by the alphabet of a language, each with its code, as in {name: sv}."
         type: object

@@ -31,7 +31,7 @@ func deploy(t *testing.T, binary string, source *devstack.Database, sections str
 	}
 	config := fmt.Sprintf("source: {url: %q, slot: %s, tables: [public.people]}\nhttp: {listen: %q}\nviews: ['*.view.yaml']\n%s",
 		secret(t, source.URL()), source.Name(), d.address, sections)
-	write("lanternist.yaml", harness.MustConfig(t, config))
+	write("lanternist.yaml", config)
 	for _, view := range views {
 		write(view+".view.yaml", "view: "+view+"\nfrom: public.people\nfields: {id: , name: }\ncache: {}\n")
 	}

@@ -32,7 +32,6 @@ cluster: {node: %s, timeout: 30s}
 http: {listen: %q, token: "${TOKEN}", prefix: %s}
 views: [notes.yaml]
 `, d.db.Name(), name, address, prefix), 0o644))
-	harness.Complete(t, dir)
 	cfg, err := config.Load(filepath.Join(dir, "lanternist.yaml"))
 	must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())

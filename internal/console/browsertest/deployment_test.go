@@ -129,7 +129,6 @@ func (d *deployment) configure(t *testing.T, source, webhook string) *config.Con
 	text, err := os.ReadFile(file)
 	must(t, err)
 	must(t, os.WriteFile(file, bytes.Replace(text, []byte("source: {"), []byte("source: {"+source), 1), 0o644))
-	harness.Complete(t, d.dir)
 	cfg, err := config.Load(file)
 	must(t, err)
 	return cfg

@@ -3,7 +3,6 @@ package callers
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -62,7 +62,7 @@ func AuditConfig(c *config.Audit) audit.Config {
 
 // newAuditing returns the index of events with its projector.
 func newAuditing(h *kind.Host) (*auditing, error) {
-	declared, err := deployedRules(h.Config, h.KeptEdition)
+	declared, err := DeclaredRules(h.Config)
 	if err != nil {
 		return nil, err
 	}

@@ -18,21 +18,12 @@ import (
 // NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
 // rules of the configuration. tables returns the captured tables.
 func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, s *stores.Stores, tables func() []*row.Schema) (*domain.Translator, error) {
-	d, err := deployedRules(cfg, s.KeptEdition)
+	d, err := DeclaredRules(cfg)
 	if err != nil {
 		return nil, err
 	}
 	d.Contracts, d.Tables, d.Versions = types, tables, follow.Versions(cfg, s.Registry)
 	return domain.New(d, source, s.Journal)
-}
-
-// deployedRules is DeclaredRules for a deployment with a stores.Stores.KeptEdition.
-func deployedRules(cfg *config.Config, kept int) (domain.Config, error) {
-	d, err := DeclaredRules(cfg)
-	for _, r := range d.Rules {
-		r.UseEdition(kept)
-	}
-	return d, err
 }
 
 // DeclaredRules returns the configured outboxes and rules. Together with an error, it returns those that are valid.
@@ -50,9 +41,6 @@ func DeclaredRules(cfg *config.Config) (domain.Config, error) {
 			continue
 		}
 		rules, err := domain.ParseRules(file.Path, file.Text)
-		for _, r := range rules {
-			r.UseEdition(cfg.Texts.RulesEdition(cfg.Edition))
-		}
 		d.Rules = append(d.Rules, rules...)
 		errs = append(errs, err)
 	}

@@ -68,7 +68,7 @@ func (c *consumerObjects) requestFirst(ctx context.Context, spec *consumerSpec, 
 		return err
 	}
 	switch store := StoreTable(c.State().CapturedTables()); {
-	case spec.From == fromBeginning && !begun && store != nil && (c.KeptEdition == 0 || c.Config.Edition != 0):
+	case spec.From == fromBeginning && !begun && store != nil:
 		return sender.StartHistory(ctx, store)
 	case spec.From != fromExisting:
 		return nil

@@ -1,14 +1,12 @@
 package events
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/suggest"
@@ -31,7 +29,6 @@ func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
 				errs = append(errs, p.Problemf(0, "there is a process %q already, in %s", p.Name, first))
 				continue
 			}
-			p.SQLValues = p.SQLValues || cmp.Or(p.Edition, cfg.Edition) >= edition.Of2027
 			all, defined[p.Name] = append(all, p), file.Path
 			for _, use := range p.Uses() {
 				if use.Service != "" && !slices.Contains(services, use.Service) {

@@ -24,9 +24,9 @@ type Rules struct {
 	digests map[string]string // of the files of rules and contracts, by the setting that names them
 }
 
-// ReadRules reads the rules of a configuration. types are its contracts, and kept is stores.Stores.KeptEdition.
-func ReadRules(cfg *config.Config, types *contracts.Registry, kept int) (*Rules, error) {
-	d, err := deployedRules(cfg, kept)
+// ReadRules reads the rules of a configuration. types are its contracts.
+func ReadRules(cfg *config.Config, types *contracts.Registry) (*Rules, error) {
+	d, err := DeclaredRules(cfg)
 	d.Contracts = types
 	return &Rules{Config: d, digests: digestEventFiles(cfg)}, err
 }

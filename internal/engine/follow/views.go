@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -92,13 +91,6 @@ func Definitions(ids map[uint32]uint32, registry *schemas.Registry) (tables []*r
 		}
 	}
 	return tables
-}
-
-// AsReleased returns a definition with the results of each release that differs from this one, the newest first.
-func AsReleased(def *views.Definition, names views.Names) []*views.Definition {
-	return []*views.Definition{
-		def.After(views.Precedent{Names: names, Release: edition.OfRelease5}), def.After(views.Precedent{Names: names, Release: edition.OfRelease4}),
-	}
 }
 
 // Reproduce returns the first compilation of one of the definitions with one of the catalogs that has a hash and a

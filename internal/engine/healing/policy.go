@@ -3,7 +3,6 @@ package healing
 
 import (
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/edition"
 )
 
 // Policy has every decision that source.schema_change and source.on_gap make for the whole deployment. Whether a change
@@ -25,10 +24,9 @@ type Policy struct {
 // Of returns the policy of a configuration.
 func Of(cfg *config.Config) Policy {
 	follows, waits := cfg.Source.Follows(), cfg.Source.Waits()
-	inEdition := follows && cfg.Edition >= edition.Of2027
 	return Policy{
 		FollowsNames: follows, AdoptsTables: follows, ContinuesInPlace: follows,
-		AwaitsMigrations: inEdition, KeepsClaims: inEdition, PausesUncorrected: inEdition,
+		AwaitsMigrations: follows, KeepsClaims: follows, PausesUncorrected: follows,
 		OutlastsSource: waits, OutlastsState: waits, RepairsSinks: waits, AcceptsGaps: cfg.Source.Recovers(),
 	}
 }

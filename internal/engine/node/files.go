@@ -18,11 +18,11 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-func readNodeFiles(cfg *config.Config) (*shared.NodeFiles, error) {
+func readNodeFiles(cfg *config.Config, stored shared.Digest) (*shared.NodeFiles, error) {
 	var errs [3]error
 	f := &shared.NodeFiles{}
 	f.Target, errs[0] = shared.TargetOf(cfg)
-	f.Digest, errs[1] = shared.DigestOf(cfg)
+	f.Digest, errs[1] = shared.DigestLike(cfg, stored)
 	f.File, errs[2] = filepath.Abs(cfg.File)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (n *node) handlePeers() {
 		if err != nil {
 			return nil, err
 		}
-		return readNodeFiles(engine.WithTexts(cfg))
+		return readNodeFiles(engine.WithTexts(cfg), n.settings.get().stored.Digest)
 	}))
 	n.front.Handle("POST "+routeOrigins, peerHandler(n.reloadOrigins))
 	n.front.Handle("POST "+routeSave, peerHandler(n.saveDraft))
@@ -115,11 +115,7 @@ func (n *node) hangUp(ctx context.Context) error {
 func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*shared.NodeFiles, error) {
 	origin := front.Origin(ctx)
 	if origin == "" || origin == l.name {
-		return readNodeFiles(cfg)
-	}
-	own, err := shared.DigestOf(cfg)
-	if err != nil {
-		return nil, err
+		return readNodeFiles(cfg, nil)
 	}
 	files := &shared.NodeFiles{}
 	if err := l.peers.call(ctx, origin, routeFiles, struct{}{}, files); err != nil {
@@ -127,6 +123,10 @@ func (l *leadership) AskedFiles(ctx context.Context, cfg *config.Config) (*share
 	}
 	if files.Target == nil {
 		return nil, fmt.Errorf("node %s sent no views", origin)
+	}
+	own, err := shared.DigestLike(cfg, files.Digest)
+	if err != nil {
+		return nil, err
 	}
 	if sections := own.Differences(files.Digest); len(sections) > 0 {
 		return nil, fmt.Errorf("the files of node %s and of the leader %s differ in %s; give both nodes the same files, and apply again",

@@ -149,7 +149,7 @@ func (s *settingsState) usePreparedExclusions(ctx context.Context, store control
 func (s *settingsState) useIfStored(cfg *config.Config) bool {
 	was, unchanged := s.cfg, func(section string) bool { return s.digest[section] == s.stored.Digest[section] }
 	if unchanged("events.rules") {
-		cfg.Events.Rules, cfg.Texts.Rules, cfg.Texts.Edition = was.Events.Rules, was.Texts.Rules, was.Texts.Edition
+		cfg.Events.Rules, cfg.Texts.Rules = was.Events.Rules, was.Texts.Rules
 	}
 	if unchanged("events.contracts.dir") && cfg.Events.Contracts.Compatibility == was.Events.Contracts.Compatibility {
 		cfg.Events.Contracts.Dir, cfg.Texts.Contracts = was.Events.Contracts.Dir, was.Texts.Contracts
@@ -160,7 +160,7 @@ func (s *settingsState) useIfStored(cfg *config.Config) bool {
 	if unchanged("events.processes") {
 		cfg.Events.Processes, cfg.Texts.Processes = was.Events.Processes, was.Texts.Processes
 	}
-	digest, err := shared.DigestOf(cfg)
+	digest, err := shared.DigestLike(cfg, s.stored.Digest)
 	if err != nil || shared.CompareSettings(digest, s.stored.Digest) != nil {
 		return false
 	}

@@ -119,9 +119,6 @@ func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind
 	}
 	errs, since := []error{p.admit(ctx, t, declared, deployed)}, time.Now().UTC()
 	for _, one := range declared {
-		if p.KeptEdition != 0 && one.Edition == 0 && t.Config.Edition == 0 {
-			one.Metadata, one.Versions.Inferred = append([]string{}, one.Metadata...), nil
-		}
 		def := &kind.Definition{Value: one, Ready: func(now kind.State) bool { return hasServices(now, one) }}
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return p.open(ctx, &processFeed{

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -54,7 +55,31 @@ func MustBeEqual(cfg *config.Config, setting string) bool {
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
 // or an address, it includes only that it is set; AccessDigest has the exception. It does not depend on the names of
 // folders.
-func DigestOf(cfg *config.Config) (Digest, error) {
+func DigestOf(cfg *config.Config) (Digest, error) { return digestOf(cfg, "edition=2027") }
+
+// DigestLike is DigestOf for a comparison with the digest of another node, which may be nil. For the same files, earlier
+// releases could compute two sections in another way: the rules without an edition, and source.schema_change with the
+// default evolve. If the other digest has such a section, so has the result. So a cluster can be upgraded node by node.
+func DigestLike(cfg *config.Config, other Digest) (Digest, error) {
+	d, err := DigestOf(cfg)
+	if err != nil || other == nil || maps.Equal(d, other) {
+		return d, err
+	}
+	was := *cfg
+	if !cfg.SetsSchemaChange() {
+		was.Source.SchemaChange = "evolve"
+	}
+	earlier, err := digestOf(&was)
+	for section, hash := range earlier {
+		if other[section] == hash {
+			d[section] = hash
+		}
+	}
+	return d, err
+}
+
+// digestOf returns the digest with further lines in the section of the rules, if there are any rules.
+func digestOf(cfg *config.Config, ofRules ...string) (Digest, error) {
 	settings, err := cfg.Settings()
 	if err != nil {
 		return nil, err
@@ -85,8 +110,8 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	if rules, year := lines["events.rules"], cfg.Texts.RulesEdition(cfg.Edition); len(rules) > 0 && year != 0 { // it decides which events they make
-		lines["events.rules"] = append(rules, fmt.Sprint("edition=", year))
+	if rules := lines["events.rules"]; len(rules) > 0 {
+		lines["events.rules"] = append(rules, ofRules...)
 	}
 	d := Digest{}
 	for section, list := range lines {

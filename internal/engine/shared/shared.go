@@ -15,7 +15,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 )
 
-// Format is the newest stored form of Config. Only a target with an edition needs it, and all else has firstFormat.
+// Format is the newest stored form of Config that is read. It has the same members as firstFormat, which is written,
+// because nodes of all releases read that.
 const (
 	firstFormat = 1
 	Format      = 2
@@ -90,11 +91,7 @@ type stored[T any] struct {
 }
 
 func put[T *Target | Digest](key string, value T) control.Op {
-	format := firstFormat
-	if t, _ := any(value).(*Target); t != nil && t.Edition != 0 {
-		format = Format
-	}
-	text, _ := json.Marshal(stored[T]{format, value}) // both types have only strings, integers and booleans
+	text, _ := json.Marshal(stored[T]{firstFormat, value}) // both types have only strings, integers and booleans
 	return control.Op{Key: key, Value: text}
 }
 

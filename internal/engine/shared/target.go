@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -20,10 +22,19 @@ type Target struct {
 	Files     []File            `json:"files"`
 	Placement map[string]string `json:"placement,omitempty"` // the preferred node, by view
 	Models    map[string]Model  `json:"models,omitempty"`    // by embedder
-	Edition   int               `json:"edition,omitempty"`   // of the views that name none
 	StandIns  map[string]string `json:"stand_ins,omitempty"` // see callers.StandIns
 	// KeepData means that the apply which stored the target keeps the documents of removed views.
 	KeepData bool `json:"keep_data,omitempty"`
+}
+
+// MarshalJSON adds the member edition, which is part of the stored form. Without it, a node of an earlier release
+// compiles the files to other views.
+func (t Target) MarshalJSON() ([]byte, error) {
+	type members Target
+	return json.Marshal(struct {
+		members
+		Edition int `json:"edition"`
+	}{members(t), 2027})
 }
 
 // Model is the part of an embedder that belongs to the definitions of its views.
@@ -38,13 +49,14 @@ type File struct {
 	Text string `json:"text"`
 }
 
-// TargetOf returns the view files of a configuration. It does not parse them.
+// TargetOf returns the view files of a configuration. It refuses only what Definitions would overlook in a stored
+// text, and leaves all other mistakes to that.
 func TargetOf(cfg *config.Config) (*Target, error) {
 	files, err := cfg.Texts.Views.OrRead(cfg.ViewFiles)
 	if err != nil {
 		return nil, err
 	}
-	t, size := &Target{Tables: cfg.Source.Tables, Edition: cfg.Edition}, 0
+	t, size := &Target{Tables: cfg.Source.Tables}, 0
 	if len(cfg.Embedders) > 0 {
 		t.Models = map[string]Model{}
 	}
@@ -62,6 +74,9 @@ func TargetOf(cfg *config.Config) (*Target, error) {
 		if size += len(text); size > maxViewBytes {
 			return nil, cfg.Problem("views", fmt.Sprintf("the view files of a cluster may have at most %v together", config.Size(maxViewBytes)))
 		}
+		if err := yamlfile.CheckRetired(path, text); err != nil {
+			return nil, err
+		}
 		if relative, err := filepath.Rel(cfg.Dir, path); err == nil {
 			path = relative
 		}
@@ -74,11 +89,10 @@ func TargetOf(cfg *config.Config) (*Target, error) {
 func (t *Target) Definitions() (defs []*views.Definition, err error) {
 	var errs []error
 	for _, f := range t.Files {
-		some, err := views.Parse(f.Name, []byte(f.Text))
+		some, err := views.ParseStoredFile(f.Name, f.Text)
 		defs, errs = append(defs, some...), append(errs, err)
 	}
 	for _, def := range defs {
-		def.UseEdition(t.Edition)
 		name, _ := def.Embedder()
 		if m, ok := t.Models[name]; ok {
 			def.UseModel(m.Name, m.Dimensions)
@@ -93,7 +107,7 @@ func (t *Target) Equal(other *Target) bool {
 		return t == other
 	}
 	return slices.Equal(t.Tables, other.Tables) && slices.Equal(t.Files, other.Files) && maps.Equal(t.Placement, other.Placement) &&
-		maps.Equal(t.Models, other.Models) && t.Edition == other.Edition && maps.Equal(t.StandIns, other.StandIns)
+		maps.Equal(t.Models, other.Models) && maps.Equal(t.StandIns, other.StandIns)
 }
 
 // Differences names the settings and the views that differ between two targets. A view with errors counts as missing.

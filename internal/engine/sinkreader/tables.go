@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -98,9 +97,6 @@ func catalogOf(registry *schemas.Registry, ids map[uint32]uint32) []*row.Schema 
 func compileBuilt(def *views.Definition, names views.Names, tables []*row.Schema, built projectors.Info) (*views.View, error) {
 	v, err := compileWith(def.After(views.Precedent{Names: names}), tables, built.Hash)
 	if err == nil && built.Hash != "" && !views.SameRules(v.Binding(), built.Binding) {
-		if released := follow.Reproduce(built.Hash, built.Binding, follow.AsReleased(def, names), tables); released != nil {
-			return released, nil
-		}
 		return nil, fmt.Errorf("view %s compares values by other rules than its documents were built with", def.Name)
 	}
 	return v, err
@@ -113,9 +109,6 @@ func compileWith(def *views.Definition, tables []*row.Schema, hash string) (*vie
 	}
 	if hash == "" || list[0].Hash() == hash {
 		return list[0], nil
-	}
-	if earlier := list[0].WithEarlierLookups(hash); earlier != nil {
-		return earlier, nil
 	}
 	return nil, fmt.Errorf("view %s compiles to hash %s, and its documents have %s", def.Name, list[0].Hash(), hash)
 }

@@ -26,7 +26,7 @@ func openMirrorFolder(s *Stores) (err error) {
 	c := s.cfg
 	erasable := c.Privacy != nil || len(c.Source.ExcludeColumns) > 0 // values may have to be removed from the files
 	s.Mirror, err = mirror.Open(mirror.Config{
-		Dir: c.Path(c.Mirror.Dir), CacheSize: int64(c.Mirror.Cache), Disk: s.disks.mirror, Erasable: erasable, PlainIndexes: !c.Mirror.IndexColumns,
+		Dir: c.Path(c.Mirror.Dir), CacheSize: int64(c.Mirror.Cache), Disk: s.disks.mirror, Erasable: erasable, PlainIndexes: !*c.Mirror.IndexColumns,
 	}, s.Registry, s.log)
 	if err != nil {
 		return fmt.Errorf("open mirror: %w", err)

@@ -83,7 +83,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
 		part Parts
 		open func(context.Context, *Stores) error
 	}{
-		{ControlOnly, openControl}, {registry, openRegistry}, {registry, findKeptEdition}, {sealing, openSealing}, {letters, openLetters},
+		{ControlOnly, openControl}, {registry, openRegistry}, {sealing, openSealing}, {letters, openLetters},
 		{journalLog, openLog}, {mirrorFolder, openMirror}, {readJournal, openExistingJournal}, {readArchive, attachArchive}, {sinkClients, openSinks},
 	} {
 		if o.Parts&step.part != step.part {

@@ -38,8 +38,6 @@ type Stores struct {
 	Mirror    *mirror.Mirror
 	Vectors   *vectorstore.Store // opened with the mirror
 	Sinks     sinks.Set
-	// KeptEdition is the edition of the rules and processes that have none: edition.OfRelease3, edition.OfRelease4 or 0.
-	KeptEdition int
 
 	cfg      *config.Config
 	log      *slog.Logger
@@ -62,16 +60,13 @@ func (s *Stores) Close() error {
 	return errors.Join(errs...)
 }
 
-// Migrate is the first step of a writer. It calls Lock and CheckMove, records KeptEdition and the folder of the keys,
+// Migrate is the first step of a writer. It calls Lock and CheckMove, records the folder of the keys,
 // converts and repairs the dead letters, and opens them for changes. If a crash interrupts it, the next call continues.
 func (s *Stores) Migrate(ctx context.Context) (err error) {
 	if err := s.Lock(ctx); err != nil {
 		return err
 	}
 	if err := CheckMove(ctx, s.cfg, s.Control); err != nil {
-		return err
-	}
-	if err := s.storeKeptEdition(ctx); err != nil {
 		return err
 	}
 	if err := s.Sealing.recordKeyFolder(ctx, s.Control); err != nil {

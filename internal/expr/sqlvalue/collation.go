@@ -28,7 +28,6 @@ type collation struct {
 type collationOptions struct {
 	deterministic bool // bytes decide between texts that the rules find equal
 	libc          bool // blanks, punctuation and symbols decide only between texts that are otherwise equal
-	strcoll       bool // with libc: see appendAccented
 }
 
 // collator is not safe for concurrent use.
@@ -47,10 +46,7 @@ func collationOf(tag language.Tag, options collationOptions) *collation {
 		name += " nondeterministic"
 	}
 	if options.libc {
-		name += " libc"
-	}
-	if options.strcoll {
-		name += " strcoll"
+		name += " libc strcoll"
 	}
 	if c, ok := collations.Load(name); ok {
 		return c.(*collation)
@@ -74,7 +70,7 @@ func orderingCollation(c row.Collation) (*collation, error) {
 			return nil, fmt.Errorf("the option %s of the collation %s is not supported", key, c.Locale)
 		}
 	}
-	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU, strcoll: !c.ICU}), nil
+	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU}), nil
 }
 
 // appendKey appends the key of a text. No key is a prefix of another one.
@@ -90,7 +86,7 @@ func (c *collation) appendKey(dst, text []byte) []byte {
 		compared = own.text
 	}
 	key := own.Key(&own.buffer, compared)
-	if c.strcoll {
+	if c.libc {
 		if own.text = appendAccented(own.text[:0], text); len(own.text) < len(compared) {
 			other := own.Key(&own.buffer, own.text)
 			from, to := accentsIn(key)

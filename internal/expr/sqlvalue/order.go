@@ -40,7 +40,7 @@ type Order struct {
 // ranks has the position of each label of an enum.
 type ranks struct{ of map[string]uint32 }
 
-// ByteOrderOf returns the order of a view without "values: sql". Numbers, dates and timestamps are in the order of
+// ByteOrderOf returns an order that needs no collation and no labels. Numbers, dates and timestamps are in the order of
 // Postgres. All other values are in the order of their bytes.
 func ByteOrderOf(t *row.Type) Order {
 	switch t.Class {
@@ -94,14 +94,6 @@ func textOrder(t *row.Type) (Order, error) {
 		o.kind = byText
 	}
 	return o, nil
-}
-
-// ByStrxfrm returns the order as it was up to 0.5.0, when collations of the C library followed its function strxfrm.
-func (o Order) ByStrxfrm() Order {
-	if c := o.collation; c != nil {
-		o.collation = collationOf(c.tag, collationOptions{deterministic: c.deterministic, libc: c.libc})
-	}
-	return o
 }
 
 // Labels returns the labels of an enum in their order.

@@ -112,7 +112,7 @@ func quotesHint(text string) string {
 }
 
 var (
-	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "metadata", "moved", "start_from", "rows", "values", "versions", "edition"}
+	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "metadata", "moved", "start_from", "rows", "versions"}
 	needed      = []struct{ name, what string }{
 		{"process", "its name, for example order_fulfilment"}, {"start", "the type of the event that starts an instance, for example order.placed"},
 		{"key", "an expression that tells the instances apart, for example data.order_id"},
@@ -126,6 +126,7 @@ func (p *parser) definition(n *yaml.Node) *process.Process {
 	sum := sha256.New()
 	writeNode(sum, n)
 	made.Digest = hex.EncodeToString(sum.Sum(nil)[:8])
+	n = p.SkipRetired(n)                                        // the digests that instances have stored cover all keys
 	if columns := yamlfile.Find(n, "columns"); columns != nil { // expressions need them
 		p.Pairs(columns, "columns", nil, p.column)
 	}

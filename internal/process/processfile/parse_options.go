@@ -7,7 +7,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/suggest"
@@ -16,7 +15,7 @@ import (
 // maxLocks is how many locks an instance may take.
 const maxLocks = 16
 
-// options reads lock, early, metadata, moved, start_from, values and versions. The states must have been read.
+// options reads lock, early, metadata, moved, start_from and versions. The states must have been read.
 func (p *parser) options(n *yaml.Node) {
 	if early := yamlfile.Find(n, "early"); early != nil {
 		p.process.Early = p.duration(early, "early")
@@ -29,15 +28,6 @@ func (p *parser) options(n *yaml.Node) {
 			p.Addf(from.Line, "start_from must be beginning or end")
 		}
 		p.process.FromBeginning = from.Value == "beginning"
-	}
-	if values := yamlfile.Find(n, "values"); values != nil {
-		if values.Value != "sql" {
-			p.Addf(values.Line, "values must be sql; without the key, the texts of keys are taken as they are written")
-		}
-		p.process.SQLValues = true
-	}
-	if year := yamlfile.Find(n, edition.Key); year != nil {
-		p.process.Edition = edition.Read(&p.Walker, year)
 	}
 	if versions := yamlfile.Find(n, "versions"); versions != nil {
 		p.versions(versions)

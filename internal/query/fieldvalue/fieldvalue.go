@@ -22,7 +22,8 @@ type Spec struct {
 	Type row.Type `json:"type"` // of one value
 	// NoKeys reports that the field is indexed for full text only.
 	NoKeys bool `json:"no_keys,omitempty"`
-	// Strcoll is set for a collation of the C library since 0.6.0. Without it, keys follow sqlvalue.Order.ByStrxfrm.
+	// Strcoll is set for a collation of the C library. A stored Spec of such a collation that lacks it has keys
+	// in another order.
 	Strcoll bool `json:"strcoll,omitempty"`
 }
 
@@ -39,9 +40,6 @@ type Comparer struct {
 func (s *Spec) Comparer() *Comparer {
 	c := &Comparer{spec: s}
 	c.order, c.unordered = sqlvalue.OrderOf(&s.Type)
-	if !s.Strcoll {
-		c.order = c.order.ByStrxfrm()
-	}
 	c.equality, c.unequal = sqlvalue.EqualityOf(&s.Type)
 	return c
 }

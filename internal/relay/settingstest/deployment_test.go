@@ -108,7 +108,7 @@ func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 		"http": object{"listen": d.address}, "projectors": object{"backoff_max": "1s"}, "events": object{"consumers": consumers},
 	}, "", " ")
 	must(d.t, err)
-	return config.Parse(filepath.Join(d.dir, "lanternist.yaml"), []byte(harness.MustConfig(d.t, string(text))), lookUp)
+	return config.Parse(filepath.Join(d.dir, "lanternist.yaml"), text, lookUp)
 }
 
 func (d *deployment) configure(trials ...*trial) *config.Config {

@@ -44,7 +44,6 @@ func deploy(t *testing.T) *deployment {
 	config := filepath.Join(d.dir, "lanternist.yaml")
 	writeFile(t, config, readFile(t, "testdata/lanternist.yaml"))
 	d.db.Exec(readFile(t, "testdata/schema.sql"))
-	harness.Complete(t, d.dir)
 	address := harness.Address(t)
 	d.url, d.token = "http://"+address, rand.Text()
 	d.env = []string{

@@ -21,15 +21,15 @@ func TestConfigEqualsThatOfInit(t *testing.T) {
 		}
 		return fmt.Sprint(all)
 	}
-	got := settings(MustConfig(t, `source: {url: "${DATABASE_URL}", slot: lanternist_n, tables: [public.t]}
+	got := settings(`source: {url: "${DATABASE_URL}", slot: lanternist_n, tables: [public.t]}
 postgres: {url: "${DATABASE_URL}"}
 http: {listen: "127.0.0.1:1"}
-views: [views/*.yaml]`))
+views: [views/*.yaml]`)
 	want := settings(starter.Config{Name: "n", Tables: []string{"public.t"}, Listen: "127.0.0.1:1"}.Text())
 	if got != want {
 		t.Errorf("tests get\n%s\nand init writes\n%s", got, want)
 	}
-	if _, err := Config("source: {"); err == nil {
+	if _, err := Add("source: {", Setting{"a", "1"}); err == nil {
 		t.Error("invalid YAML was accepted")
 	}
 }
@@ -52,11 +52,11 @@ func TestAddKeepsTheText(t *testing.T) {
 
 func TestAddReachesEachDocument(t *testing.T) {
 	for text, want := range map[string]string{
-		"view: a\nfields:\n  values:\n":           "view: a\nfields:\n  values:\nvalues: sql\n",
-		"view: a\n---\n{view: b}\n---\n":          "view: a\nvalues: sql\n---\n{values: sql, view: b}\n---\n",
-		"- view: a\n- view: b\n  values: other\n": "- view: a\n  values: sql\n- view: b\n  values: other\n",
+		"view: a\nfields:\n  where:\n":           "view: a\nfields:\n  where:\nwhere: x\n",
+		"view: a\n---\n{view: b}\n---\n":         "view: a\nwhere: x\n---\n{where: x, view: b}\n---\n",
+		"- view: a\n- view: b\n  where: other\n": "- view: a\n  where: x\n- view: b\n  where: other\n",
 	} {
-		if got, err := Add(text, Setting{"values", "sql"}); got != want || err != nil {
+		if got, err := Add(text, Setting{"where", "x"}); got != want || err != nil {
 			t.Errorf("%q became %q, %v; want %q", text, got, err, want)
 		}
 	}

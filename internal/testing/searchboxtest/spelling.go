@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
@@ -134,10 +133,6 @@ func (m misspeller) misspelledProducts(t *testing.T) {
 }
 
 func (m misspeller) typoOfARareWord(t *testing.T) {
-	defer func(was int) { m.box.Tuning.Edition = was }(m.box.Tuning.Edition)
-	m.box.Tuning.Edition = edition.Of2026
-	m.want(t, "headphnes", "all 31", "")
-	m.box.Tuning.Edition = edition.Of2027
 	m.want(t, "headphnes", "all 28 29 30 31", "headphones")
 	m.want(t, "headphones", "all 28 29 30", "")
 	m.want(t, "batter", "all 20", "")

@@ -149,7 +149,6 @@ type steps struct {
 func (s *steps) query(step typed.Step) query.Query {
 	q, input := s.Query, *s.Typed
 	input.Step, input.Reading, input.Found, input.Synonyms = step, s.reading, s.found, s.Tuning.synonyms
-	input.Edition = s.Tuning.Edition
 	q.Typed, q.Cursor, q.Meaning = &input, "", s.Share > 0
 	return q
 }

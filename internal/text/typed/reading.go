@@ -8,7 +8,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 )
@@ -180,7 +179,7 @@ func (r *reader) doubts(ctx context.Context) (first, further []Doubt, err error)
 			first = append(first, Doubt{Word: at})
 		case !r.isKeywords():
 		case n < EnoughMatches:
-			first, further = append(first, Doubt{Word: at, Least: n * r.factorFor(r.words[at])}), append(further, Doubt{Word: at, Least: 1})
+			first, further = append(first, Doubt{Word: at, Least: n * factorFor(r.words[at])}), append(further, Doubt{Word: at, Least: 1})
 		default:
 			further = append(further, Doubt{Word: at, Least: n + 1})
 		}
@@ -189,8 +188,8 @@ func (r *reader) doubts(ctx context.Context) (first, further []Doubt, err error)
 }
 
 // factorFor returns how many times the documents of a rare word its correction needs.
-func (r *reader) factorFor(w word) int64 {
-	if r.in.Edition >= edition.Of2027 && utf8.RuneCountInString(w.Spelling) >= longLetters {
+func factorFor(w word) int64 {
+	if utf8.RuneCountInString(w.Spelling) >= longLetters {
 		return clearlyMore
 	}
 	return farMore

@@ -41,7 +41,6 @@ type Input struct {
 	// Prefix reports that the last word may be incomplete, unless white space follows it.
 	Prefix   bool
 	Synonyms *Synonyms // may be nil
-	Edition  int       // of the view, or 0
 	Reading  Reading
 	// Found reports that a document is known to match the text as typed. It saves the step Correct some work.
 	Found bool

@@ -97,7 +97,7 @@ func TestReleaseImageServesADocument(t *testing.T) {
 	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE notes (id int PRIMARY KEY, body text)", "INSERT INTO notes VALUES (1, 'from a container')")
 	address := harness.Address(t)
-	config := harness.MustConfig(t, fmt.Sprintf(containerConfig, address))
+	config := fmt.Sprintf(containerConfig, address)
 	view := "{view: notes, from: public.notes, fields: {id: , body: }, search: {}}"
 	must(t, os.WriteFile(root+"/etc/lanternist/lanternist.yaml", []byte(config), 0o644))
 	must(t, os.WriteFile(root+"/etc/lanternist/notes.yaml", []byte(view), 0o644))

@@ -37,8 +37,8 @@ func startDaemon(binary, dir, config string, views map[string]string, env ...str
 		return nil, err
 	}
 	file := filepath.Join(dir, "lanternist.yaml")
-	config, err = harness.Config(fmt.Sprintf("%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address))
-	errs := []error{err, os.MkdirAll(filepath.Join(dir, "views"), 0o700), os.WriteFile(file, []byte(config), 0o600)}
+	config = fmt.Sprintf("%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address)
+	errs := []error{os.MkdirAll(filepath.Join(dir, "views"), 0o700), os.WriteFile(file, []byte(config), 0o600)}
 	for name, text := range views {
 		errs = append(errs, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
 	}

@@ -3,8 +3,6 @@ process: p
 start: a.b
 key: data.id
 steps: [{s: {emit: {a.c: null}, undo: none}}]
-values: sql
-edition: 2027
 versions: {a.b: 2}
 start_from: end
 early: 1h

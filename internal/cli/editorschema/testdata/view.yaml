@@ -1,5 +1,5 @@
 # Each key and form of the schema. The documents are small, because each is parsed many times.
-{view: a, from: t, fields: [id], where: "true", values: sql, edition: 2027, alphabetical: {id: sv}, contains: [id], version: id, search: {dynamic: strict}, access: prepared}
+{view: a, from: t, fields: [id], where: "true", alphabetical: {id: sv}, contains: [id], version: id, search: {dynamic: strict}, access: prepared}
 ---
 - {view: a, from: t, fields: [{a: {merge: j.a, by: set}}], postgres: {language: english, indexes: [a, [a, b]]}}
 ---

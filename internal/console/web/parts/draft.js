@@ -79,12 +79,11 @@ function defaultFields(table, without = []) {
 
 export const suggestedName = (table) => `${bareName(table).toLowerCase().replace(/\W/g, "_")}_view`;
 
-/** Returns a new view. It has the edition that `lanternist init` writes, also if the configuration names none. */
-export function draftOf(table, sections, edition) {
-  const own = edition ? [] : [{ key: "edition", value: "2027", text: "edition: 2027\n" }];
+/** Returns a new view. */
+export function draftOf(table, sections) {
   const fields = { key: "fields", members: defaultFields(table) };
   const sinks = sections.map((key) => inline(key, []));
-  return { members: [leaf("view", suggestedName(table.table)), leaf("from", table.table), ...own, fields, ...sinks] };
+  return { members: [leaf("view", suggestedName(table.table)), leaf("from", table.table), fields, ...sinks] };
 }
 
 /** Returns the field for a join. table is the joined one. */

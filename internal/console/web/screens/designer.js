@@ -24,11 +24,11 @@ export function Designer({ args: [name], views, status }) {
     <//>`;
 }
 
-function Editor({ tables, sections, edition, editable, notes, views, initial }) {
+function Editor({ tables, sections, editable, notes, views, initial }) {
   const written = (draft) => ({ draft, yaml: yamlOf(draft) });
   // After the user has typed, the draft is that of the earlier YAML until the daemon has parsed the new one.
   const [{ draft, yaml, typed }, setState] = useState(() =>
-    initial ? { draft: {}, yaml: initial, typed: true } : written(draftOf(mostJoined(tables), sections, edition)),
+    initial ? { draft: {}, yaml: initial, typed: true } : written(draftOf(mostJoined(tables), sections)),
   );
   const [name, setName] = useState("");
   const [id, setID] = useState("");
@@ -55,7 +55,6 @@ function Editor({ tables, sections, edition, editable, notes, views, initial }) 
       draftOf(
         tables.find((one) => one.table === chosen),
         sections,
-        edition,
       );
     change(withName(next, name || suggestedName(chosen)));
   };

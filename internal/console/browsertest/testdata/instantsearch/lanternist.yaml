@@ -1,4 +1,3 @@
-edition: 2027
 source: {url: "${SHOP_URL}", slot: "${SHOP_NAME}", tables: [public.*]}
 postgres: {url: "${SHOP_URL}"}
 elasticsearch: {url: "${SHOP_ELASTICSEARCH}", prefix: "${SHOP_PREFIX}"}

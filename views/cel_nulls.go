@@ -2,43 +2,16 @@ package views
 
 import (
 	"slices"
-	"strconv"
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
-	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr"
 )
 
-// UseEdition gives the edition of a configuration to a definition that names none. Its Source then names it, so that a
-// stored definition means the same under every configuration.
-func (d *Definition) UseEdition(year int) {
-	if d.edition != 0 || year < edition.Of2027 || d.node == nil || d.node.Kind != yaml.MappingNode {
-		return
-	}
-	named := *d.node
-	named.Content = append(slices.Clip(named.Content),
-		&yaml.Node{Kind: yaml.ScalarNode, Value: edition.Key}, &yaml.Node{Kind: yaml.ScalarNode, Value: strconv.Itoa(year)})
-	d.node, d.edition = &named, year
-	d.applyEdition()
-}
-
-// applyEdition sets the defaults of the definition's edition, also in its branches.
-func (d *Definition) applyEdition() {
-	d.sqlValues = d.sqlValues || d.edition >= edition.Of2027
-	for _, b := range d.union {
-		b.def.edition, b.def.sqlValues = d.edition, d.sqlValues
-	}
-}
-
 // warnOfNullsKept reports each != of a condition that holds for a null column, unless the condition tests for that null.
 func (c *compiler) warnOfNullsKept(o *object, p *program) {
-	if c.def.edition < edition.Of2027 {
-		return
-	}
 	var unequal, tested []string
 	ast.PreOrderVisit(p.program.Tree(), ast.NewExprVisitor(func(e ast.Expr) {
 		name, args := e.AsCall().FunctionName(), e.AsCall().Args()
