@@ -93,7 +93,7 @@ type Page struct {
 	Documents []Document `json:"documents"`
 	Cursor    string     `json:"cursor"` // for the next page, with Cursor; "" on the last page
 	Position  string     `json:"-"`      // see Read
-	// DeadLetters counts the view's documents that could not be written. The page may have older versions, or lack them.
+	// DeadLetters counts the view's documents that could not be written. The page lacks them.
 	DeadLetters int      `json:"dead_letters,omitempty"`
 	Notes       []string `json:"notes,omitempty"` // warnings
 }

@@ -259,6 +259,11 @@ func (s *Store) Parked(ctx context.Context, projector, documentID string) (newes
 	return s.newest(ctx, projector, documentID, func(e entry) bool { return e.class != stubClass })
 }
 
+// Failed is Parked, and also finds a document whose letter was discarded.
+func (s *Store) Failed(ctx context.Context, projector, documentID string) (newest event.Offset, failed bool, err error) {
+	return s.newest(ctx, projector, documentID, func(entry) bool { return true })
+}
+
 // newest is Parked for the chosen letters and stubs.
 func (s *Store) newest(ctx context.Context, projector, documentID string, choose func(entry) bool) (newest event.Offset, parked bool, err error) {
 	if !s.may(projector, documentID) {

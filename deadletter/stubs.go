@@ -1,10 +1,10 @@
 package deadletter
 
-// stubClass is the class of a stub: the rest of a discarded letter whose document is still outdated. A stub is no dead
-// letter, so it is neither listed nor counted. Unwritten finds it. It is resolved, replaced and moved like a letter.
+// stubClass is the class of a stub: the rest of a discarded letter whose document is still withdrawn. A stub is no dead
+// letter, so it is not listed and raises no alert. It is resolved, replaced and moved like a letter.
 const stubClass = "discarded"
 
-// IsStub reports whether the letter was discarded, and only shows its document as outdated. See Filter.WithStubs.
+// IsStub reports whether the letter was discarded, and only shows its document as withdrawn. See Filter.WithStubs.
 func (l *Letter) IsStub() bool { return l.Class == stubClass }
 
 // stubsOf returns the stubs that replace discarded letters. Only letters of documents have a generation.
@@ -25,4 +25,14 @@ func (s *Store) Empty(projector string) bool {
 	s.tallies.mu.RLock()
 	defer s.tallies.mu.RUnlock()
 	return len(s.tallies.of[escape(projector)]) == 0
+}
+
+// Discarded returns how many stubs the projector has. It does no I/O.
+func (s *Store) Discarded(projector string) int {
+	s.tallies.mu.RLock()
+	defer s.tallies.mu.RUnlock()
+	if t := s.tallies.of[escape(projector)][stubClass]; t != nil {
+		return t.letters
+	}
+	return 0
 }

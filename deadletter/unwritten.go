@@ -12,9 +12,8 @@ import (
 // Unwritten has the documents of one projector whose newest versions are not in its sink. Letters of the class
 // Unembedded do not count. The zero value has no documents.
 type Unwritten struct {
-	Count int // without the documents whose letters were discarded
+	Count int // with the documents whose letters were discarded
 
-	hasStubs  bool
 	store     *Store // nil if versions has all letters
 	projector string
 	versions  map[uint64]event.Offset // by digest
@@ -29,9 +28,7 @@ func (s *Store) Unwritten(projector string) Unwritten {
 		return u
 	}
 	for class, t := range s.tallies.of[escape(projector)] {
-		if class == stubClass {
-			u.hasStubs = true
-		} else if class != Unembedded {
+		if class != Unembedded {
 			u.Count += t.letters
 		}
 	}
@@ -41,7 +38,7 @@ func (s *Store) Unwritten(projector string) Unwritten {
 // ReadUnwritten reads the unwritten documents of a projector that runs in another process. It reads only keys, and
 // writes nothing. It reports false if the projector has more than limit letters and stubs.
 func ReadUnwritten(ctx context.Context, store control.Store, projector string, limit int) (Unwritten, bool, error) {
-	versions, parked := map[uint64]event.Offset{}, map[uint64]bool{}
+	versions := map[uint64]event.Offset{}
 	err := control.ListKeys(ctx, store, documentPrefix+escape(projector)+"/", func(key string) error {
 		if limit--; limit < 0 {
 			return errStop
@@ -49,9 +46,6 @@ func ReadUnwritten(ctx context.Context, store control.Store, projector string, l
 		e, err := parseEntry(key)
 		if err == nil && e.class != Unembedded {
 			versions[e.digest] = max(versions[e.digest], e.offset)
-			if e.class != stubClass {
-				parked[e.digest] = true
-			}
 		}
 		return err
 	})
@@ -61,21 +55,34 @@ func ReadUnwritten(ctx context.Context, store control.Store, projector string, l
 	if err != nil {
 		return Unwritten{}, false, fmt.Errorf("read the dead letters of %s: %w", projector, err)
 	}
-	return Unwritten{Count: len(parked), hasStubs: len(versions) > len(parked), versions: versions}, true, nil
+	return Unwritten{Count: len(versions), versions: versions}, true, nil
 }
 
-// Empty reports whether HasNewer is false for all documents.
-func (u Unwritten) Empty() bool { return u.Count == 0 && !u.hasStubs }
+// ReadFailed is Store.Failed for a projector that runs in another process. It reads only keys.
+func ReadFailed(ctx context.Context, store control.Store, projector, documentID string) (failed bool, _ error) {
+	err := control.ListKeys(ctx, store, documentKeys(escape(projector), digest(documentID)), func(key string) error {
+		e, err := parseEntry(key)
+		failed = failed || err == nil && e.class != Unembedded
+		return err
+	})
+	if err != nil {
+		return false, fmt.Errorf("look for dead letters of %s of %s: %w", documentID, projector, err)
+	}
+	return failed, nil
+}
 
-// HasNewer reports whether a newer version of a document is a dead letter, or was discarded. It costs at most as much
-// as Store.Parked.
-func (u Unwritten) HasNewer(ctx context.Context, documentID string, version event.Offset) (bool, error) {
+// Empty reports whether there is no such document.
+func (u Unwritten) Empty() bool { return u.Count == 0 }
+
+// Failed returns the newest version of a document that is a dead letter or was discarded, and reports whether there is
+// one. It costs at most as much as Store.Parked.
+func (u Unwritten) Failed(ctx context.Context, documentID string) (newest event.Offset, failed bool, err error) {
 	switch {
 	case u.Empty():
-		return false, nil
+		return 0, false, nil
 	case u.store == nil:
-		return u.versions[digest(documentID)] > version, nil
+		newest, failed = u.versions[digest(documentID)]
+		return newest, failed, nil
 	}
-	newest, _, err := u.store.newest(ctx, u.projector, documentID, func(entry) bool { return true })
-	return newest > version, err
+	return u.store.Failed(ctx, u.projector, documentID)
 }

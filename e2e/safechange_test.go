@@ -54,9 +54,8 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 	read("100", http.StatusServiceUnavailable, "could not be composed")
 
 	in.database.Exec("UPDATE product SET rating = NULL WHERE id = 1")
-	read("1", http.StatusServiceUnavailable, "an older version is returned")
-	expect(3, 40, "rebuild product", "lacks 1 of the present documents", "rebuild --allow-missing product")
-	expect(0, 39, "rebuild --allow-missing product", "170 dead letters")
+	read("1", http.StatusServiceUnavailable, "document_failed")
+	expect(0, 39, "rebuild product", "170 dead letters") // readers have lost the document already
 }
 
 // TestOpenReaderDoesNotFreezeAView keeps a transaction open on the SQL view while the view is changed.

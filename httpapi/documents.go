@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -56,7 +55,6 @@ type getOutput struct {
 	ETag        string `header:"ETag" doc:"Changes with the document, and with the parameter fields."`
 	Version     string `header:"Lanternist-Version" doc:"The journal offset that the document was written with, or composed at."`
 	ReadFrom    string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent with as_of."`
-	Outdated    string `header:"Lanternist-Outdated" doc:"true if a newer version of the document is a dead letter, or was discarded. Otherwise absent."`
 	PositionHeaders
 	Body []byte
 }
@@ -66,7 +64,7 @@ type DocumentEntry struct {
 	ID       string          `json:"id"`
 	Version  event.Offset    `json:"version" doc:"The journal offset that the document was written with."`
 	Document json.RawMessage `json:"document" doc:"As the view declares it."`
-	Outdated bool            `json:"outdated,omitempty" doc:"A newer version of the document is a dead letter, or was discarded."`
+	Outdated bool            `json:"outdated,omitempty" doc:"A newer version of the document is a dead letter, and the sink has not removed this one yet."`
 }
 
 type lookupInput struct {
@@ -93,7 +91,7 @@ type lookupOutput struct {
 type lookupBody struct {
 	Documents   []DocumentEntry `json:"documents" doc:"Ordered by id, as text."`
 	Cursor      string          `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
-	DeadLetters int             `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer may have their older versions, or lack them. Callers with claims do not get it."`
+	DeadLetters int             `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer lacks them. Callers with claims do not get it."`
 	Notes       []string        `json:"notes,omitempty" doc:"Warnings about the answer."`
 }
 
@@ -142,10 +140,6 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	if err != nil {
 		return nil, err
 	}
-	outdated, err := r.outdatedHeader(ctx, in.ID, got)
-	if err != nil {
-		return nil, err
-	}
 	doc := got.docs[0]
 	if doc.Body == nil {
 		missing := problem(codeDocumentNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
@@ -153,13 +147,10 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 			missing.Detail += "; its ids are compared by their exact text, so an equal value in another spelling finds nothing"
 		}
 		missing.headers.Set("Lanternist-Read-From", got.from)
-		if outdated != "" {
-			missing.headers.Set("Lanternist-Outdated", outdated)
-		}
 		return nil, missing
 	}
 	out := &getOutput{
-		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from, Outdated: outdated,
+		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from,
 		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: got.pos.headers(), Body: doc.Body,
 	}
 	return out.finish(selection, in.IfNoneMatch), nil
@@ -216,67 +207,55 @@ func (in *getInput) least() (event.Offset, error) {
 	return place.Offset, nil
 }
 
-// readDocument reads a document of a view that has reached pos. With exact it refuses an older version of the document,
-// which the sink has if the newest one is parked. For a restricted caller, that document is missing. A missing document
-// has no Body. Its error is a Problem.
+// readDocument reads a document of a view that has reached pos. It refuses a document whose newest version is a dead
+// letter. For a restricted caller, that document is missing. A missing document has no Body. Its error is a Problem.
 func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id string, pos position, exact bool) (document, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
+	if r.restricted() {
+		return s.readRestricted(ctx, r, id, pos, exact)
+	}
+	// A letter is stored before its document is withdrawn, and removed after the document is written again. So a missing
+	// document needs a check before and after the read.
+	version, failed, err := s.failedVersion(ctx, r, id)
+	if err != nil {
+		return document{}, err
+	}
 	doc, err := r.get(ctx, id)
 	if errors.Is(err, query.ErrNotFound) {
-		doc, err = document{ID: id, Version: doc.Version}, nil
+		if doc, err = (document{ID: id, Version: doc.Version}), nil; !failed {
+			failed, err = s.wasWithdrawn(ctx, r, doc)
+		}
 	}
 	switch {
-	case !exact:
-	case r.restricted():
-		if err == nil { // a failure of the sink comes first, because it is the same for all ids
-			return s.withoutParked(ctx, r, id, doc, pos)
-		}
-	case err == nil || ctx.Err() == nil: // otherwise the answer is that the sink took too long
-		if err := s.refuseParked(ctx, r.view, r.projector(), id, doc, pos); err != nil {
-			return doc, err
-		}
-	}
-	if err != nil {
+	case failed && (doc.Body == nil || version > doc.Version):
+		return document{}, documentFailed(r.name(), id).at(pos)
+	case err != nil:
 		return doc, sinkProblem(ctx, s.log, r.view, r.projector(), err)
 	}
 	return doc, nil
 }
 
-// withoutParked returns a document without a Body if a newer version of doc is parked. Its error is a Problem.
-func (s *documentRoutes) withoutParked(ctx context.Context, r *viewReader, id string, doc document, pos position) (document, error) {
-	if parked, err := s.isParked(ctx, r.view, r.projector(), id, doc, pos); parked || err != nil {
-		return document{ID: id}, err
+// readRestricted is readDocument for a restricted caller. With exact it asks the store of letters, which is never behind.
+func (s *documentRoutes) readRestricted(ctx context.Context, r *viewReader, id string, pos position, exact bool) (document, error) {
+	doc, err := r.get(ctx, id)
+	if errors.Is(err, query.ErrNotFound) {
+		doc, err = document{ID: id, Version: doc.Version}, nil
+	}
+	if err != nil { // a failure of the sink comes first, because it is the same for all ids
+		return doc, sinkProblem(ctx, s.log, r.view, r.projector(), err)
+	}
+	if !exact {
+		return doc, nil
+	}
+	version, _, err := s.letters.Failed(ctx, r.projector().Status().Projector, id)
+	if err != nil {
+		return document{}, r.lettersProblem(ctx, err).at(pos)
+	}
+	if version > doc.Version {
+		return document{ID: id}, nil
 	}
 	return doc, nil
-}
-
-// refuseParked returns a Problem if a newer version of the document is parked, or if that is not known.
-func (s *documentRoutes) refuseParked(ctx context.Context, v *View, p Projector, id string, doc document, pos position) error {
-	if parked, err := s.isParked(ctx, v, p, id, doc, pos); !parked {
-		return err
-	}
-	older := ""
-	if doc.Body != nil {
-		older = ". Without a token, an older version is returned"
-	}
-	return problem(codeDocumentFailed, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter; "+
-		"see: lanternist deadletters list --view %s%s", id, v.name(), v.name(), older).at(pos)
-}
-
-// isParked reports whether a newer version of the document is parked. Its error is a Problem.
-func (s *documentRoutes) isParked(ctx context.Context, v *View, p Projector, id string, doc document, pos position) (bool, error) {
-	parked, ok, err := s.letters.Parked(ctx, p.Status().Projector, id)
-	if err != nil {
-		why := "the request has timed out"
-		if ctx.Err() == nil {
-			s.log.Error("dead letters not read", "error", err)
-			why = "see the log"
-		}
-		return false, problem(codeUnavailable, "it is not known whether the newest version of document %q of view %s is a dead letter; %s", id, v.name(), why).
-			at(pos).retryAfter(time.Second)
-	}
-	return ok && parked > doc.Version, nil
 }
 
 // etag returns the ETag of a document. It has the version, and the definition that the document was composed with: a

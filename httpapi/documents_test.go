@@ -227,9 +227,8 @@ func TestParkedDocumentIsNotServedAsNew(t *testing.T) {
 	if err := w.letters.Park(t.Context(), deadletter.Letter{Projector: name, View: "orders", DocumentID: "42", Offset: 90, Reason: "refused"}); err != nil {
 		t.Fatal(err)
 	}
-	w.get("/v1/views/orders/42").want(t, 200)
 	w.get("/v1/views/orders/43?after=0/100").want(t, 200)
-	for _, query := range []string{"after=0/100", "min_version=77"} {
+	for _, query := range []string{"", "after=0/100", "min_version=77"} {
 		p := w.get("/v1/views/orders/42?"+query).want(t, 503).problem(t)
 		if !strings.Contains(p.Detail, "lanternist deadletters list") {
 			t.Errorf("%s: the problem does not say what to do: %s", query, p.Detail)

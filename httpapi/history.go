@@ -222,7 +222,7 @@ func (s *documentRoutes) unknownDocument(ctx context.Context, v *View, id, end s
 	defer cancel()
 	projector, read := v.reader()
 	_, readErr := read(ctx, id)
-	_, parked, lettersErr := s.letters.Parked(ctx, projector.Status().Projector, id)
+	_, parked, lettersErr := s.letters.Failed(ctx, projector.Status().Projector, id)
 	if absent := errors.Is(readErr, query.ErrNotFound) && lettersErr == nil && !parked; !absent {
 		return nil
 	}

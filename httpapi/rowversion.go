@@ -21,7 +21,7 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 	}
 	demand := r.demand(r.projector(), true)
 	read := s.mirror.begin(r, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
-		doc, err := s.readVersioned(query.WithDemand(ctx, demand), r, in, pos)
+		doc, err := s.readDocument(query.WithDemand(ctx, demand), r, in.ID, pos, false)
 		return []document{doc}, err
 	})
 	if read == nil {
@@ -40,18 +40,6 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 		return got, s.rowProblem(ctx, r, in, shown, got.pos, context.DeadlineExceeded)
 	}
 	return got, err
-}
-
-// readVersioned reads a document from the sink. It refuses one with too old a version of its row if a newer document is
-// parked, unless the caller is restricted. Its error is a Problem.
-func (s *documentRoutes) readVersioned(ctx context.Context, r *viewReader, in *getInput, pos position) (document, error) {
-	doc, err := s.readDocument(ctx, r, in.ID, pos, false)
-	if err != nil || rowVersion(doc.Body, r.versionField()) >= in.MinRow || r.restricted() {
-		return doc, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
-	defer cancel()
-	return doc, s.refuseParked(ctx, r.view, r.projector(), in.ID, doc, pos)
 }
 
 // rowVersionPauses returns the pauses between the reads of a request that waits for a version of a row.
@@ -74,7 +62,7 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *
 	for {
 		progress, _ := projector.Watermark()
 		pos := s.wait.position(projector, r.scope().byIDs(in.ID), progress)
-		doc, err := s.readVersioned(ctx, r, in, pos)
+		doc, err := s.readDocument(ctx, r, in.ID, pos, false)
 		shown := rowVersion(doc.Body, r.versionField())
 		if shown >= in.MinRow || err != nil {
 			return doc, pos, err

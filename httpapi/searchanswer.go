@@ -26,7 +26,7 @@ type searchBody struct {
 	MoreGroups  bool          `json:"more_groups,omitempty" doc:"There are more groups than group_size."`
 	Approximate bool          `json:"approximate_groups,omitempty" doc:"A group may be missing or lack documents: a shard has returned only its best groups, or a value of a key is not indexed. Never in Postgres."`
 	Cursor      string        `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
-	DeadLetters int           `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer may have their older versions, or lack them. Callers with claims do not get it."`
+	DeadLetters int           `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer lacks them. Callers with claims do not get it."`
 	Notes       []string      `json:"notes,omitempty" doc:"Parts of the request that may be mistakes, with the likely correction, and warnings about the answer."`
 	TookMs      int64         `json:"took_ms" doc:"Time in the search sink, in milliseconds."`
 }

@@ -132,9 +132,9 @@ func (s *sourceRoutes) compare(ctx context.Context, v *View, id string, composed
 	if errors.Is(err, query.ErrNotFound) || isDocumentError(err) { // the cache composes a document that it lacks
 		err = nil
 	}
-	parkedAt, parked, lettersErr := s.letters.Parked(ctx, projector.Status().Projector, id)
+	parkedAt, parked, lettersErr := s.letters.Failed(ctx, projector.Status().Projector, id)
 	switch {
-	case parked && parkedAt > doc.Version:
+	case parked && (doc.Body == nil || parkedAt > doc.Version):
 		found.State = "parked"
 	case err != nil || lettersErr != nil:
 		s.log.Debug("read failed", "sink", found.Sink, "error", errors.Join(err, lettersErr))

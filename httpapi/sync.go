@@ -69,20 +69,11 @@ func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput,
 	}
 	out := &syncOutput{ReadFrom: got.from, PositionHeaders: got.pos.headers()}
 	out.Body = syncAnswer{Documents: []DocumentEntry{}, Missing: []string{}, Position: out.Position}
-	entries := make([]DocumentEntry, len(ids))
 	for i, doc := range got.docs {
-		entries[i] = DocumentEntry{ID: ids[i], Version: doc.Version, Document: doc.Body}
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
-	defer cancel()
-	if _, _, err := r.markOutdated(ctx, r.projector(), len(entries), func(i int) *DocumentEntry { return &entries[i] }); err != nil {
-		return nil, err
-	}
-	for i, e := range entries {
-		if e.ID = in.Body.IDs[i]; e.Document == nil {
-			out.Body.Missing = append(out.Body.Missing, e.ID)
+		if id := in.Body.IDs[i]; doc.Body == nil {
+			out.Body.Missing = append(out.Body.Missing, id)
 		} else {
-			out.Body.Documents = append(out.Body.Documents, e)
+			out.Body.Documents = append(out.Body.Documents, DocumentEntry{ID: id, Version: doc.Version, Document: doc.Body})
 		}
 	}
 	return out, nil

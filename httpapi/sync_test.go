@@ -104,6 +104,6 @@ func TestMinRowVersion(t *testing.T) {
 	w.get("/v1/views/counted/1?min_row_version=-1").want(t, 422)
 	name := w.cache.Status().Projector
 	must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: name, View: "counted", DocumentID: "1", Offset: 8, Reason: "refused"}))
-	w.get("/v1/views/counted/1?min_row_version=8").want(t, 200)
-	w.get("/v1/views/counted/1?min_row_version=9").want(t, 503)
+	w.get("/v1/views/counted/1?min_row_version=8").want(t, 503).code(t, "document_failed")
+	w.get("/v1/views/counted/1?min_row_version=9").want(t, 503).code(t, "document_failed")
 }

@@ -19,7 +19,7 @@ func TestOutdatedDocumentIsWithheld(t *testing.T) {
 			t.Errorf("%s: %s", path, r.body)
 		}
 	}
-	w.as("reader", "/1").want(t, 200)
+	w.as("reader", "/1").want(t, 503).code(t, "document_failed")
 	w.as("member", "/1").want(t, 404)
 }
 

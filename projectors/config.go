@@ -62,11 +62,6 @@ type Config struct {
 	// Replaces returns the runners in other sinks whose documents readers see until this one has a live generation. Its
 	// first generation is compared with theirs; see MissingError. Default none.
 	Replaces func() []*Runner
-	// Restricted reports whether the view has access rules now. While it does, a parked document is also deleted from
-	// the sink, because its older state may grant access that has ended. When it becomes true, this is
-	// done for the existing letters before the next round; Recheck makes that prompt. It must not wait. Default: the
-	// older state stays.
-	Restricted func() bool
 	// InPlace keeps the live generation when a table is loaded again. The documents of the tenants that use the table,
 	// or else all, are then compared with the sink; see Stale. PauseBranches needs it. Default: another
 	// generation is built.

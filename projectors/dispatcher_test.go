@@ -179,15 +179,6 @@ func TestGapWakesARestingUpdater(t *testing.T) {
 	eventually(t, "another generation is live", func() bool { return r.Status().Generation == 2 })
 }
 
-func TestRestingUpdaterWithdrawsBeforeItsWatermarkMoves(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
-	s.set(3, "poison")
-	s.lull(s.r)
-	s.rules.Store(true)
-	s.reach(s.r, s.commitUnrelated().LSN)
-	s.want(t, 7, 3)
-}
-
 func TestObserverOfARestingUpdaterGetsItsWatermark(t *testing.T) {
 	s, sink, r, _ := restingOrders(t)
 	o := observe(t, r, sink)

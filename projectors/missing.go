@@ -183,7 +183,7 @@ func (gs *generationSet) markShown(ctx context.Context, ids []string, seen []boo
 	for i, id := range ids {
 		shown := held[i].Body != nil
 		if held[i].Expired {
-			_, parked, err := gs.letters.Parked(ctx, gs.cfg.Name, id)
+			_, parked, err := gs.letters.Failed(ctx, gs.cfg.Name, id)
 			if err != nil {
 				return err
 			}

@@ -125,9 +125,9 @@ func loseAnswers(sink *memory) *atomic.Bool {
 	return losing
 }
 
-// stallingSource is a restrictedSource without rules whose rounds stall at once.
-func stallingSource(t *testing.T, definition string) *restrictedSource {
-	s := newRestrictedSource(t, definition, false)
+// stallingSource is a refusingSource whose rounds stall at once.
+func stallingSource(t *testing.T, definition string) *refusingSource {
+	s := newRefusingSource(t, definition)
 	s.stop()
 	s.r = s.runner(s.view, s.sink, func(c *Config) { c.StallMax = time.Millisecond })
 	s.stop = s.run(s.r)
@@ -138,7 +138,7 @@ func stallingSource(t *testing.T, definition string) *restrictedSource {
 func TestObserverGetsRounds(t *testing.T) {
 	for name, definition := range map[string]string{"from a snapshot": orderView, "from rows": plainOrderView} {
 		t.Run(name, func(t *testing.T) {
-			s := newRestrictedSource(t, definition, false)
+			s := newRefusingSource(t, definition)
 			o := observe(t, s.r, s.sink)
 			var transactions [][]change
 			for i := range 60 { // several pieces, with the same documents
@@ -205,7 +205,7 @@ func TestObserverGetsRepairs(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newRestrictedSource(t, orderView, false)
+			s := newRefusingSource(t, orderView)
 			s.reach(s.r, s.commit(insert(orders, "77", "1", "draft")))
 			s.sink.edit("1", 0, `{"by":"hand"}`)
 			s.sink.edit("2", 0, "")
@@ -233,12 +233,9 @@ func TestObserverGetsOverwrites(t *testing.T) {
 }
 
 func TestObserverFollowsDeadLetters(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
+	s := newRefusingSource(t, orderView)
 	o := observe(t, s.r, s.sink)
 	s.reach(s.r, s.commit(update(orders, "0", "1", "poison"), update(orders, "9", "1", "paid")))
-	o.wantSink(10) // without rules, the old state stays
-	s.rules.Store(true)
-	s.r.Recheck()
 	o.wantSink(9)
 	s.set(3, "poison")
 	o.wantSink(7)
@@ -248,7 +245,7 @@ func TestObserverFollowsDeadLetters(t *testing.T) {
 }
 
 func TestObservationEndsWithItsGeneration(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
+	s := newRefusingSource(t, orderView)
 	first := observe(t, s.r, s.sink)
 	check(t, s.r.Rebuild(t.Context(), nil))
 	first.wantEnd(errPromoted)
@@ -275,7 +272,7 @@ func TestObservationEndsWithItsGeneration(t *testing.T) {
 }
 
 func TestObservationEndsWithAPause(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
+	s := newRefusingSource(t, orderView)
 	o := observe(t, s.r, s.sink)
 	s.r.Pause([]string{"a table has changed"}, "")
 	o.wantEnd(errPaused)
@@ -289,7 +286,7 @@ func TestObservationEndsWithAPause(t *testing.T) {
 }
 
 func TestObservationEndsWithAReloadedTable(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
+	s := newRefusingSource(t, orderView)
 	o := observe(t, s.r, s.sink)
 	s.lsn.Add(16)
 	s.load(customers, textRow("1", "Bea"))
@@ -298,7 +295,7 @@ func TestObservationEndsWithAReloadedTable(t *testing.T) {
 }
 
 func TestObservationEndsWhenTheSinkLosesData(t *testing.T) {
-	s := newRestrictedSource(t, orderView, false)
+	s := newRefusingSource(t, orderView)
 	o := observe(t, s.r, s.sink)
 	var lost atomic.Bool
 	s.sink.script(func(operation string) error {
@@ -329,19 +326,19 @@ func TestObservationEndsWithTheLease(t *testing.T) {
 
 // The sink applies a write without an answer, and the runner does not repeat that write.
 func TestObservationEndsAfterAnUncertainWrite(t *testing.T) {
-	park := func(s *restrictedSource, losing *atomic.Bool) {
+	park := func(s *refusingSource, losing *atomic.Bool) {
 		s.commit(update(orders, "1", "1", "paid"))
 		eventually(s.t, "the write", func() bool { return strings.Contains(s.sink.document("1"), "paid") })
 		s.sink.script(nil, func(views.Document) error { return Permanentf("read only") })
 		losing.Store(false)
 	}
-	for name, giveUp := range map[string]func(*restrictedSource, *atomic.Bool){
-		"refresh": func(s *restrictedSource, _ *atomic.Bool) {
+	for name, giveUp := range map[string]func(*refusingSource, *atomic.Bool){
+		"refresh": func(s *refusingSource, _ *atomic.Bool) {
 			if err := s.r.Refresh(context.Background(), []string{"1"}); !errors.Is(err, errStalled) {
 				s.t.Errorf("Refresh: %v", err)
 			}
 		},
-		"replay": func(s *restrictedSource, _ *atomic.Bool) {
+		"replay": func(s *refusingSource, _ *atomic.Bool) {
 			ctx, cancel := context.WithCancel(context.Background())
 			defer cancel()
 			s.sink.script(nil, func(views.Document) error { cancel(); return nil })
@@ -350,10 +347,6 @@ func TestObservationEndsAfterAnUncertainWrite(t *testing.T) {
 			}
 		},
 		"dead letter": park,
-		"withdrawn dead letter": func(s *restrictedSource, losing *atomic.Bool) { // the withdrawal has a lower version
-			s.rules.Store(true)
-			park(s, losing)
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := stallingSource(t, orderView)

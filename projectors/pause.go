@@ -30,7 +30,7 @@ type pauses struct {
 }
 
 // Pause makes the runner write nothing and stop following the journal until Resume. Only a round whose snapshot was
-// taken before may still end, and Config.Restricted still deletes parked documents. The live generation keeps its other
+// taken before may still end, and parked documents are still withdrawn. The live generation keeps its other
 // documents, its position and, until the journal is full, its claim on that; the watermark stays.
 //
 // Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint

@@ -37,6 +37,10 @@ func (w *worker) send(ctx context.Context, version event.Offset, documents []vie
 		faultpoint.Hit(w.projector.cfg.Name, "write")
 		defer faultpoint.Hit(w.projector.cfg.Name, "wrote")
 	}
-	failures, err := u.generation.Write(ctx, version, documents)
+	write := u.generation.Write
+	if g, ok := u.generation.(Withdrawer); ok && w.withdrawing {
+		write = g.Withdraw
+	}
+	failures, err := write(ctx, version, documents)
 	return version, failures, err
 }

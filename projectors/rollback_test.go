@@ -212,11 +212,14 @@ func TestRollbackBringsLettersBack(t *testing.T) {
 	s.run(r)
 	s.reach(r, s.commit(insert(unrelated, "1")))
 	following(t, r)
-	check(t, r.Rollback(context.Background(), nil))
+	if err := r.Rollback(context.Background(), nil); !isRefusal(err) {
+		t.Fatalf("a rollback to a generation that has withdrawn a document: %v", err)
+	}
+	check(t, r.Rollback(AllowMissing(context.Background()), nil))
 	if letter := onlyLetter(t, s, r); letter.DocumentID != "1" || letter.Generation != 1 {
 		t.Errorf("letter: %+v", letter)
 	}
-	if got := sink.document("1"); !strings.Contains(got, "fine") {
+	if got := sink.document("1"); got != "" {
 		t.Errorf("document: %s", got)
 	}
 	s.reach(r, s.commit(update(orders, "1", "1", "healed")))

@@ -57,8 +57,10 @@ type Status struct {
 	Retries   uint64  `json:"retries"`          // attempts that failed and were, or will be, repeated
 	Rate      float64 `json:"rate"`             // documents written and removed per second, over the last ten seconds
 
-	Parked int            `json:"parked"`          // dead letters there are now
-	Build  *BuildProgress `json:"build,omitempty"` // of the rebuild or rollback that is running, if any
+	Parked int `json:"parked"` // dead letters there are now
+	// Discarded counts the documents that are still withdrawn, although their dead letters were discarded.
+	Discarded int            `json:"discarded,omitempty"`
+	Build     *BuildProgress `json:"build,omitempty"` // of the rebuild or rollback that is running, if any
 
 	Vectors *VectorStatus `json:"vectors,omitempty"` // absent unless the live generation has vectors
 
@@ -98,7 +100,7 @@ func (r *Runner) Status() Status {
 	s := Status{
 		Projector: p.cfg.Name, View: r.generations.wanted.Load().View.Name(), Sink: p.cfg.Sink, Generation: int(p.status.live.Load()),
 		Offset: trusted.Position.Offset, LSN: trusted.Position.LSN, Parked: p.letters.Count(p.cfg.Name), Build: r.generations.buildProgress(),
-		Generations: r.generations.generationStatuses(),
+		Discarded: p.letters.Discarded(p.cfg.Name), Generations: r.generations.generationStatuses(),
 	}
 	s.Pending, s.Refused = r.generations.pending(), r.generations.refused.Load()
 	s.Warnings, s.Vectors = served.warnings(), p.vectorStatus(served.View)

@@ -65,7 +65,7 @@ func newVectorSource(t *testing.T, definition string) *vectorSource {
 }
 
 func (s *vectorSource) start() {
-	s.r = s.runner(s.view, s.sink, func(c *Config) { c.Vectors, c.Restricted = s.vectors, func() bool { return true } })
+	s.r = s.runner(s.view, s.sink, func(c *Config) { c.Vectors = s.vectors })
 	s.stop = s.run(s.r)
 }
 
@@ -157,7 +157,6 @@ func TestIdleViewDoesNotListPending(t *testing.T) {
 	}
 }
 
-// TestRefusedTextKeepsItsDocument covers a view with rules, which withdraws other parked documents.
 func TestRefusedTextKeepsItsDocument(t *testing.T) {
 	s := newVectorSource(t, plainOrderView+embeddingSection("one", "{status}"))
 	s.embedder.Refuse(func(text string) bool { return strings.HasPrefix(text, "!") })

@@ -104,7 +104,7 @@ func (v *verification) count(ctx context.Context) (count int64, known bool, err 
 // compareCount compares the number of documents with the number of root rows. A row that a where clause excludes, or
 // whose document is a dead letter, may have no document.
 func (v *verification) compareCount(count int64) {
-	parked := int64(v.u.set.letters.Count(v.u.letters.name))
+	parked := int64(v.u.set.letters.Unwritten(v.u.letters.name).Count)
 	fewest := v.rows - parked
 	if v.u.def.View.Filtered() {
 		fewest = 0
@@ -169,7 +169,7 @@ func (v *verification) compare(ctx context.Context, keys [][]byte) error {
 	bytes := 0
 	for _, key := range keys {
 		id := v.u.def.View.ID(key)
-		_, parked, err := v.u.set.letters.Parked(ctx, v.u.letters.name, id)
+		_, parked, err := v.u.set.letters.Failed(ctx, v.u.letters.name, id)
 		if err != nil {
 			return err
 		}

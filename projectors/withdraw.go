@@ -10,35 +10,28 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// restricted reports whether parked documents are withdrawn: their older states are deleted from the sink. Access rules
-// decide by what the sink has, so a document that has changed its owner would stay readable for the former one.
-func (p *projector) restricted() bool {
-	return p.cfg.Restricted != nil && p.cfg.Restricted()
+// Withdrawer is implemented by a Generation that distinguishes a withdrawn document from a deleted one.
+type Withdrawer interface {
+	// Withdraw is like Write for deletions, but their documents exist and are dead letters.
+	Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]Failure, error)
 }
 
-// noteParked records that a document was parked, so that the next flush withdraws it if necessary.
+// noteParked records that a document was parked, so that the next flush withdraws it.
 func (w *worker) noteParked(id string) {
-	if w.projector.restricted() {
-		w.parked = append(w.parked, views.Document{ID: id})
-	} else {
-		w.updater.withdrawn.Store(false)
-	}
+	w.parked = append(w.parked, views.Document{ID: id})
 	w.updater.endIfUncertain() // the sink may keep a state that observers did not get
 }
 
 // withdraw deletes what the sink has of some documents from before a version. Their letters stay. The deletions have the
 // version before, so any write of the version itself wins, whether it comes earlier or later.
 func (w *worker) withdraw(ctx context.Context, version event.Offset, deletions []views.Document) error {
-	if version == 0 {
-		return nil
-	}
 	w.withdrawing = true
 	defer func() { w.withdrawing = false }()
-	return w.write(ctx, version-1, deletions)
+	return w.write(ctx, max(version, 1)-1, deletions)
 }
 
-// withdrawParked withdraws the documents that were parked while the view had no rules, or by an earlier updater. It
-// runs between rounds. A document whose state is not older than the position is correct, or a coming round writes it.
+// withdrawParked withdraws the documents that an earlier updater or a failed piece has parked. It runs between
+// rounds. A document whose state is not older than the position is correct, or a coming round writes it.
 func (u *updater) withdrawParked(ctx context.Context) error {
 	if !u.mustWithdraw() {
 		return nil
@@ -62,7 +55,7 @@ func (u *updater) withdrawParked(ctx context.Context) error {
 }
 
 // mustWithdraw reports whether withdrawParked has work.
-func (u *updater) mustWithdraw() bool { return !u.withdrawn.Load() && u.set.restricted() }
+func (u *updater) mustWithdraw() bool { return !u.withdrawn.Load() }
 
 // withdrawLive is withdrawParked for the live updater. A stalled sink is no error: the next call repeats the work.
 func (u *updater) withdrawLive(ctx context.Context) error {

@@ -274,7 +274,9 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 	}
 	puts, deletes := w.projector.counters.wrote(took, documents, failures)
 	w.updater.pool.tally.documents.Add(int64(puts))
-	w.updater.pool.tally.deletes.Add(int64(deletes))
+	if !w.withdrawing {
+		w.updater.pool.tally.deletes.Add(int64(deletes))
+	}
 	return w.settle(ctx, version, documents, failures)
 }
 
@@ -362,7 +364,7 @@ func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Docum
 		return false, nil
 	}
 	if w.withdrawing {
-		w.projector.log.Error("parked document not deleted; end users can still read its older state", "document", d.ID, "error", err)
+		w.projector.log.Error("parked document not withdrawn; the sink may still have its older state", "document", d.ID, "error", err)
 		return true, nil
 	}
 	return true, w.park(ctx, d, version, err, w.attempts[d.ID])

@@ -23,7 +23,7 @@ type deadlettersCmd struct {
 	List    deadlettersListCmd    `cmd:"" help:"List dead letters without their payloads."`
 	Show    deadlettersShowCmd    `cmd:"" help:"Show a dead letter with its payload."`
 	Redrive deadlettersRedriveCmd `cmd:"" help:"Try dead letters again, in the order of their offsets: one, those that match a filter, or all."`
-	Discard deadlettersDiscardCmd `cmd:"" help:"Remove dead letters: one, those that match a filter, or all. The documents in the sink do not change."`
+	Discard deadlettersDiscardCmd `cmd:"" help:"Remove dead letters: one, those that match a filter, or all. Their documents stay withdrawn."`
 	Watch   deadlettersWatchCmd   `cmd:"" help:"Print changes of dead letters as they happen, until it is interrupted."`
 }
 

@@ -177,7 +177,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	}
 	for _, p := range s.Projectors {
 		rows = append(rows, []string{p.Projector, fmt.Sprintf("g%d", p.Generation), string(p.State), p.Offset.String(), p.LSN,
-			output.Thousands(p.LagEvents), output.Bytes(p.LagBytes), fmt.Sprintf("%.1f s", p.LagSeconds), output.Thousands(p.Documents + p.Deletes), output.Thousands(p.Parked)})
+			output.Thousands(p.LagEvents), output.Bytes(p.LagBytes), fmt.Sprintf("%.1f s", p.LagSeconds), output.Thousands(p.Documents + p.Deletes), output.Thousands(p.Parked + p.Discarded)})
 		for _, g := range p.Generations {
 			if !g.Live && g.Refusal == "" {
 				notes += fmt.Sprintf("\n%s keeps generation %d, at %s, to go back to; see: lanternist rebuild --list %s\n", p.Projector, g.Number, g.LSN, p.View)
@@ -193,6 +193,10 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 			notes += fmt.Sprintf("\n%s: warning: %s\n", p.Projector, warning)
 		}
 		notes += buildText(p.Projector, p.Build)
+		if p.Discarded > 0 {
+			notes += fmt.Sprintf("\n%s: %s withdrawn, with discarded dead letters; correct the rows, or try again: lanternist verify --repair %s\n",
+				p.Projector, output.Count(p.Discarded, "document is", "documents are"), p.View)
+		}
 		if p.Error != "" {
 			notes += escape.Sprintf("\n%s: %s\n", p.Projector, p.Error)
 		}

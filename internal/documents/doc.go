@@ -4,7 +4,7 @@
 // what the journal, queues and dead letters store. Feed.Complete adds the documents just before a delivery.
 //
 // Invariants:
-//   - An event is skipped only if the journal has a later one for its document.
+//   - An event is skipped only if the journal has a later one for its document, or the document is withdrawn.
 //   - A document is sent only if the journal has its checksum, unless the journal is full.
 //
 // Package postgres writes the ledger, and the engine captures it. DESIGN.md has the reasons.

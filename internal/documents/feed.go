@@ -33,7 +33,7 @@ type State interface {
 	// Recorded returns the ledger's rows as of an offset of the journal, or a later one. A missing row is nil. It returns
 	// ErrNotReady if they are not known now.
 	Recorded(ctx context.Context, atLeast event.Offset, ids []string) ([]row.Row, error)
-	// Documents returns those of the documents that the sink has, by id.
+	// Documents returns those of the documents that the sink has, by id. A withdrawn one is nil.
 	Documents(ctx context.Context, ids []string) (map[string][]byte, error)
 	// Correct makes the ledger's rows equal to the sink.
 	Correct(ctx context.Context, ids []string) error
@@ -140,7 +140,7 @@ func (n *notice) compare(latest entry) {
 	switch n.latest = latest; {
 	case n.entry == latest, n.Op == event.Delete:
 		n.need = required
-	case n.created == latest.created && n.revision%sendEvery == 0:
+	case n.created == latest.created && n.revision%sendEvery == 0 && !latest.isWithdrawn():
 		n.need = useful
 	default:
 		n.need = notNeeded
@@ -156,6 +156,8 @@ func (f *Feed) decide(ctx context.Context, events []event.Event, results []Resul
 		}
 		switch n := (notice{Event: &events[i], entry: entryAfter(&events[i]), result: &results[i], need: required}); {
 		case !chosen(n.id):
+		case n.isWithdrawn(): // the next notice sends the document, or removes it
+			results[i] = Result{}
 		case n.Op == event.Delete && !n.Transaction.Recovered:
 			results[i] = f.result(n.Event, nil)
 		default:
@@ -177,10 +179,12 @@ func (f *Feed) decide(ctx context.Context, events []event.Event, results []Resul
 	for _, n := range slices.Backward(notices) {
 		// After a failover, the sink may lack writes that the projector is about to repeat.
 		ready := known && checksum(found[n.id]) == n.latest.checksum && (!n.Transaction.Recovered || n.Offset <= projected)
+		document, exists := found[n.id]
 		switch {
 		case n.need == useful && (!ready || sent[n.id]):
+		case exists && document == nil && n.Op != event.Delete && isFull(): // the notice of its withdrawal follows
 		case ready || isFull():
-			*n.result, sent[n.id] = f.result(n.Event, found[n.id]), true
+			*n.result, sent[n.id] = f.result(n.Event, document), true
 		default:
 			*n.result, differing = Result{Envelope: new(f.envelope(n.Event, Stored, nil)), Err: ErrNotReady}, append(differing, n.id)
 		}

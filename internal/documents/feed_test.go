@@ -61,7 +61,7 @@ func (m *model) write(id, text string) {
 	e, exists := m.now.entries[id]
 	ev := event.Event{Op: event.Update, Schema: ledgerTable, Before: e.row(), Transaction: &event.Transaction{}}
 	switch {
-	case text == string(m.now.documents[id]):
+	case text == string(m.now.documents[id]) && !e.isWithdrawn():
 		return
 	case text == "":
 		ev.Op = event.Delete
@@ -74,6 +74,18 @@ func (m *model) write(id, text string) {
 		e.checksum, e.revision = checksum([]byte(text)), e.revision+1
 		ev.After, m.now.documents[id], m.now.entries[id] = e.row(), []byte(text), e
 	}
+	m.unrecorded = append(m.unrecorded, ev)
+}
+
+// withdraw makes a stored document a dead letter.
+func (m *model) withdraw(id string) {
+	e := m.now.entries[id]
+	if e.checksum == "" {
+		return
+	}
+	ev := event.Event{Op: event.Update, Schema: ledgerTable, Before: e.row(), Transaction: &event.Transaction{}}
+	e.checksum, e.revision = "", e.revision+1
+	ev.After, m.now.documents[id], m.now.entries[id] = e.row(), nil, e
 	m.unrecorded = append(m.unrecorded, ev)
 }
 
@@ -160,6 +172,45 @@ func TestCopyEqualsSelectedDocuments(t *testing.T) {
 		}
 		if !maps.Equal(got, want) || len(m.backlog) > 0 {
 			t.Fatalf("round %d: the copy is %v, want %v; %d events are left", round, got, want, len(m.backlog))
+		}
+	}
+}
+
+func TestWithdrawalIsNoRemoval(t *testing.T) {
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	for round := range 2000 {
+		m, f := newModel()
+		got := map[string]string{}
+		m.write("a", "1")
+		m.record()
+		m.deliver(t, f, 1, got)
+		for range random.IntN(200) {
+			switch n := random.IntN(10); {
+			case n < 3:
+				m.write("a", strconv.Itoa(random.IntN(2)))
+			case n < 6:
+				m.withdraw("a")
+			case n < 8:
+				m.record()
+			default:
+				m.full = round%2 == 0 && m.now.documents["a"] == nil
+				m.deliver(t, f, 1+random.IntN(3), got)
+			}
+			if got["a"] == "" {
+				t.Fatalf("round %d: the document was removed", round)
+			}
+		}
+		m.withdraw("a")
+		last := []string{"0", "1", ""}[round%3]
+		for range 2 {
+			m.record()
+			if m.deliver(t, f, len(m.backlog), got); len(m.backlog) > 0 {
+				t.Fatalf("round %d: %d events are left", round, len(m.backlog))
+			}
+			m.write("a", last)
+		}
+		if got["a"] != last {
+			t.Fatalf("round %d: the copy has %q, want %q", round, got["a"], last)
 		}
 	}
 }

@@ -33,6 +33,9 @@ func entryOf(r row.Row) entry {
 	return e
 }
 
+// isWithdrawn reports whether the document exists, but is a dead letter of its view.
+func (e entry) isWithdrawn() bool { return e.created != "" && e.checksum == "" }
+
 // entryAfter returns the entry that the event of a row leaves.
 func entryAfter(ev *event.Event) entry {
 	if ev.Op == event.Delete {

@@ -259,7 +259,7 @@ func (d *Deployment) createProjectors(ctx context.Context) (err error) {
 	d.host.tracer = newTracer(d.host)
 	runners := d.reconciler.runners
 	runners.lineage, runners.tracer, runners.vectors = d.source.Lineage(), d.host.tracer, d.host.vectors().forProjectors()
-	runners.restrict(d.options.access)
+	runners.access = d.options.access
 	_, err = runners.create(ctx, false)
 	return err
 }

@@ -33,7 +33,7 @@ type FollowerViews struct {
 func (p *Process) NewFollowerViews(cfg *config.Config, open *stores.Stores, dutyOf func(view string) Duty) *FollowerViews {
 	rs := newViewParts(cfg, open, &stateStore{}, p.log).runners
 	rs.dutyOf = dutyOf
-	rs.restrict(p.options.access)
+	rs.access = p.options.access
 	return &FollowerViews{p.options, rs, localVectors{cfg: cfg, stores: open, state: rs.state, embedders: p.options.embedders, log: p.log}}
 }
 

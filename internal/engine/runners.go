@@ -148,9 +148,6 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 			rs.steps.Wake()
 		},
 	}
-	if rs.access != nil {
-		cfg.Restricted = func() bool { return rs.access.RulesOf(name) != nil }
-	}
 	if rs.tracer != nil {
 		cfg.Tracer = rs.tracer
 	}
@@ -217,15 +214,4 @@ func (rs *runners) recordRules(ctx context.Context, starting bool) error {
 		}
 	}
 	return rs.access.StoreVersions(ctx, rs.stores.Control)
-}
-
-// restrict makes the projectors follow the rules. Call it before the first one is created.
-func (rs *runners) restrict(a *callers.Control) {
-	rs.access = a
-	now := rs.state // a outlasts the role, and must not hold its other parts
-	a.OnFirstRule(func(view string) {
-		for _, p := range now.get().view(view).projectors {
-			p.Recheck()
-		}
-	})
 }

@@ -76,7 +76,8 @@ func (x fieldIndex) fits(id string, values []columnValue) bool {
 }
 
 // indexes returns the definitions of a table's indexes, after the primary key and without those of words. _deleted is the
-// version of a deletion, and null for a document. An index on _version or _doc would be written to by every update.
+// version of a deletion, or the constant withdrawn, and null for a document. An index on _version or _doc would be
+// written to by every update.
 func (l *layout) indexes() []string {
 	list := []string{"(_deleted) WHERE _deleted IS NOT NULL"} // for their removal
 	for i := range l.Lookups {

@@ -167,14 +167,16 @@ func (l *Ledger) markSQL(m ledgerMark) string {
 	return `COMMENT ON TABLE ` + l.table + ` IS ` + literal(string(text)) + `;`
 }
 
-// recordSQL returns the statement that stores the checksums of documents. Equal ones are left out first, because a
-// conflict locks the row, which writes WAL.
+// recordSQL returns the statements that store the checksums of documents. Equal ones are left out first, because a
+// conflict locks the row, which writes WAL. A withdrawn document keeps its row, with an empty checksum.
 func (l *Ledger) recordSQL(documents string) string {
 	return `INSERT INTO ` + l.table + ` AS l (document_id, checksum, bytes) SELECT * FROM (
   SELECT _id, left(encode(sha256(convert_to(_doc::text, getdatabaseencoding())), 'hex'), 32) AS checksum, octet_length(_doc::text)
   FROM ` + documents + ` AS d WHERE _deleted IS NULL OFFSET 0) AS d
 WHERE checksum IS DISTINCT FROM (SELECT checksum FROM ` + l.table + ` WHERE document_id = d._id)
-ON CONFLICT (document_id) DO UPDATE SET checksum = excluded.checksum, bytes = excluded.bytes, revision = l.revision + 1;`
+ON CONFLICT (document_id) DO UPDATE SET checksum = excluded.checksum, bytes = excluded.bytes, revision = l.revision + 1;
+UPDATE ` + l.table + ` SET checksum = '', bytes = 0, revision = revision + 1
+WHERE document_id = ANY (ARRAY(SELECT _id FROM ` + documents + ` AS d WHERE _deleted = ` + withdrawn + `)) AND checksum <> '';`
 }
 
 // functionBody returns the code of the triggers. That on the ledger itself has no argument.
@@ -184,20 +186,44 @@ IF TG_NARGS = 0 THEN ` + l.unmarkSQL() + ` RETURN NULL; END IF;
 IF NOT EXISTS (SELECT FROM written) THEN RETURN NULL; END IF;
 PERFORM pg_advisory_xact_lock_shared(` + l.lockKeys() + `);
 IF ` + l.follows(`TG_ARGV[0]`) + ` THEN
-  DELETE FROM ` + l.table + ` WHERE document_id = ANY (ARRAY(SELECT _id FROM written WHERE _deleted IS NOT NULL));
+  DELETE FROM ` + l.table + ` WHERE document_id = ANY (ARRAY(SELECT _id FROM written WHERE _deleted < ` + withdrawn + `));
   ` + l.recordSQL("written") + `
 END IF;
 RETURN NULL;
 END`
 }
 
+func (l *Ledger) functionSQL() string {
+	return `CREATE OR REPLACE FUNCTION ` + l.table + `() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog SET enable_seqscan = off AS ` +
+		literal(l.functionBody()) + `;`
+}
+
+// updateFunction replaces a stored function with other code, which may record a withdrawal as a deletion. The first
+// withdrawals after an upgrade can precede Follow.
+func (l *Ledger) updateFunction(ctx context.Context) error {
+	c := l.store.client
+	ctx, cancel := c.bounded(ctx)
+	defer cancel()
+	var differs bool
+	err := c.pool.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure($1 || '()') AND prosrc <> $2 AND pg_has_role(proowner, 'USAGE'))`,
+		l.table, l.functionBody()).Scan(&differs)
+	if err == nil && differs {
+		err = l.store.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
+			_, err := tx.Exec(ctx, l.functionSQL())
+			return err
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("update the function of the ledger of %s: %w", l.store.view, classify(err))
+	}
+	return nil
+}
+
 // attach makes a generation write the ledger, whatever session_replication_role is. It takes no lock that readers wait
 // for. Triggers of earlier generations stay and do nothing, because dropping them would wait for every reader.
 func (l *Ledger) attach(ctx context.Context, r *record) error {
 	sql := `CREATE TABLE IF NOT EXISTS ` + l.table + ` (document_id text COLLATE "C" PRIMARY KEY, checksum text NOT NULL, bytes integer NOT NULL,
-  created bigint NOT NULL DEFAULT txid_current(), revision bigint NOT NULL DEFAULT 1) WITH (fillfactor = 85);
-CREATE OR REPLACE FUNCTION ` + l.table + `() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog SET enable_seqscan = off AS ` +
-		literal(l.functionBody()) + `;`
+  created bigint NOT NULL DEFAULT txid_current(), revision bigint NOT NULL DEFAULT 1) WITH (fillfactor = 85);` + l.functionSQL()
 	for _, op := range []string{"insert", "update"} {
 		sql += fmt.Sprintf(`CREATE OR REPLACE TRIGGER ledger_%[1]s AFTER %[1]s ON %[2]s REFERENCING NEW TABLE AS written EXECUTE FUNCTION %[3]s(%[4]s);
 ALTER TABLE %[2]s ENABLE ALWAYS TRIGGER ledger_%[1]s;`, op, l.store.client.table(r.table), l.table, literal(r.identity))
@@ -251,7 +277,7 @@ BEGIN
 PERFORM set_config('enable_seqscan', 'off', true), set_config('lock_timeout', '5s', true);
 PERFORM pg_advisory_xact_lock(`+l.lockKeys()+`);
 IF `+l.follows(literal(r.identity))+` THEN
-  DELETE FROM `+l.table+` WHERE `+fmt.Sprintf(chosen, "document_id")+` AND document_id NOT IN (SELECT _id FROM `+documents+` AS d WHERE _deleted IS NULL);
+  DELETE FROM `+l.table+` WHERE `+fmt.Sprintf(chosen, "document_id")+` AND document_id NOT IN (SELECT _id FROM `+documents+` AS d WHERE _deleted IS NULL OR _deleted = `+withdrawn+`);
   `+l.recordSQL(documents)+then+`
 END IF;
 END`))
@@ -284,7 +310,7 @@ func (l *Ledger) Documents(ctx context.Context, ids []string) (found map[string]
 }
 
 // Read returns those of some documents that exist, by id, and their generation. Just after a promotion, that may be the
-// earlier one.
+// earlier one. A withdrawn document is nil.
 func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byte, from projectors.Info, err error) {
 	c, live := l.store.client, l.live.Load()
 	ctx, cancel := c.bounded(ctx)
@@ -294,15 +320,14 @@ func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byt
 			return nil, from, err
 		}
 	}
-	rows, err := c.pool.Query(ctx, `SELECT id, (SELECT _doc FROM `+c.table(live.table)+` WHERE _id = asked.id) FROM unnest($1::text[]) AS asked (id)`, ids)
+	rows, err := c.pool.Query(ctx, `SELECT id, _doc FROM unnest($1::text[]) AS asked (id),
+  LATERAL (SELECT _doc FROM `+c.table(live.table)+` WHERE _id = asked.id AND (_deleted IS NULL OR _deleted = `+withdrawn+`) LIMIT 1) AS d`, ids)
 	if err == nil {
 		var id string
 		var body []byte
 		found = make(map[string][]byte, len(ids))
 		_, err = pgx.ForEachRow(rows, []any{&id, &body}, func() error {
-			if body != nil {
-				found[id], body = body, nil
-			}
+			found[id], body = body, nil
 			return nil
 		})
 	}

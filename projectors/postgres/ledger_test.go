@@ -99,6 +99,44 @@ func TestLedgerHealsAfterAdministration(t *testing.T) {
 	}
 }
 
+func TestLedgerKeepsAWithdrawnDocument(t *testing.T) {
+	v := newFollowedView(t)
+	want := func(when, rows string) {
+		t.Helper()
+		if got := ask(t, v.store.client.pool, v.names.Replace(`SELECT concat_ws(' ', document_id, length(checksum), revision) FROM $ledger`)); got != rows {
+			t.Errorf("%s, the ledger has %q, want %q", when, got, rows)
+		}
+	}
+	withdraw := func(g projectors.Generation) {
+		t.Helper()
+		if failed, err := g.(projectors.Withdrawer).Withdraw(t.Context(), v.offset, []views.Document{{ID: "1"}, {ID: "new"}}); err != nil || len(failed) > 0 {
+			t.Fatalf("withdraw: %v, %v", failed, err)
+		}
+	}
+	// The stored function may be one that knows only deletions.
+	v.exec(strings.ReplaceAll(v.functionSQL(), "_deleted < "+withdrawn, "_deleted IS NOT NULL"))
+	for range 2 {
+		withdraw(v.generation)
+		v.follow()
+		want("after a withdrawal", "1 0 2")
+	}
+	found, err := v.Documents(t.Context(), []string{"1", "2"})
+	if body, exists := found["1"]; err != nil || !exists || body != nil || len(found) != 1 {
+		t.Errorf("the documents are %q, %v", found, err)
+	}
+	v.write("1")
+	want("after the next state", "1 32 3")
+
+	v.generation = createdWith(t, v.store.client.Store(indexedView(t, "")), 2, "1", `{}`)
+	withdraw(v.generation)
+	promote(t, v.store, 2)
+	v.follow()
+	want("after a promotion", "1 0 4")
+	_, err = v.generation.Write(t.Context(), v.offset+1, []views.Document{{ID: "1"}})
+	succeeds(t, err)
+	want("after the deletion", "")
+}
+
 func TestLedgerGetsItsReplicaIdentityBack(t *testing.T) {
 	v := newFollowedView(t)
 	v.exec("CREATE PUBLICATION changes FOR TABLE $ledger; ALTER TABLE $ledger REPLICA IDENTITY NOTHING")

@@ -40,8 +40,8 @@ func (w *writtenLayout) set(r *record) {
 // an array for each column.
 //
 // If the server has fewer writes than that, or the slot has another term, the statements insert nothing and return
-// no row.
-func (g *generation) writeStatements(r *record) (insert, upsert string) {
+// no row. deleted is the value of _deleted for a document without a body.
+func (g *generation) writeStatements(r *record, deleted string) (insert, upsert string) {
 	names, types := r.writtenColumns()
 	var values, arrays, updates []string
 	for i, name := range names {
@@ -57,8 +57,8 @@ func (g *generation) writeStatements(r *record) (insert, upsert string) {
 	}
 	// In FROM, unnest would copy each array into a temporary store first.
 	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3%s RETURNING writes),
-written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN $4::bigint END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
-		g.store.client.table(writersTable), g.slotHasTerm(), g.table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(arrays, ", "))
+written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN %s END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
+		g.store.client.table(writersTable), g.slotHasTerm(), g.table, strings.Join(names, ", "), deleted, strings.Join(values, ", "), strings.Join(arrays, ", "))
 	end := g.writeVectors(len(names)+5) + ` SELECT writes FROM counted`
 	return begin + end, begin + `
 ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
@@ -66,8 +66,23 @@ ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = exclude
 
 // Write implements projectors.Generation.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	highest.Raise(&g.highest, uint64(version))
-	order, err := g.order(docs)
+	return g.writeBatch(ctx, &batch{version: version, docs: docs})
+}
+
+// withdrawn is the value of _deleted for a document that is a dead letter. No offset is larger, so its row stays.
+const withdrawn = "9223372036854775807"
+
+// Withdraw implements projectors.Withdrawer.
+func (g *generation) Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]projectors.Failure, error) {
+	if err := g.store.client.Ledger(g.store.view).updateFunction(ctx); err != nil {
+		return nil, err
+	}
+	return g.writeBatch(ctx, &batch{version: version, docs: deletions, withdraws: true})
+}
+
+func (g *generation) writeBatch(ctx context.Context, b *batch) ([]projectors.Failure, error) {
+	highest.Raise(&g.highest, uint64(b.version))
+	order, err := g.order(b.docs)
 	if err != nil || len(order) == 0 {
 		return nil, err
 	}
@@ -76,8 +91,8 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 		return nil, err
 	}
 	defer func() { g.store.client.writers <- slot }()
-	b := batch{slot: slot, version: version, docs: docs}
-	if err := g.write(ctx, &b, order); err != nil {
+	b.slot = slot
+	if err := g.write(ctx, b, order); err != nil {
 		return nil, fmt.Errorf("write %d documents of %s: %w", len(order), g.store.view, classifyWrite(err))
 	}
 	g.changed.Add(int64(len(order)))
@@ -86,12 +101,13 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 	return b.failures, nil
 }
 
-// batch is the work of one call of Write.
+// batch is the work of one call of Write or Withdraw.
 type batch struct {
-	slot     int
-	version  event.Offset
-	docs     []views.Document
-	failures []projectors.Failure
+	slot      int
+	version   event.Offset
+	docs      []views.Document
+	withdraws bool
+	failures  []projectors.Failure
 }
 
 // takeSlot waits for a slot of _writers that no other write uses: the rows of two writes at once would wait for each
@@ -159,7 +175,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 	encoder, _ := g.encoders.Get().(*encoder)
 	if r := g.written.record.Load(); encoder == nil || encoder.record != r {
 		encoder = newEncoder(r)
-		encoder.insert, encoder.upsert = g.writeStatements(r)
+		encoder.insert, encoder.upsert = g.writeStatements(r, "$4::bigint")
 	}
 	defer g.encoders.Put(encoder)
 	arrays, err := encoder.arrays(b.docs, order, stored)
@@ -167,7 +183,13 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 		return err
 	}
 	arguments := append([]any{g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version)}, arrays...)
-	writes, err := g.execute(ctx, encoder, arguments)
+	var writes int64
+	if b.withdraws {
+		_, upsert := g.writeStatements(encoder.record, withdrawn)
+		err = g.store.client.pool.QueryRow(ctx, upsert, arguments...).Scan(&writes)
+	} else {
+		writes, err = g.execute(ctx, encoder, arguments)
+	}
 	switch {
 	case errors.Is(err, pgx.ErrNoRows), isMissing(err), g.term != 0 && code(err) == codeUndefinedColumn && g.lacksTerms(ctx):
 		return g.refusal(ctx)

@@ -161,6 +161,7 @@ func (f *Front) giveUp(q *request, status int, why string) {
 
 // readSinks answers a read from the sinks, unless this node's Server has the view. It reports false if the holder must
 // answer. The holder also answers a bad request while it is alive, because it may have a newer definition of the view.
+// The same holds for a dead letter, which may have been resolved.
 // A holder whose heartbeats fail reads the sinks like a follower, because its successor ends the Server's connections.
 // With refusals, a 503 is an answer, too: it shows a restricted caller whether access.max_staleness is the reason.
 func (f *Front) readSinks(q *request, s *state, refusals bool) bool {
@@ -175,7 +176,7 @@ func (f *Front) readSinks(q *request, s *state, refusals bool) bool {
 		case http.StatusUnprocessableEntity, http.StatusGone:
 			return !h.alive
 		case http.StatusServiceUnavailable:
-			return refusals
+			return refusals || !h.alive && header.Get("Lanternist-Outdated") != ""
 		}
 		return status < http.StatusBadRequest
 	})

@@ -368,6 +368,9 @@ func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasSuffix(r.URL.Path, "/deleted"):
 		w.Header().Set("Lanternist-Read-From", "sink")
 		httpapi.Refuse(w, http.StatusNotFound, 0, "no document in the sink")
+	case strings.HasSuffix(r.URL.Path, "/withdrawn"):
+		w.Header().Set("Lanternist-Outdated", "true")
+		httpapi.Refuse(w, http.StatusServiceUnavailable, 0, "a dead letter in the sink")
 	case r.URL.Query().Has("typo"):
 		httpapi.Refuse(w, http.StatusUnprocessableEntity, 0, "refused by the reader")
 	default:

@@ -115,6 +115,7 @@ func TestReadsWithoutToken(t *testing.T) {
 	w.give("", cluster.Source, orders)
 	b.send("GET /v1/views/orders/1").want(t, 200, `"by":"sink"`)
 	b.send("GET /v1/views/orders/1?typo=1").want(t, 422, "refused by the reader")
+	b.send("GET /v1/views/orders/withdrawn").want(t, 503, "a dead letter in the sink")
 	b.send("GET /v1/views/orders/expired?wait=1ms").want(t, 504, "no node holds the duty view/orders")
 }
 

@@ -32,7 +32,6 @@ type Control struct {
 	staleness   atomic.Int64                        // access.max_staleness
 	origins     atomic.Pointer[[]string]
 	tunings     atomic.Pointer[tunings]
-	onFirstRule atomic.Pointer[func(view string)] // nil before the first projectors are created
 
 	mu      sync.Mutex
 	section *config.Access // nil if it was removed
@@ -127,8 +126,7 @@ func (a *Control) SetCallers(section *config.Access) error {
 	return nil
 }
 
-// SetRules replaces the rules and tunings by those of some views. It wakes the projectors of a view that gets its first
-// rule, so that they withdraw the outdated documents of their dead letters.
+// SetRules replaces the rules and tunings by those of some views.
 func (a *Control) SetRules(defs []*views.Definition, standIns StandIns) {
 	named := map[string]*views.Definition{}
 	for _, def := range defs {
@@ -139,13 +137,8 @@ func (a *Control) SetRules(defs []*views.Definition, standIns StandIns) {
 	a.tunings.Store(new(tuningsOf(defs)))
 	a.mu.Lock()
 	next := a.rules.Load().followedBy(defs, standIns)
-	was, wake := *a.rules.Swap(&next), a.onFirstRule.Load()
+	a.rules.Store(&next)
 	a.mu.Unlock()
-	for view := range next {
-		if was[view] == nil && wake != nil {
-			(*wake)(view)
-		}
-	}
 }
 
 // Together calls change, and makes its calls of SetRules and SetCallers one change for end users.
@@ -173,9 +166,6 @@ func (a *Control) BeginSwitch() (end func()) {
 	}
 	return a.authority.BeginSwitch()
 }
-
-// OnFirstRule sets the function with which SetRules wakes the projectors of a view. It replaces an earlier one.
-func (a *Control) OnFirstRule(wake func(view string)) { a.onFirstRule.Store(&wake) }
 
 // RulesOf returns the rules of a view, or nil.
 func (a *Control) RulesOf(view string) *accessrules.Set { return a.PolicyOf(view).Set() }

@@ -55,3 +55,19 @@ func (g *generation) Unwritten() (deadletter.Unwritten, error) {
 	}
 	return deadletter.Unwritten{}, errLettersUnknown
 }
+
+// WasWithdrawn reports whether a deletion that is newer than the known letters is the withdrawal of a dead letter. Older
+// deletions cost no I/O. While the control store is unreachable, the known letters count.
+func (g *generation) WasWithdrawn(ctx context.Context, id string, deleted event.Offset) bool {
+	p, reader := g.placement, g.placement.view.reader
+	if known := p.letters.Load(); deleted == 0 || known != nil && deleted < known.checkpoint {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, lettersTimeout)
+	defer cancel()
+	failed, err := deadletter.ReadFailed(ctx, reader.options.Control, p.name, id)
+	if err != nil { // Run warns of a control store that is away
+		reader.log.Debug("dead letters not read; the known ones stay", "projector", p.name, "error", err)
+	}
+	return failed
+}
