@@ -7,15 +7,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
 )
 
 // tableRow is a row of a table of docs/reference/configuration.md: a setting in code, then its default.
 var tableRow = regexp.MustCompile("(?m)^\\| `([a-z_.]+)` \\| ([^|]*) \\|")
 
 // TestReference compares docs/reference/configuration.md with the Config struct. Each setting has a row in a table there, with
-// its default in the edition 2027, and every row has a setting that exists.
+// its default, and every row has a setting that exists.
 func TestReference(t *testing.T) {
 	text, err := os.ReadFile("../docs/reference/configuration.md")
 	if err != nil {
@@ -30,8 +28,6 @@ func TestReference(t *testing.T) {
 	}
 	c := &Config{Archive: &Archive{}, Elasticsearch: &Elasticsearch{}, Redis: &Redis{}, Postgres: &Postgres{}, Privacy: &Privacy{}, DeadLetters: DeadLetters{Alert: &Alert{}}, Events: Events{Audit: &Audit{}}}
 	c.Cluster, c.Access = &Cluster{}, &Access{}
-	(&parser{edition: edition.Of2027}).applyEdition(&yaml.Node{}, c)
-	c.Edition = 0 // a file has to name it
 	c.SetDefaults()
 	c.Cluster.Node, c.Cluster.Address = "", "" // they depend on the machine
 	inPostgres := Journal{URL: NewSecret("postgres://db/state")}

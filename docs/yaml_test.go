@@ -161,9 +161,6 @@ var (
 
 func parseConfig(e yamlExample) error {
 	text := fileReference.ReplaceAllString(e.text, "$${FILE_$1}")
-	if !e.whole && !editionLine.MatchString(text) {
-		text += "\nedition: 2027\n"
-	}
 	_, err := config.Parse(e.name, []byte(text), func(name string) (string, bool) {
 		if strings.Contains(text, "${"+name+":-") {
 			return "", false

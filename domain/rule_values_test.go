@@ -1,6 +1,8 @@
 package domain
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
@@ -23,7 +25,7 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 		"after.owner == 'ann'": true, "after.level >= 'high'": false, "after.level != before.level": true,
 		"after.due > timestamp('2026-01-01T00:00:00Z')": true,
 	} {
-		rule := &Rule{when: expression{text: when}, values: asSQL}
+		rule := &Rule{when: expression{text: when}}
 		rule.data.text = "after.owner"
 		compiled, mistakes := rule.compile(then, &now)
 		if len(mistakes) > 0 {
@@ -39,22 +41,20 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 	}
 }
 
-func TestRuleComparesTextsWithoutValuesSQL(t *testing.T) {
+func TestRuleComparesCitextInAnyCase(t *testing.T) {
 	users := &row.Schema{Namespace: "public", Name: "users", Key: []int{0}, Columns: []row.Column{
 		{Name: "email", Type: row.Type{OID: 1, Name: "email", Base: "citext", Class: row.String}},
 	}}
 	ev := &event.Event{Op: event.Update, Schema: users, Before: row.Of(new("ann")), BeforeComplete: true, After: row.Of(new("Ann"))}
 	for _, c := range []struct {
-		when     string
-		made     bool
-		warnings int
+		when string
+		made bool
 	}{
-		{"before.email != after.email", true, 1},
-		{"string(before.email) != string(after.email)", true, 0},
-		{"lower(before.email) != lower(after.email)", false, 0},
-		{"before.email != after.email\nvalues: sql", false, 0},
-		{"before.email != after.email\nedition: 2027", false, 0},
-		{"before.email != after.email\nedition: 2026", true, 1},
+		{"before.email != after.email", false},
+		{"string(before.email) != string(after.email)", true},
+		{"lower(before.email) != lower(after.email)", false},
+		{"before.email != after.email\nvalues: sql", false},
+		{"before.email != after.email\nedition: 2027", false},
 	} {
 		rules, err := ParseRules("r.yaml", []byte("event: a.b\non: public.users\ndata: after\nwhen: "+c.when))
 		if err != nil {
@@ -63,8 +63,15 @@ func TestRuleComparesTextsWithoutValuesSQL(t *testing.T) {
 		compiled, _ := rules[0].compile(users, nil)
 		_, made, err := (&Translator{}).apply(t.Context(), compiled, ev, variablesOf(ev))
 		warnings := rules[0].Warnings([]*row.Schema{users})
-		if made != c.made || err != nil || len(warnings) != c.warnings || c.warnings > 0 && warnings[0].Line != 4 {
+		if made != c.made || err != nil || len(warnings) > 0 {
 			t.Errorf("%s: %t, %v, %v", c.when, made, err, warnings)
 		}
+	}
+}
+
+func TestRuleWithAnotherEditionIsRefused(t *testing.T) {
+	_, err := ParseRules("r.yaml", []byte("event: a.b\non: public.users\ndata: after\nedition: 2026"))
+	if got := fmt.Sprint(err); !strings.HasPrefix(got, `r.yaml:4: edition: "2026" is not supported; remove the line`) || strings.Contains(got, "\n") {
+		t.Error(got)
 	}
 }

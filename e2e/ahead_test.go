@@ -174,7 +174,7 @@ func TestRefusedCorrectionPauses(t *testing.T) {
 	t.Parallel()
 	f := startFollowing(t, "follow", `CREATE EXTENSION citext; CREATE DOMAIN nick AS citext;
 		CREATE TABLE people (id int PRIMARY KEY, name text); INSERT INTO people VALUES (1, 'a'), (2, 'A')`,
-		"view: v\nedition: 2026\nfrom: people\nfields: {same: {many: people, on: {name: name}, value: id}, n: {cel: 1 / (2 - size(doc.same))}}\npostgres:\n", "public.*")
+		"view: v\nfrom: people\nfields: {same: {many: people, on: {name: name}, value: id}, n: {cel: 1 / (2 - size(doc.same))}}\npostgres:\n", "public.*")
 	f.database.Exec("ALTER TABLE people ALTER name TYPE nick")
 	f.awaitState("v", "paused", "the corrected generation was not promoted")
 	f.want(t, 1, "is paused", "verify", "v")

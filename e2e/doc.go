@@ -5,8 +5,8 @@
 // and reads the sinks over their own protocols, without code of the daemon. Plain SQL on the source defines the correct
 // documents.
 //
-// The harness adds the edition of `lanternist init` to the configuration. Only a test of another default
-// names that value. The mirror may answer a read by id, so a test calls reach or askSink before it reads a sink.
+// Tests run with the defaults. Only a test of another value
+// names that. The mirror may answer a read by id, so a test calls reach or askSink before it reads a sink.
 //
 // The tests need real services and are skipped under -short. A test that begins with testplan.Subject runs only if -run
 // selects it, as `make test SUBJECT=name` does. A test that needs the whole machine is not parallel. The description of

@@ -51,12 +51,10 @@ func TestFailedFoldMakesDeadLetters(t *testing.T) {
 	s.wantDocument("bank/b", http.StatusOK, "151")
 }
 
-// Without the edition, only the row's own document fails.
-func TestFailedFoldFreezesNoOtherDocument(t *testing.T) {
+func TestFailedFoldFailsTheDocumentsThatJoinIt(t *testing.T) {
 	testplan.Subject(t, "processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
-	s.withoutEdition()
 	keys := redisstack.Keys(t)
 	s.Exec("CREATE TABLE banks (id text PRIMARY KEY, name text); INSERT INTO banks VALUES ('b', 'old')")
 	s.replace("tables: [", "tables: [public.banks, ")
@@ -69,10 +67,9 @@ func TestFailedFoldFreezesNoOtherDocument(t *testing.T) {
 	d.ready()
 	s.Exec(`SELECT lanternist.append('account-1', 0, '[{"type": "opened", "data": {"amount": 100}}, {"type": "deposited", "data": {}}]')`)
 	s.Exec("UPDATE banks SET name = 'new'")
-	s.wantDocument("bank/b", http.StatusOK, `"name":"new","balances":[100]`)
+	s.wantDocument("bank/b", http.StatusServiceUnavailable, "document_failed")
 	s.wantDocument("account/account-1", http.StatusServiceUnavailable, "document_failed")
 	check(t, s.viewAnswers(s.credential, http.StatusServiceUnavailable, "document_failed", "account/account-1"))
-	s.want(t, 0, "", "rebuild", "bank")
 	s.want(t, 3, "event 2 (deposited)", "verify", "bank")
 
 	const warning = `account-1\" in folds.accounts has stopped`
@@ -80,7 +77,7 @@ func TestFailedFoldFreezesNoOtherDocument(t *testing.T) {
 	s.start().ready()
 	devstack.Eventually(t, reachWithin, func() error { return s.shows("/v1/status", warning) })
 	s.Exec(`UPDATE lanternist.events SET data = '{"amount": 1}' WHERE stream = 'account-1' AND version = 2`)
-	s.wantDocument("bank/b", http.StatusOK, "101")
+	s.wantDocument("bank/b", http.StatusOK, `"name":"new","balances":[101]`)
 	devstack.Eventually(t, reachWithin, func() error {
 		if s.shows("/v1/status", warning) == nil {
 			return errors.New("the warning stays")

@@ -2,8 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,7 +9,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -161,55 +158,6 @@ func TestJoinsAsOfAfterSwap(t *testing.T) {
 	moment, then = remember()
 	c.acts("rebuild", "team", "--as-of", moment, "--into", "later")
 	check(t, differences(t.Context(), then, c.postgresDocuments("later")))
-}
-
-// TestUpgradeRepairsJoins starts on documents that an earlier release wrote through a stale index. The test imitates
-// them, unless LANTERNIST_E2E_STALE_INDEXES names a binary of 2bf3bd0.
-func TestUpgradeRepairsJoins(t *testing.T) {
-	testplan.Subject(t, "upgrades")
-	t.Parallel()
-	c := installJoins(t, clusterOptions{alone: true, verbatim: true})
-	n, release := c.nodes[0], os.Getenv("LANTERNIST_E2E_STALE_INDEXES")
-	present := n.binary
-	if release != "" {
-		n.binary = release
-	}
-	c.start()
-	generations := c.reach()
-	c.database.Exec(replaceColumn("tasks", "team", "bigint")...)
-	c.awaitRebuilt(generations)
-	c.reach()
-	c.database.Exec("UPDATE teams SET name = 'd' WHERE id = 3")
-	generations = c.reach()
-	n.stop()
-	if release == "" {
-		c.database.Exec("DELETE FROM lanternist_views.task", "UPDATE lanternist_views.work SET _id = '99' WHERE _id = '10'",
-			"DELETE FROM lanternist_state.control WHERE key = 'join-repair'")
-	}
-	if result := c.comparison(joinTruth); result.Equal() {
-		t.Fatal("no document is wrong before the upgrade")
-	}
-
-	n.binary = present
-	crashed := n.startBinary(present, faultpoint.Variable+"=task.postgres/wrote") // after a part of the documents
-	crashed.exit(readyWithin)
-	d := n.start()
-	c.awaitJoins()
-	devstack.Eventually(t, readyWithin, func() error {
-		if done := strings.Count(crashed.Log()+d.Log(), "documents checked after the upgrade"); done != len(generations) {
-			return fmt.Errorf("%d of %d repairs have ended", done, len(generations))
-		}
-		return nil
-	})
-	n.stop()
-	d = n.start()
-	d.ready()
-	if now := c.changeJoins(); !maps.Equal(now, generations) {
-		t.Errorf("the generations are %v, want %v", now, generations)
-	}
-	if n.stop(); strings.Contains(d.Log(), "documents are being checked") {
-		t.Error("the repair was repeated")
-	}
 }
 
 // TestVerifyFindsDamagedIndex removes all index entries, so that the documents agree with the mirror's wrong answers.

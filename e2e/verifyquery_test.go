@@ -156,7 +156,7 @@ func writeParcels(t *testing.T, database *devstack.Database, random *rand.Rand, 
 	return stop
 }
 
-func TestUnsettledDocumentFailsOnlyInTheEdition(t *testing.T) {
+func TestUnsettledDocumentFailsTheComparison(t *testing.T) {
 	testplan.Subject(t, "views")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
@@ -169,6 +169,4 @@ func TestUnsettledDocumentFailsOnlyInTheEdition(t *testing.T) {
 	s.write("query.sql", fmt.Appendf(nil, `SELECT id, (random() * 1e9)::bigint AS n FROM counters WHERE dblink_exec('%s', 'UPDATE counters SET n = n + 1') <> ''`, s.database.URL()))
 	args := []string{"verify", "counter", "--query", filepath.Join(s.dir, "query.sql")}
 	s.want(t, 3, "no difference was found", args...)
-	s.withoutEdition()
-	s.want(t, 0, "1: unsettled", args...)
 }

@@ -107,7 +107,7 @@ func TestFilterWaitsForItsDefinition(t *testing.T) {
 	in, c := installQueue(t, `{view: job, when: "data.document.FIELD == 'paid'", queue: {}}, `+
 		`hook: {view: job, pattern: {data: {document: {FIELD: [paid]}}}, to: {webhook: "`+receiver.URL+`", mode: binary}}, `+
 		`other: {view: job, when: "data.document.owner >= 7", queue: {}}`, "")
-	text, q := "edition: 2027\n"+in.configuration(), c.Queue("work")
+	text, q := in.configuration(), c.Queue("work")
 	write := func(field, column string) {
 		in.put("job", fmt.Sprintf("view: job\nfrom: jobs\nfields: {owner: , %s: {column: %s}}\npostgres:\n", field, column))
 		in.write("lanternist.yaml", []byte(strings.ReplaceAll(text, "FIELD", field)))

@@ -74,7 +74,7 @@ func TestShop(t *testing.T) {
 	conn := db.Conn(ctx)
 	defer conn.Close(context.WithoutCancel(ctx))
 	check(t, shop.Create(ctx, conn, shop.Size{Customers: 12, Products: 8, Orders: 25}))
-	w := follow(t, db, string(shop.Definition("order_summary"))+"edition: 2027\n", shop.Tables()...)
+	w := follow(t, db, string(shop.Definition("order_summary")), shop.Tables()...)
 
 	pool, err := pgxpool.New(ctx, db.URL())
 	check(t, err)

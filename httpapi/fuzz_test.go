@@ -73,7 +73,7 @@ func FuzzBodies(f *testing.F) {
 	paths := []string{"/v1/views/orders/sync", "/v1/live", "/v1/preview"}
 	f.Add(uint8(0), `{"token": "0/1", "ids": ["1"], "wait": "1ms", "wait_for": "mirror"}`)
 	f.Add(uint8(1), `{"queries": [{"key": "a", "path": "/v1/live/orders/1"}]}`)
-	f.Add(uint8(2), `{"yaml": "{view: v, from: orders, values: sql, fields: [nothing], search: {}}", "members": true}`)
+	f.Add(uint8(2), `{"yaml": "{view: v, from: orders, fields: [nothing], search: {}}", "members": true}`)
 	f.Fuzz(func(t *testing.T, route uint8, body string) {
 		w := newWorld(t, func(_ *Config, parts *Parts) { parts.Designer = ordersDesigner{} })
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // ends streams and waits

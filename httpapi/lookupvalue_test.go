@@ -79,9 +79,7 @@ func TestLookupValue(t *testing.T) {
 	}
 }
 
-// TestLookupOfAnEarlierGeneration asks for documents while the live generation is one that a released version has
-// built.
-func TestLookupOfAnEarlierGeneration(t *testing.T) {
+func TestLookupAsksForTheEqualValue(t *testing.T) {
 	schema := &row.Schema{OID: 16500, Namespace: "public", Name: "prices", Key: []int{0}, Identity: 'd', Columns: []row.Column{
 		{Name: "id", Type: row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}, NotNull: true},
 		{Name: "amount", Type: row.Type{OID: 1700, Mod: -1, Name: "numeric", Class: row.Numeric}},
@@ -92,25 +90,15 @@ func TestLookupOfAnEarlierGeneration(t *testing.T) {
 	must(t, err)
 	docs := &documents{}
 	w := newWorld(t, nil)
-	served := func(v *views.View) {
-		must(t, w.server.PutView(&View{Definition: v, Cache: &CacheSink{Documents: docs, Projector: w.cache}}))
+	must(t, w.server.PutView(&View{Definition: compiled[0], Cache: &CacheSink{Documents: docs, Projector: w.cache}}))
+	docs.lookup = func(lookup, value, _ string, _ int) (query.Page, error) {
+		if lookup != "amount~" || value != "1.5" {
+			t.Errorf("asked %s for %q", lookup, value)
+		}
+		return query.Page{Documents: []query.Document{{ID: "1", Body: []byte(`{"id":1}`)}}}, nil
 	}
-	for _, live := range []struct{ name, value string }{{"amount", "1.50"}, {"amount~", "1.5"}} {
-		docs.lookup = func(lookup, value, _ string, _ int) (query.Page, error) {
-			if lookup != live.name {
-				return query.Page{}, query.ErrNoLookup
-			}
-			if value != live.value {
-				t.Errorf("asked %s for %q, want %q", lookup, value, live.value)
-			}
-			return query.Page{Documents: []query.Document{{ID: "1", Body: []byte(`{"id":1}`)}}}, nil
-		}
-		for _, v := range []*views.View{compiled[0], compiled[0].LookupsByText()} { // the API learns only later which one is live
-			served(v)
-			if found := into[lookupBody](t, w.get("/v1/views/prices?amount=1.50").want(t, 200)); len(found.Documents) != 1 {
-				t.Errorf("%s: found %+v", live.name, found)
-			}
-		}
+	if found := into[lookupBody](t, w.get("/v1/views/prices?amount=1.50").want(t, 200)); len(found.Documents) != 1 {
+		t.Errorf("found %+v", found)
 	}
 	docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
 	w.get("/v1/views/prices?amount=1.50").want(t, 503)

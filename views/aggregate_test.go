@@ -11,11 +11,11 @@ import (
 )
 
 func TestAggregateTypes(t *testing.T) {
-	const join = `j: {ITEMS, hidden: true, fields: {qty: {cel: "'a field'"}, twice: {cel: "row.qty * 2"}, amount: {cel: "row.qty * row.price"},
+	const join = `j: {ITEMS, hidden: true, fields: {discount: {cel: "2"}, twice: {cel: "row.qty * 2"}, amount: {cel: "row.qty * row.price"},
   p: {one: products, on: {id: product_id}, fields: {name: }}}}, `
 	for aggregate, want := range map[string]string{
 		"avg: j.qty": "numeric", "avg: j.p.weight": "double precision", "sum: j.qty": "bigint", "sum: j.twice": "numeric",
-		"max: j.twice": "bigint", "sum: j.amount": "numeric", "min: j.p.name": "text", "count: j.p": "bigint",
+		"max: j.twice": "bigint", "max: j.discount": "bigint", "sum: j.amount": "numeric", "min: j.p.name": "text", "count: j.p": "bigint",
 	} {
 		if got := compileView(t, orderView(join+"x: {"+aggregate+"}")).Fields()[1].Type.Name; got != want {
 			t.Errorf("%s is %s, want %s", aggregate, got, want)

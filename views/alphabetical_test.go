@@ -20,7 +20,6 @@ func TestAlphabeticalIsRefused(t *testing.T) {
 		searched + "{names: en}":                           `did you mean "name"`,
 		searched + "{id: en}":                              "is no text",
 		searched + "{words: en}":                           "not indexed as a whole text",
-		searched + "{mail: en}":                            "needs `values: sql`",
 		searched + "{loose: en}":                           "nondeterministic",
 		"fields: [name]\ncache:\nalphabetical: {name: en}": "cannot be searched",
 	} {
@@ -34,7 +33,7 @@ func TestAlphabeticalReplacesTheCollation(t *testing.T) {
 	for schema, shape := range map[string]string{"public": "union: {a: {from: t, fields: [x]}, b: {from: t, fields: [x]}}", "t_1": "schemas: {like: t_*}\nfrom: t\nfields: [x]"} {
 		hashes := map[string]bool{}
 		for section, want := range map[string]string{"": "en_US", "alphabetical: {x: de}": "de", "alphabetical: {x: sv}": "sv"} {
-			v := mustCompileWith(t, "view: v\nvalues: sql\nsearch:\n"+shape+"\n"+section, tableWithColumn(1, schema, collatedText("en_US")))
+			v := mustCompileWith(t, "view: v\nsearch:\n"+shape+"\n"+section, tableWithColumn(1, schema, collatedText("en_US")))
 			if got := fieldAt(v.Fields(), "x").SQL.Type.Collation.Locale; got != want || hashes[v.Hash()] {
 				t.Errorf("%s with %q: the locale is %s, and the hash is that of another order: %t", shape, section, got, hashes[v.Hash()])
 			}

@@ -109,7 +109,7 @@ fields:
       price:
       product: {one: public.products, on: {id: product_id}, fields: {sku: , name: }}
   products: {many: public.products, through: public.order_items, on: {order_id: id}, to: {id: product_id}, value: sku, order_by: sku}
-  payment: {one: public.payments, on: {order_id: id}, order_by: -paid_at, fields: {amount: }}
+  payment: {one: public.payments, on: {order_id: id}, order_by: -paid_at nulls last, fields: {amount: }}
   item_count: {count: items}
   value: {sum: items.price}
   cheapest: {min: items.price}

@@ -45,7 +45,7 @@ func TestNullInDocuments(t *testing.T) {
 		`{` + customer + `e: {cel: "coalesce(doc.c.name, 'nobody')"}}`: `{"e":"nobody"}`,
 		`{e: {cel: "row.customer_id * 2"}, f: {cel: "doc.e == null"}}`: `{"e":null,"f":true}`,
 		`{id: }, where: "row.customer_id > 1"`:                         "",
-		`{id: }, where: "row.note.gift != true"`:                       "",
+		`{id: }, where: "row.note.gift != true"`:                       `{"id":12}`,
 		`{id: }, where: "row.customer_id > 1 || row.customer_id != 1"`: `{"id":12}`,
 	} {
 		v := compileView(t, "{view: v, from: orders, search: , fields: "+rest+"}")

@@ -30,36 +30,33 @@ const typedJoins = `c: {one: customers, on: {id: customer_id}, hidden: true, fie
 
 func TestExpressionsKnowTheirColumns(t *testing.T) {
 	for _, c := range []struct {
-		text, released, sql, warning string
-		rebuilt                      bool
+		text, want string
+		hasRules   bool
 	}{
-		{"row.status == 'paid' || row.total > 1", "true", "true", "", false},
-		{"row.took > '7 days'", "true", "true", "", true},
-		{"doc.c.email == 'ann@example.com' && doc.mail in ['ANN@example.com']", "true", "true", "", true},
-		{"doc.items.exists(i, i.code == 'ab')", "true", "true", "", true},
-		{"size(doc.items[0].code)", "5", "2", "size gets a character(n)", false},
-		{"row.note.deleted == null", "null", "true", "null if row.note.deleted is missing", false},
-		{"row.total", "19.9", "19.90", "{column: total} keeps the type", false},
-		{"doc.prices", "[1.5,2]", "[1.50,2.00]", "{list: prices.price} keeps the type", false},
-		{"doc.most", "2", "2.00", "", false},
-		{"doc.items.map(i, i.cost * 2)", "[3,4]", "[3,4]", "", false},
-		{"row.note", `{"a":2,"b":1}`, `{"b": 1.0, "a": 2}`, "", false},
+		{"row.status == 'paid' || row.total > 1", "true", false},
+		{"row.took > '7 days'", "true", true},
+		{"doc.c.email == 'ann@example.com' && doc.mail in ['ANN@example.com']", "true", true},
+		{"doc.items.exists(i, i.code == 'ab')", "true", true},
+		{"size(doc.items[0].code)", "2", false},
+		{"row.note.deleted == null", "true", false},
+		{"row.total", "19.90", false},
+		{"doc.prices", "[1.50,2.00]", false},
+		{"doc.most", "2.00", false},
+		{"doc.items.map(i, i.cost * 2)", "[3,4]", false},
+		{"row.note", `{"b": 1.0, "a": 2}`, false},
 	} {
-		for setting, want := range map[string]string{"": c.released, "values: sql, ": c.sql} {
-			v := compileView(t, fmt.Sprintf("{view: v, from: orders, search: , %sfields: {%s, e: {cel: %q}}}", setting, typedJoins, c.text))
-			if got := typedWorld(t, v).compose(v, "1"); got != `{"e":`+want+`}` {
-				t.Errorf("%s%s: %s, want %s", setting, c.text, got, want)
-			}
-			warnings := fmt.Sprint(v.warnings)
-			if setting == "" && (!strings.Contains(warnings, c.warning) || c.rebuilt != (len(v.dependencies) > 0)) || setting != "" && len(v.warnings) > 0 {
-				t.Errorf("%s%s: warnings %s, dependencies %q", setting, c.text, warnings, v.dependencies)
-			}
+		v := compileView(t, fmt.Sprintf("{view: v, from: orders, search: , fields: {%s, e: {cel: %q}}}", typedJoins, c.text))
+		if got := typedWorld(t, v).compose(v, "1"); got != `{"e":`+c.want+`}` {
+			t.Errorf("%s: %s, want %s", c.text, got, c.want)
+		}
+		if len(v.warnings) > 0 || c.hasRules != (len(v.dependencies) > 0) {
+			t.Errorf("%s: warnings %v, dependencies %q", c.text, v.warnings, v.dependencies)
 		}
 	}
 }
 
 func TestNamedColumnKeepsItsType(t *testing.T) {
-	v := compileView(t, "{view: v, from: orders, search: , values: sql, fields: {"+typedJoins+", a: {cel: row.total}, b: {cel: doc.c.email}, t: {cel: row.tags}}}")
+	v := compileView(t, "{view: v, from: orders, search: , fields: {"+typedJoins+", a: {cel: row.total}, b: {cel: doc.c.email}, t: {cel: row.tags}}}")
 	var got []row.Type
 	for _, f := range v.Fields() {
 		got = append(got, f.Type)
@@ -71,10 +68,7 @@ func TestNamedColumnKeepsItsType(t *testing.T) {
 
 func TestLiteralThatIsNoValue(t *testing.T) {
 	const rest = "from: orders\nsearch:\nfields: [id]\nwhere: \"row.took > 'long'\"\n"
-	if v := compileView(t, "view: v\n"+rest); len(v.warnings) != 1 || v.warnings[0].Line != 5 {
-		t.Errorf("warnings: %v", v.warnings)
-	}
-	defs, err := Parse("v.yaml", []byte("view: v\n"+rest+"values: sql\n"))
+	defs, err := Parse("v.yaml", []byte("view: v\n"+rest))
 	if err == nil {
 		_, err = Compile(defs, catalog)
 	}
@@ -95,15 +89,12 @@ func TestMergeFunctionComparesByType(t *testing.T) {
 }
 
 func TestAggregateOfAChoiceAmongColumns(t *testing.T) {
-	const view = `{view: v, from: customers, search: , %s fields: {longest: {max: o.time},
+	const view = `{view: v, from: customers, search: , fields: {longest: {max: o.time},
 		o: {many: orders, on: {customer_id: id}, hidden: true, fields: {time: {cel: "coalesce(row.took, '7 days')"}}}}}`
-	v := compileView(t, fmt.Sprintf(view, "values: sql,"))
+	v := compileView(t, view)
 	w := typedWorld(t, v)
 	w.commit(w.insert("orders", record{"id": "2", "customer_id": "1"}))
 	if got := w.compose(v, "1"); got != `{"longest":"10 days"}` {
 		t.Error(got)
-	}
-	if got := fmt.Sprint(compileView(t, fmt.Sprintf(view, "")).warnings); !strings.Contains(got, "time is compared as a text, and not as interval") {
-		t.Errorf("warnings: %s", got)
 	}
 }

@@ -167,7 +167,7 @@ func (c *comparedTables) checkJoined(t *testing.T, v *View, each joinCase, id st
 func TestGroupShowsTheSpellingOfARow(t *testing.T) {
 	c, types := newComparedTables(t), comparedTypes()
 	for _, each := range []struct{ typ, setting, want string }{
-		{"email", "", "AB"}, {"text COLLATE ci", "", "AB"}, {"citext", "values: sql,", "ab"}, {"citext", "", "ab"},
+		{"email", "", "AB"}, {"text COLLATE ci", "", "AB"}, {"citext", "", "ab"},
 		{"email", "rows: {where: row.id != 2},", "ab"},
 	} {
 		table := slices.IndexFunc(types, func(t comparedType) bool { return t.sql == each.typ })
@@ -221,7 +221,7 @@ func TestEqualityAgreesWithPostgres(t *testing.T) {
 
 	for i, typ := range types {
 		var lookup Lookup
-		lookup.setTypes([]*row.Type{&typ.typ}, true)
+		lookup.setTypes([]*row.Type{&typ.typ})
 		rows, _ := c.conn.Query(t.Context(), fmt.Sprintf(
 			"SELECT format('%%s', a.v), format('%%s', b.v), a.v = b.v FROM t%[1]d a, t%[1]d b WHERE a.v::text <> '' AND b.v::text <> ''", i))
 		var a, b string
@@ -244,8 +244,8 @@ func people(key, other row.Type) []*row.Schema {
 	return []*row.Schema{s}
 }
 
-// Releases accepted all of these, because they did not know the base of a domain or the collation.
-func TestReleasedComparisonsStillCompile(t *testing.T) {
+// The base of a domain and the collation decide about refusals and rules, but are no part of the hash.
+func TestComparisonsOfDomainsAndCollations(t *testing.T) {
 	const (
 		join      = "from: people, fields: {j: {one: people, on: {k: v}, value: v}}"
 		lowerJoin = `from: people, fields: {j: {one: people, on: {"lower(k)": "lower(v)"}, value: v}}`
@@ -259,8 +259,8 @@ func TestReleasedComparisonsStillCompile(t *testing.T) {
 	for _, c := range []struct {
 		view       string
 		key, other row.Type
-		rebuilt    bool
-		warning    string
+		hasRules   bool
+		message    string
 	}{
 		{join, text, text, false, ""},
 		{join, citext, citext, false, ""},
@@ -282,30 +282,29 @@ func TestReleasedComparisonsStillCompile(t *testing.T) {
 	} {
 		name := fmt.Sprintf("%s with %+v and %+v", c.view, c.key, c.other)
 		v, err := compileFor(t, people(c.key, c.other), c.view)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+		if refused := c.message != "" && c.message != "case matters"; refused || err != nil {
+			if !refused || !strings.Contains(fmt.Sprint(err), c.message) {
+				t.Errorf("%s: %v, want %q", name, err, c.message)
+			}
+			continue
 		}
 		warned := slices.ContainsFunc(v.Warnings(), func(p Problem) bool {
-			return strings.Contains(p.Text, c.warning) && !strings.Contains(p.Text, "ordered by their bytes")
+			return strings.Contains(p.Text, c.message) && !strings.Contains(p.Text, "ordered by their bytes")
 		})
-		if warned != (c.warning != "") || len(v.dependencies) > 0 != c.rebuilt {
+		if warned != (c.message != "") || len(v.dependencies) > 0 != c.hasRules {
 			t.Errorf("%s: warnings %v, dependencies %q", name, v.Warnings(), v.dependencies)
 		}
 		if c.view == join && v.root.joins[0].unique == (c.other.Collation == ignoringCase) {
 			t.Errorf("%s: unique is %t", name, v.root.joins[0].unique)
 		}
-		_, err = compileFor(t, people(c.key, c.other), "values: sql, "+c.view)
-		if refused := c.warning != "" && c.warning != "case matters"; refused != (err != nil) {
-			t.Errorf("%s with values: sql: %v", name, err)
-		}
-		released := func(t row.Type) row.Type { t.Base, t.Collation = "", row.Collation{}; return t }
-		if was, err := compileFor(t, people(released(c.key), released(c.other)), c.view); err != nil || was.Hash() != v.Hash() {
+		bare := func(t row.Type) row.Type { t.Base, t.Collation = "", row.Collation{}; return t }
+		if was, err := compileFor(t, people(bare(c.key), bare(c.other)), c.view); err != nil || was.Hash() != v.Hash() {
 			t.Errorf("%s has another hash: %v", name, err)
 		}
 	}
 }
 
-func TestEarlierLookups(t *testing.T) {
+func TestLookupNamesItsEquality(t *testing.T) {
 	ci := testTypes["text"]
 	ci.Collation = ignoringCase
 	for _, from := range []string{"from: people, fields: [k, v]", "union: {a: {from: people, fields: [k, v]}, b: {from: people, fields: [k, v]}}"} {
@@ -320,21 +319,10 @@ func TestEarlierLookups(t *testing.T) {
 			}
 			return list[0]
 		}
-		v, released := compile(ci), compile(testTypes["text"])
-		earlier := v.WithEarlierLookups(released.Hash())
-		if earlier == nil || v.Hash() == released.Hash() || v.WithEarlierLookups("other") != nil {
-			t.Fatalf("%s: the earlier view is %v", from, earlier)
-		}
-		if earlier.Binding() != released.Binding() || v.Binding() == released.Binding() {
-			t.Errorf("%s: bindings are %s and %s, released %s", from, v.Binding(), earlier.Binding(), released.Binding())
-		}
-		both := v.Cache().Lookups[2]
-		var got []string
-		for _, l := range append(both.Others(), both, earlier.Cache().Lookups[2]) {
-			got = append(got, l.Name()+" "+l.Value("A", "B"))
-		}
-		if want := []string{"k+v~ a:B", "k+v A:B", "k+v~~ a:b", "k+v~ a:B"}; !slices.Equal(got, want) {
-			t.Errorf("%s: forms %q, want %q", from, got, want)
+		for want, v := range map[string]*View{"k+v~~ a:b": compile(ci), "k+v~ a:B": compile(testTypes["text"])} {
+			if l := v.Cache().Lookups[2]; l.Name()+" "+l.Value("A", "B") != want {
+				t.Errorf("%s: %s has %q, want %s", from, l.Name(), l.Value("A", "B"), want)
+			}
 		}
 	}
 }
@@ -344,9 +332,8 @@ func TestLookupOfATypeWithoutEquality(t *testing.T) {
 	tailored.Collation = row.Collation{Locale: "und", ICU: true, Nondeterministic: true, Tailored: true}
 	for _, typ := range []row.Type{tailored, {Name: "numrange", Class: row.Range, Mod: -1}} {
 		for text, want := range map[string]string{
-			"fields: [v]":              "warning",
-			"values: sql, fields: [v]": "problem",
-			`values: sql, fields: {v: {cel: "string(row.v)"}}`: "nothing",
+			"fields: [v]":                         "problem",
+			`fields: {v: {cel: "string(row.v)"}}`: "nothing",
 		} {
 			defs, err := Parse("v.yaml", []byte("{view: v, from: people, cache: {lookups: [v]}, "+text+"}"))
 			if err != nil {
@@ -366,17 +353,14 @@ func TestLookupOfATypeWithoutEquality(t *testing.T) {
 	}
 }
 
-func TestPrefixesOfCitextIgnoreCaseOnlyAsReleased(t *testing.T) {
+func TestPrefixOfCitextIsText(t *testing.T) {
 	const join = `from: people, fields: {j: {many: people, on: {k: "prefixes(v, 1)"}, value: v}}`
-	for setting, caseless := range map[string]bool{"": true, "values: sql, ": false} {
-		v, err := compileFor(t, people(testTypes["citext"], testTypes["citext"]), setting+join)
-		if err != nil {
-			t.Fatal(err)
-		}
-		warned := strings.Contains(fmt.Sprint(v.Warnings()), "a prefix of a citext is text")
-		if lower := v.root.joins[0].target.down.forms[0].Lower; lower != caseless || warned != caseless {
-			t.Errorf("%q: lower case is %t, warnings %v", setting, lower, v.Warnings())
-		}
+	v, err := compileFor(t, people(testTypes["citext"], testTypes["citext"]), join)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.root.joins[0].target.down.forms[0].Lower {
+		t.Error("the join ignores case")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-func TestSearchesAndRulesUnlikeSQL(t *testing.T) {
+func TestOnlyRulesWithoutEqualityAreRefused(t *testing.T) {
 	table := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{
 		{Name: "id", Type: row.Type{Name: "integer", Class: row.Int}},
 		{Name: "plain", Type: row.Type{Name: "text", Class: row.String}},
@@ -20,16 +20,14 @@ func TestSearchesAndRulesUnlikeSQL(t *testing.T) {
 		return "\naccess: [{rule: r, rows: {" + field + ": user.sub}, fields: all}]"
 	}
 	for text, want := range map[string]string{
-		"fields: [id, plain, name, mail]\nsearch: {}":                 "filters and sorts compare the bytes of name, mail;",
+		"fields: [id, plain, name, mail]\nsearch: {}":                 "",
 		"fields: [id, plain]\nsearch: {}":                             "",
 		"fields: [name, mail]\ncache: {}":                             "",
-		"fields: [name, mail]\nsearch: {}\nvalues: sql":               "",
 		"fields: [name]\nsearch: {mappings: {name: {normalizer: a}}}": "",
-		"fields: [mail]\ncache: {}" + rule("mail"):                    `field "mail" must have the same bytes as the claim`,
-		"fields: [mail]\ncache: {}\nvalues: sql" + rule("mail"):       "",
-		"fields: {d: {cel: \"duration('90s')\"}}\nsearch: {}":         "compare the bytes of d",
+		"fields: [mail]\ncache: {}" + rule("mail"):                    "",
+		"fields: {d: {cel: \"duration('90s')\"}}\nsearch: {}":         "",
 		"fields: [name]\ncache: {}" + rule("name"):                    "",
-		"fields: [odd]\ncache: {}\nvalues: sql" + rule("odd"):         `field "odd" cannot be compared as in SQL`,
+		"fields: [odd]\ncache: {}" + rule("odd"):                      `field "odd" cannot be compared as in SQL`,
 	} {
 		defs, err := views.Parse("users.yaml", []byte("view: users\nfrom: users\n"+text))
 		if err != nil {
@@ -57,7 +55,6 @@ func TestRuleNeedsOneEqualityInAllBranches(t *testing.T) {
 	}
 	defs, err := views.Parse("all.yaml", []byte(`
 view: all
-values: sql
 union: {a: {from: a, fields: [owner]}, b: {from: b, fields: [owner]}}
 cache: {}
 access: [{rule: r, rows: {owner: user.sub}, fields: all}]`))

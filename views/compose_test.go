@@ -89,13 +89,13 @@ fields:
   many: {many: order_items, on: {order_id: id}, where: "row.qty > 1", fields: {line_no: }}
   n: {count: many}
 search:`, "10", `{"many":[{"line_no":10}],"n":1}`},
-		"nulls last in both directions": {`
+		"nulls are the greatest values": {`
 view: v
 from: orders
 fields:
   up: {many: order_items, on: {order_id: id}, order_by: price, value: line_no}
   down: {many: order_items, on: {order_id: id}, order_by: -price, value: line_no}
-search:`, "10", `{"up":[10,2,9],"down":[2,10,9]}`},
+search:`, "10", `{"up":[10,2,9],"down":[9,2,10]}`},
 		"hidden join": {`
 view: v
 from: orders
@@ -138,7 +138,7 @@ fields:
 search:`, "10", `{"customer":{"name":"Ada","vip":true},"items":[{"line_no":2,"qty":1,"price":1233.00,"sum":1233},` +
 			`{"line_no":9,"qty":1,"price":null,"sum":0},{"line_no":10,"qty":3,"price":0.50,"sum":1.5}],` +
 			`"names":["ADA","PAID"],"priced":[2,10],"free":true,"first":{"line_no":2,"qty":1,"price":1233.00,"sum":1233},` +
-			`"gift":true,"note":{"gift":true},"tags":2,"when":"2026-01-02T04:04:05.5+00:00","vip":true,` +
+			`"gift":true,"note":{"gift": true},"tags":2,"when":"2026-01-02T04:04:05.5+00:00","vip":true,` +
 			`"map":{"a":[1.5,null,"\\x78"],"b":1},"took":"90s"}`},
 		"cel sees an aggregate declared below it": {`
 view: v
@@ -343,7 +343,7 @@ cache: {lookups: [created_at, customer.vip, who, n, kind, big, [status, kind, bi
 
 func lookupOf(t row.Type) Lookup {
 	l := Lookup{Fields: []string{"f"}}
-	l.setTypes([]*row.Type{&t}, true)
+	l.setTypes([]*row.Type{&t})
 	return l
 }
 
@@ -354,6 +354,11 @@ func TestLookupsByEqualValues(t *testing.T) {
 	if email.Name() != "email~" || name.Name() != "name" || email.Value("Ada@Shop.Example") != "ada@shop.example" || name.Value("Ada") != "Ada" {
 		t.Errorf("%s has %q, %s has %q", email.Name(), email.Value("Ada@Shop.Example"), name.Name(), name.Value("Ada"))
 	}
+	w := newWorld(t, v)
+	w.commit(w.insert("customers", record{"id": "1", "name": "Ada", "email": "Ada@Shop.Example"}))
+	if got := w.document(v, "1").Lookups; !slices.Equal(got, []string{"ada@shop.example", "Ada"}) {
+		t.Errorf("the document has the lookups %q", got)
+	}
 	numeric, scaled := row.Type{Class: row.Numeric, Mod: -1}, row.Type{Class: row.Numeric, Mod: 12<<16 | 2 + 4}
 	for text, want := range map[string]string{"1.50": "1.5", "100": "100", "2.00": "2", "NaN": "NaN", "-0.10": "-0.1"} {
 		if got := lookupOf(numeric).Value(text); got != want {
@@ -362,34 +367,6 @@ func TestLookupsByEqualValues(t *testing.T) {
 	}
 	if got := lookupOf(scaled).Value("1.50"); got != "1.50" {
 		t.Errorf("numeric(12,2) 1.50 is %q in a lookup", got)
-	}
-}
-
-// TestLookupsByText checks that the view for generations of released versions has the hash and the lookups of those
-// versions.
-func TestLookupsByText(t *testing.T) {
-	v := compileView(t, "{view: v, from: customers, fields: {id: , email: , name: }, cache: {lookups: [email, name]}}")
-	released := v.LookupsByText()
-	if released == nil || released.Hash() != "420b88ab26c25259baedb741e3937cb3" || v.Hash() == released.Hash() {
-		t.Fatalf("hashes are %s and %+v", v.Hash(), released)
-	}
-	w := newWorld(t, v)
-	w.commit(w.insert("customers", record{"id": "1", "name": "Ada", "email": "Ada@Shop.Example"}))
-	for _, c := range []struct {
-		view *View
-		name string
-		want []string
-	}{{v, "email~", []string{"ada@shop.example", "Ada"}}, {released, "email", []string{"Ada@Shop.Example", "Ada"}}} {
-		doc := w.document(c.view, "1")
-		if got := c.view.Cache().Lookups[0].Name(); got != c.name || !slices.Equal(doc.Lookups, c.want) {
-			t.Errorf("%s has %q, want %s with %q", got, doc.Lookups, c.name, c.want)
-		}
-	}
-	if other, ok := v.Cache().Lookups[0].Other(); !ok || other.Name() != "email" || other.Value("Ada@x") != "Ada@x" {
-		t.Errorf("the other form is %s, %t", other.Name(), ok)
-	}
-	if v := compileView(t, "{view: v, from: customers, fields: {id: , name: }, cache: {lookups: [name]}}"); v.LookupsByText() != nil {
-		t.Error("a lookup by text has another form")
 	}
 }
 

@@ -132,7 +132,7 @@ func TestContinues(t *testing.T) {
 		"more digits":              {compiled(1, numeric(5, 2), 2), compiled(1, numeric(9, 2), 2), true},
 		"integer becomes bigint":   {compiled(1, row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}, 2), compiled(1, row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}, 2), false},
 		"smallint becomes integer": {compiled(1, row.Type{OID: 21, Mod: -1, Name: "smallint", Class: row.Int}, 2), compiled(1, row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}, 2), true},
-		"enum made again":          {compiled(1, mood, 2), compiled(1, moodAgain, 2), true},
+		"enum made again":          {compiled(1, mood, 2), compiled(1, moodAgain, 2), false},
 	} {
 		if got := c.now.Continues(c.was); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

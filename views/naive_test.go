@@ -135,10 +135,10 @@ func (n *naive) joined(j *joinDef, r record) []record {
 			switch {
 			case !okX && !okY:
 				continue
-			case !okX:
-				return 1
-			case !okY:
+			case !okX && by.descending, !okY && !by.descending:
 				return -1
+			case !okX, !okY:
+				return 1
 			}
 			c := compareAs(s.Columns[s.Column(by.column.text)].Type.Name, x, y)
 			if by.descending {

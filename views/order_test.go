@@ -83,7 +83,6 @@ SELECT (ARRAY['a', 'B', 'é', 'Z'])[i % 4 + 1] || i, pick(pick(15)), pick(4),
 FROM generate_series(1, 200) i`,
 		view: `
 view: v
-values: sql
 from: owners
 search: {}
 fields:
@@ -99,9 +98,9 @@ fields:
 }
 
 // compileThings compiles a view of orderTables. THINGS stands for the beginning of a join.
-func compileThings(tables []*row.Schema, setting, fields string) (*View, error) {
+func compileThings(tables []*row.Schema, fields string) (*View, error) {
 	fields = strings.ReplaceAll(fields, "THINGS", "many: things, on: {owner_id: id}")
-	defs, err := Parse("v.yaml", []byte("view: v\nfrom: owners\nfields: {id: , "+fields+"}\ncache: {}\n"+setting))
+	defs, err := Parse("v.yaml", []byte("view: v\nfrom: owners\nfields: {id: , "+fields+"}\ncache: {}\n"))
 	if err != nil {
 		return nil, err
 	}
@@ -112,67 +111,58 @@ func compileThings(tables []*row.Schema, setting, fields string) (*View, error) 
 	return list[0], nil
 }
 
-func TestWarningsWithoutSQLValues(t *testing.T) {
+func TestOrdersThatDocumentsDependOn(t *testing.T) {
 	const hidden = `j: {THINGS, hidden: true, fields: {n: {cel: "row.n + 1"}, label: {cel: "row.name + '!'"}, lasted: {cel: "row.ended - row.began"}}}, `
 	for fields, want := range map[string]string{
-		"j: {THINGS, hidden: true, order_by: name}":                 "not by the collation en",
-		"j: {THINGS, hidden: true, order_by: level}":                "by its labels",
-		"j: {THINGS, hidden: true, order_by: -n}":                   `write "-n nulls last"`,
+		"j: {THINGS, hidden: true, order_by: name}":                 "order text en",
+		"j: {THINGS, hidden: true, order_by: level}":                "order enum",
+		"j: {THINGS, hidden: true, order_by: -n}":                   "",
 		"j: {THINGS, hidden: true, order_by: -n nulls last}":        "",
-		"j: {THINGS, hidden: true, order_by: [plain, took]}":        "",
+		"j: {THINGS, hidden: true, order_by: [plain, took]}":        "order interval",
 		"j: {many: owners, on: {id: id}, order_by: -id, value: id}": "",
-		"j: {THINGS, value: n}":                                     `the key column "id"`,
+		"j: {THINGS, value: n}":                                     "order text en",
 		"j: {many: things, on: {id: text(id)}, value: n}":           "",
 		hidden + "x: {count: j}":                                    "",
-		hidden + "x: {list: j.n}":                                   `the key column "id"`,
-		hidden + "x: {max: j.level}":                                "by its labels",
-		hidden + "x: {min: j.email}":                                "citext is ordered by its bytes",
-		hidden + "x: {min: j.label}":                                "not by the collation en",
-		hidden + "x: {min: j.lasted}":                               "ordered as a text",
-		hidden + "x: {sum: j.n}":                                    "not the field of the same name",
-		hidden + "x: {merge: j.level, by: set}":                     "by its labels",
+		hidden + "x: {list: j.n}":                                   "order text en",
+		hidden + "x: {max: j.level}":                                "order enum",
+		hidden + "x: {min: j.email}":                                "order text lower",
+		hidden + "x: {min: j.label}":                                "order text en",
+		hidden + "x: {min: j.lasted}":                               "order interval",
+		hidden + "x: {sum: j.n}":                                    "",
+		hidden + "x: {merge: j.level, by: set}":                     "order enum",
 	} {
-		v, err := compileThings(orderTables(), "", fields)
+		v, err := compileThings(orderTables(), fields)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := v.Warnings(); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].Text, want) {
-			t.Errorf("%s: warnings %v, want %q", fields, got, want)
-		}
-		if v, err = compileThings(orderTables(), "values: sql", fields); err != nil {
-			t.Fatal(err)
-		}
-		if got := v.Warnings(); len(got) > 0 {
-			t.Errorf("%s with values: sql: %v", fields, got)
+		if got := strings.Join(v.dependencies, ", "); len(v.Warnings()) > 0 || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: warnings %v and rules %q, want %q", fields, v.Warnings(), got, want)
 		}
 	}
 }
 
-func TestRefusalsWithSQLValues(t *testing.T) {
+func TestRefusedAggregates(t *testing.T) {
 	for fields, want := range map[string]string{
 		`j: {THINGS, hidden: true, fields: {both: {cel: "row.name + row.plain"}}}, x: {min: j.both}`: "different collations",
 		`j: {THINGS, hidden: true, fields: {n: {cel: "row.n + 1"}}}, x: {merge: j.n, by: set}`:       "rename the field",
 		`j: {THINGS, hidden: true}, x: {merge: j.email, by: set}`:                                    "can be equal and look different",
 	} {
-		if _, err := compileThings(orderTables(), "values: sql", fields); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := compileThings(orderTables(), fields); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", fields, err, want)
-		}
-		if v, err := compileThings(orderTables(), "", fields); err != nil || !strings.Contains(fmt.Sprint(v.Warnings()), want) {
-			t.Errorf("%s without the setting: %v, want the warning %q", fields, err, want)
 		}
 	}
 }
 
-func TestCorrectedAggregatesAreBuiltAgain(t *testing.T) {
+func TestAggregatesThatDependOnRules(t *testing.T) {
 	for aggregate, want := range map[string]struct {
 		typ     string
 		depends bool
 	}{
 		"sum: j.big": {"numeric", true}, "sum: j.ratio": {"real", true}, "sum: j.n": {"bigint", false}, "avg: j.big": {"numeric", false},
 		"count: j.email, distinct: true": {"bigint", true}, "count: j.loose, distinct: true": {"bigint", true},
-		"count: j.name, distinct: true": {"bigint", false}, "min: j.name": {"text", false},
+		"count: j.name, distinct: true": {"bigint", false}, "min: j.name": {"text", true},
 	} {
-		v, err := compileThings(orderTables(), "", "j: {THINGS, hidden: true}, x: {"+aggregate+"}")
+		v, err := compileThings(orderTables(), "j: {THINGS, hidden: true}, x: {"+aggregate+"}")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +175,7 @@ func TestCorrectedAggregatesAreBuiltAgain(t *testing.T) {
 func TestColumnNamedLikeAPlaceOfNulls(t *testing.T) {
 	tables := orderTables()
 	tables[1].Columns[6].Name = "n nulls first"
-	v, err := compileThings(tables, "", "j: {THINGS, order_by: n nulls first, value: id}")
+	v, err := compileThings(tables, "j: {THINGS, order_by: n nulls first, value: id}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +188,7 @@ func TestNewLabelGivesNewSummaries(t *testing.T) {
 	signature := func(labels string) string {
 		tables := orderTables()
 		tables[1].Columns[tables[1].Column("level")].Type.Labels = labels
-		v, err := compileThings(tables, "values: sql", "j: {THINGS, hidden: true}, x: {max: j.level}")
+		v, err := compileThings(tables, "j: {THINGS, hidden: true}, x: {max: j.level}")
 		if err != nil {
 			t.Fatal(err)
 		}

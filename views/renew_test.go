@@ -48,11 +48,7 @@ func TestChangedComparisonsRenewViews(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			was, now := tableWithColumn(1, "public", c.was), tableWithColumn(1, "public", c.now)
 			latest := map[uint32]*row.Schema{1: now}
-			plain := mustCompileWith(t, showsColumn, was)
-			if !plain.Same(mustCompileWith(t, showsColumn, now)) || len(plain.Conflicts(latest).All())+len(plain.Stale(latest)) > 0 || plain.root.checkTypes(now) != nil {
-				t.Error("a view without values: sql is affected")
-			}
-			before, after := mustCompileWith(t, showsColumn+"values: sql", was), mustCompileWith(t, showsColumn+"values: sql", now)
+			before, after := mustCompileWith(t, showsColumn, was), mustCompileWith(t, showsColumn, now)
 			if found := before.Conflicts(latest); len(found.Open) > 0 || len(found.Replaced) != 1 || len(before.Stale(latest)) != 1 {
 				t.Errorf("the conflicts are %+v", found)
 			}
@@ -70,26 +66,21 @@ func TestChangedComparisonsRenewViews(t *testing.T) {
 }
 
 func TestDependenciesChangeOnlyTheBinding(t *testing.T) {
-	released := mustCompileWith(t, showsColumn, tableWithColumn(1, "public", collatedText("")))
-	corrected := *released
+	plain := mustCompileWith(t, showsColumn, tableWithColumn(1, "public", collatedText("")))
+	corrected := *plain
 	corrected.dependencies = []string{"rule"}
 	corrected.binding = bindingOf(&corrected)
-	if _, ok := corrected.Continuation(released); ok || corrected.Same(released) || corrected.Continues(released) || SameRules(corrected.binding, released.binding) {
-		t.Errorf("binding %s continues %s", corrected.binding, released.binding)
+	if _, ok := corrected.Continuation(plain); ok || corrected.Same(plain) || corrected.Continues(plain) || SameRules(corrected.binding, plain.binding) {
+		t.Errorf("binding %s continues %s", corrected.binding, plain.binding)
 	}
-	if !strings.HasPrefix(corrected.binding, released.binding) || !SameRules(released.binding, "") {
-		t.Errorf("the bindings are %s and %s", corrected.binding, released.binding)
+	if !strings.HasPrefix(corrected.binding, plain.binding) || !SameRules(plain.binding, "") {
+		t.Errorf("the bindings are %s and %s", corrected.binding, plain.binding)
 	}
 }
 
 func TestLabelsAreNoPartOfTheBinding(t *testing.T) {
 	compile := func(labels ...string) *View {
-		level := enumType(9, labels...)
-		v := mustCompileWith(t, showsColumn, tableWithColumn(1, "public", level))
-		v.dependencies = []string{"labels " + level.Labels}
-		v.trackTypes()
-		v.binding = bindingOf(v)
-		return v
+		return mustCompileWith(t, showsColumn+"where: row.x > 'a'", tableWithColumn(1, "public", enumType(9, labels...)))
 	}
 	before, after := compile("a", "c"), compile("a", "b", "c")
 	if !before.UsesLabels() || after.Same(before) || !after.Renews(before) || after.Renews(compile()) {
@@ -97,11 +88,10 @@ func TestLabelsAreNoPartOfTheBinding(t *testing.T) {
 	}
 }
 
-func TestSQLValuesNeedCompleteTables(t *testing.T) {
+func TestViewsNeedCompleteTables(t *testing.T) {
 	stored := tableWithColumn(1, "public", collatedText(""))
 	stored.Incomplete = true
-	mustCompileWith(t, showsColumn, stored)
-	if _, err := compileWith(showsColumn+"values: sql", []*row.Schema{stored}); err == nil || !strings.Contains(err.Error(), "needs the collations of public.t") {
+	if _, err := compileWith(showsColumn, []*row.Schema{stored}); err == nil || !strings.Contains(err.Error(), "needs the collations of public.t") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -114,27 +104,17 @@ func TestUnionsCombineLabelsAndCollations(t *testing.T) {
 		refusal    string
 	}{
 		{enumType(9, "a", "c"), enumType(10, "a", "b", "c", "d"), enumType(9, "a", "b", "c", "d"), ""},
-		{enumType(9, "a", "c"), enumType(10, "c", "a"), enumType(9, "a", "c"), "its labels in another order"},
+		{enumType(9, "a", "c"), enumType(10, "c", "a"), row.Type{}, "its labels in another order"},
 		{collatedText(""), collatedText("de_DE"), collatedText("de_DE"), ""},
-		{collatedText("sv_SE"), collatedText("de_DE"), collatedText("sv_SE"), "another collation"},
+		{collatedText("sv_SE"), collatedText("de_DE"), row.Type{}, "another collation"},
 		{email, collatedText(""), collatedText(""), ""},
 	} {
 		tables := []*row.Schema{tableWithColumn(1, "a", c.a), tableWithColumn(2, "b", c.b)}
-		if got := mustCompileWith(t, union, tables...).Fields()[0].Type; got != c.want {
-			t.Errorf("%+v and %+v give %+v", c.a, c.b, got)
-		}
-		if _, err := compileWith(union+"values: sql", tables); (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
-			t.Errorf("%+v and %+v with values: sql give %v", c.a, c.b, err)
-		}
-	}
-}
-
-func TestSQLValuesChangeWhatConditionsExclude(t *testing.T) {
-	table := tableWithColumn(1, "public", collatedText(""))
-	for text, want := range map[string]bool{showsColumn: false, showsColumn + "where: row.x > 'a'\n": true} {
-		was, now := mustCompileWith(t, text, table).Declared(), mustCompileWith(t, text+"values: sql", table).Declared()
-		if got := now.Drift(was); got.Documents != want || (len(got.Shown) > 0) != want {
-			t.Errorf("%s: the drift is %+v", text, got)
+		v, err := compileWith(union, tables)
+		if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%+v and %+v give %v", c.a, c.b, err)
+		} else if err == nil && v.Fields()[0].Type != c.want {
+			t.Errorf("%+v and %+v give %+v", c.a, c.b, v.Fields()[0].Type)
 		}
 	}
 }
@@ -153,13 +133,13 @@ func TestEachPlaceHasItsOwnRule(t *testing.T) {
 		"from: t\nfields: [id]\nwhere: row.x > 'a' && row.y > 'a'\ncache:",
 		"union: {a: {from: t, fields: [id], where: row.x > 'a'}, b: {from: t, fields: [id], where: row.y > 'a'}}\ncache:",
 	} {
-		text = "view: v\nvalues: sql\n" + text
+		text = "view: v\n" + text
 		was, now := mustCompileWith(t, text, table(1, "public", "en_US")), mustCompileWith(t, text, table(1, "public", ""))
 		if SameRules(was.binding, now.binding) {
 			t.Errorf("%s\nhas the same rules with another collation: %q", text, now.allDependencies())
 		}
 	}
-	const tenants = "view: v\nvalues: sql\nschemas: {like: t_*}\nfrom: t\nfields: [id]\nwhere: row.x > 'a'\ncache:"
+	const tenants = "view: v\nschemas: {like: t_*}\nfrom: t\nfields: [id]\nwhere: row.x > 'a'\ncache:"
 	first := table(1, "t_a", "en_US")
 	was := mustCompileWith(t, tenants, first, table(2, "t_b", "en_US"))
 	if now := mustCompileWith(t, tenants, first, table(2, "t_b", "")); was.binding == now.binding {
@@ -174,7 +154,7 @@ func TestCollationWithKnownDifferenceIsNamed(t *testing.T) {
 	for locale, want := range map[string]string{"ru-RU": "own script", "da": "some letters", "sv": ""} {
 		x := collatedText(locale)
 		x.Collation.ICU = true
-		v := mustCompileWith(t, "view: v\nvalues: sql\nfrom: t\nfields: [x]\nsearch:", tableWithColumn(1, "public", x))
+		v := mustCompileWith(t, "view: v\nfrom: t\nfields: [x]\nsearch:", tableWithColumn(1, "public", x))
 		if (len(v.warnings) == 0) != (want == "") || want != "" && !strings.Contains(v.warnings[0].Text, want) {
 			t.Errorf("%s: got %v, want %q", locale, v.warnings, want)
 		}

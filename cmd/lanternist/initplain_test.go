@@ -39,8 +39,8 @@ func TestInitWritesFewSettingsAndPlainComments(t *testing.T) {
 			t.Fatal(stderr)
 		}
 		config := filepath.Join(dir, "lanternist.yaml")
-		if text := string(readFile(t, config)); len(setting.FindAllString(text, -1)) > 10 || !strings.Contains(text, "\nedition: 2027\n") {
-			t.Errorf("init %s: want at most ten lines of settings, with the edition:\n%s", flags, text)
+		if text := string(readFile(t, config)); len(setting.FindAllString(text, -1)) > 10 {
+			t.Errorf("init %s: want at most ten lines of settings:\n%s", flags, text)
 		}
 		files, err := filepath.Glob(filepath.Join(dir, "views", "*.yaml"))
 		if err != nil || len(files) == 0 {

@@ -168,9 +168,6 @@ func TestFilesOfInitPassTheParser(t *testing.T) {
 	}
 	for shape, flag := range shapes {
 		cfg := load(t, c.render(flag)["ConfigMap"].Data)
-		if cfg.Edition != 2027 {
-			t.Errorf("%s: the edition is %d", shape, cfg.Edition)
-		}
 		views, err := cfg.ViewFiles()
 		if len(views) != 1 || (cfg.Cluster != nil) != (shape == "cluster") || cfg.Mirror.Dir != stateDir+"/mirror" {
 			t.Errorf("%s: views %v (%v), cluster %v, mirror %v", shape, views, err, cfg.Cluster, cfg.Mirror)

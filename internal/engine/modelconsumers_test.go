@@ -133,7 +133,7 @@ func (m *consumerModel) start(t modelConsumers, killAt int) *modelDaemon {
 		h.Config, h.Sealing.Schemas = m.load(t), m.registry
 		h.Contracts, err = events.LoadContracts(h.Config)
 		m.check(err)
-		h.rules, err = events.ReadRules(h.Config, h.Contracts, 0)
+		h.rules, err = events.ReadRules(h.Config, h.Contracts)
 		m.check(err)
 		h.consumers, err = events.NewConsumers(h.Config, h.Contracts)
 		m.check(err)

@@ -83,7 +83,7 @@ func (m *processModel) start(all modelProcesses, killAt int) *modelDaemon {
 		h.Config, h.Sealing.Schemas = m.load(all), m.registry
 		h.Contracts, err = events.LoadContracts(h.Config)
 		m.check(err)
-		h.rules, err = events.ReadRules(h.Config, h.Contracts, 0)
+		h.rules, err = events.ReadRules(h.Config, h.Contracts)
 		m.check(err)
 		objects := processes.ObjectKinds(h.Host, h.rules, m.executor, func() bool { return true })
 		h.objects, err = openObjects(p.ctx, h, objects)

@@ -20,7 +20,6 @@ func TestRecordsOfNewerFormatsAreRefused(t *testing.T) {
 		keyDeployed:               func() error { _, err := ReadRecord(ctx, store); return err },
 		keyAccepted + "orders":    func() error { _, err := (&compiler{stores: open}).readAcceptances(ctx); return err },
 		objectIntents + "queue.a": func() error { _, err := readIntents(ctx, store); return err },
-		keyJoinRepair:             func() error { return (&joinRepair{stores: open}).begin(ctx) },
 	} {
 		mustSucceed(t, store.Put(ctx, key, []byte(`{"format":2}`)))
 		if err := read(); !errors.Is(err, jsonrecord.ErrNewer) {

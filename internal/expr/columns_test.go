@@ -52,9 +52,9 @@ var (
 )
 
 // compileOver compiles an expression whose variables are columns.
-func compileOver(t *testing.T, sql bool, text string, columns map[string]row.Type) *expr.Program {
+func compileOver(t *testing.T, text string, columns map[string]row.Type) *expr.Program {
 	t.Helper()
-	cfg := expr.Config{Variables: map[string]*cel.Type{}, Columns: &expr.Columns{SQL: sql, Origin: func(_, name string) expr.Origin {
+	cfg := expr.Config{Variables: map[string]*cel.Type{}, Columns: &expr.Columns{Origin: func(_, name string) expr.Origin {
 		typ := columns[name]
 		return expr.OriginOf(&typ)
 	}}}
@@ -97,8 +97,7 @@ var specialForms = map[string][][2]string{
 	},
 }
 
-// TestComparisonsEqualSQL evaluates expressions for each pair of values. Without Columns.SQL the result must be the same,
-// unless a finding names the place. NaN is the exception.
+// TestComparisonsEqualSQL evaluates expressions for each pair of values.
 func TestComparisonsEqualSQL(t *testing.T) {
 	conn := devstack.Postgres(t).Conn(t.Context())
 	if _, err := conn.Exec(t.Context(), typeDefinitions); err != nil {
@@ -115,10 +114,10 @@ func TestComparisonsEqualSQL(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer rows.Close()
-		var programs [][2]*expr.Program
+		var programs []*expr.Program
 		for _, form := range forms {
 			columns := map[string]row.Type{"a": a.typ, "b": b.typ}
-			programs = append(programs, [2]*expr.Program{compileOver(t, true, form[0], columns), compileOver(t, false, form[0], columns)})
+			programs = append(programs, compileOver(t, form[0], columns))
 		}
 		for rows.Next() {
 			var x, y []byte
@@ -129,13 +128,10 @@ func TestComparisonsEqualSQL(t *testing.T) {
 			variables := expr.Variables{}
 			variables["a"], _ = celrow.Value(&a.typ, row.Value{Kind: row.Text, Text: x})
 			variables["b"], _ = celrow.Value(&b.typ, row.Value{Kind: row.Text, Text: y})
-			for i := range forms {
-				for mode, p := range programs[i] {
-					result, err := p.Eval(variables)
-					excused := mode == 1 && (len(p.Findings().Unlike)+len(p.MissingMembers(false)) > 0 || a.typ.Class != row.String && strings.Contains(string(x)+string(y), "NaN"))
-					if got := jsonOf(result.Value, err); got != strings.ReplaceAll(want[i], ", ", ",") && !excused || p.Findings().Impossible != nil {
-						t.Errorf("%s of %s %q and %s %q in mode %d is %s, and %s in Postgres %v", forms[i][0], a.sql, x, b.sql, y, mode, got, want[i], p.Findings().Impossible)
-					}
+			for i, p := range programs {
+				result, err := p.Eval(variables)
+				if got := jsonOf(result.Value, err); got != strings.ReplaceAll(want[i], ", ", ",") || p.Findings().Impossible != nil {
+					t.Errorf("%s of %s %q and %s %q is %s, and %s in Postgres %v", forms[i][0], a.sql, x, b.sql, y, got, want[i], p.Findings().Impossible)
 				}
 			}
 		}
@@ -178,25 +174,23 @@ func TestFindings(t *testing.T) {
 		"json.a == 'x' || json.n * 2 > 1":                "",
 		"has(json.a) && json.a != 1":                     "",
 		"coalesce(json.a, 1) != 1 && json.?b.hasValue()": "",
-		"json.a != true":                                 "is null if json.a is missing",
-		"!(json.a.b in ['x'])":                           "is null if json.a.b is missing",
+		"json.a != true":                                 "",
+		"!(json.a.b in ['x'])":                           "",
 		"level == 'hihg'":                                `impossible: CEL, column 7: "hihg" is not a label of level`,
 		"level == mood":                                  "SQL does not compare level with mood",
 		"uuid == json.id":                                "SQL does not compare uuid with text",
 		"span > 'long'":                                  "impossible",
 		"periods == periods":                             "impossible",
-		"english < 'b'":                                  "unlike: CEL, column 9: texts are ordered by their bytes",
-		"size(char)":                                     "size gets a character(n) with the blanks",
-		"coalesce(text, char)":                           "coalesce gets a character(n) with the blanks",
-		"real == 0.1":                                    "a real is taken as the number that it shows",
+		"english < 'b'":                                  "rule: expressions order by text en",
+		"size(char)":                                     "",
+		"coalesce(text, char)":                           "",
+		"real == 0.1":                                    "",
 		"level > 'low'":                                  "rule: expressions order by enum",
 		"clock == '17:00'":                               "rule: expressions read literals",
 	} {
-		p, got := compileOver(t, false, text, columns), ""
-		for kind, problems := range map[string][]expr.Problem{"unlike": p.Findings().Unlike, "impossible": p.Findings().Impossible, "missing": p.MissingMembers(true)} {
-			for _, problem := range problems {
-				got += kind + ": " + problem.String()
-			}
+		p, got := compileOver(t, text, columns), ""
+		for _, problem := range p.Findings().Impossible {
+			got += "impossible: " + problem.String()
 		}
 		for _, rule := range p.Findings().Rules {
 			got += "rule: " + rule

@@ -45,7 +45,7 @@ func numbersForPowers(random *rand.Rand) (all []typedNumber) {
 func TestPowersEqualSQL(t *testing.T) {
 	conn := devstack.Postgres(t).Conn(t.Context())
 	check := func(call string, a, b typedNumber) {
-		program := compileOver(t, true, call, map[string]row.Type{"a": a.typ, "b": b.typ})
+		program := compileOver(t, call, map[string]row.Type{"a": a.typ, "b": b.typ})
 		variables := expr.Variables{}
 		for name, n := range map[string]typedNumber{"a": a, "b": b} {
 			value := row.Value{Kind: row.Text, Text: []byte(n.text)}

@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// In a view with "values: sql", a field whose values Postgres does not compare by their bytes has a second column. That
+// A field whose values Postgres does not compare by their bytes has a second column. That
 // has the keys of package fieldvalue. Such columns follow all others, and no reader can name them.
 
 // isKey reports whether the column has the keys of another one.

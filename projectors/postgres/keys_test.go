@@ -35,7 +35,7 @@ func TestPackedKeys(t *testing.T) {
 	for i := range tableColumnsMax - 6 {
 		fmt.Fprintf(&more, "n%d: {column: id}, ", i)
 	}
-	view := storetest.Compile(t, "view: users\nfrom: users\nvalues: sql\nsearch: {mappings: {friends: {type: nested}}}\nfields: {"+more.String()+
+	view := storetest.Compile(t, "view: users\nfrom: users\nsearch: {mappings: {friends: {type: nested}}}\nfields: {"+more.String()+
 		"id: , friends: {many: users, on: {id: id}, fields: {id: , mail: }}, mail: , last: {column: mail}}", table)
 	s := testClient(t, nil).Store(view)
 	if last := s.layout.Columns[len(s.layout.Columns)-1]; !last.isKey() || !last.Packed || len(Omissions(view)) > 0 {

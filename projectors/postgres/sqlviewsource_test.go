@@ -141,7 +141,7 @@ func newSourceWorld(t *testing.T, locale devstack.Locale) sourceWorld {
 // compose gives the view some indexes, and returns its documents.
 func (w sourceWorld) compose(indexes string) (docs []views.Document) {
 	w.t.Helper()
-	definition := "view: t\nfrom: public.s\nvalues: sql\npostgres: {indexes: [" + indexes + "]}\nfields:\n  id:\n" +
+	definition := "view: t\nfrom: public.s\npostgres: {indexes: [" + indexes + "]}\nfields:\n  id:\n" +
 		`  peers: {many: s, on: {small: small}, hidden: true, fields: {city: , amount: {cel: "row.qty * row.price"}}}` + "\n" +
 		`  parent: {one: s, on: {id: qty}, hidden: true, fields: {amount: {cel: "row.qty * row.price"}}}` + "\n"
 	for _, f := range sourceFields {

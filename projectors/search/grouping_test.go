@@ -58,7 +58,6 @@ func salesView(t *testing.T) *views.View {
 	return storetest.Compile(t, `
 view: sales
 from: public.sales
-values: sql
 fields: {id: , country: , name: , mail: , priority: , paid: , votes: , total: , host: {as: ip}, sold_at: , seen_at: , due: , visits: , tags: , sizes: ,
   data: {as: flattened}, items: {many: public.items, on: {sale_id: id}, fields: {sku: , qty: , amount: , sent_at: }}}
 search: {settings: {number_of_shards: 3}, mappings: {items: {type: nested}}}

@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// In a view with "values: sql", each document has the keys of package fieldvalue in a member before its terms and its
+// Each document has the keys of package fieldvalue in a member before its terms and its
 // id, which reads also remove. The keys of an enum are its ranks; see ranks.go. The member ends with the number of its format.
 const (
 	keysMember = idObject + ".keys"

@@ -30,7 +30,6 @@ func TestKeysOfNestedListBesideTerms(t *testing.T) {
 	view := storetest.Compile(t, `
 view: users
 from: users
-values: sql
 fields: {mail: , friends: {many: users, on: {id: id}, fields: {id: , mail: }}}
 search: {mappings: {friends: {type: nested}}}
 text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{

@@ -1,7 +1,6 @@
 # categories, one JSON object for each row of public.categories. Guessed from the tables: take out what you do not need.
 view: categories
 from: public.categories
-values: sql   # compare and sort as Postgres does
 fields:
   id:
   name:
@@ -17,7 +16,6 @@ cache: {lookups: [parent_id]}      # into Postgres, found by id and by these
 # customers, one JSON object for each row of public.customers. Guessed from the tables: take out what you do not need.
 view: customers
 from: public.customers
-values: sql   # compare and sort as Postgres does
 fields:
   id:
   name:
@@ -33,7 +31,6 @@ cache: {}      # into Postgres, found by id
 # orders, one JSON object for each row of public.orders. Guessed from the tables: take out what you do not need.
 view: orders
 from: public.orders
-values: sql   # compare and sort as Postgres does
 fields:
   id:
   customer_id:
@@ -73,7 +70,6 @@ cache: {lookups: [customer_id]}      # into Postgres, found by id and by these
 # products, one JSON object for each row of public.products. Guessed from the tables: take out what you do not need.
 view: products
 from: public.products
-values: sql   # compare and sort as Postgres does
 fields:
   id:
   sku:

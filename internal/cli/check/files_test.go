@@ -22,7 +22,7 @@ func TestViewWithoutARootTableIsReported(t *testing.T) {
 		"union":               "union: [{from: n, fields: [id]}]",
 		"up to 1000 branches": "union: {" + string(branches) + "}",
 	} {
-		r := runWith(t, settings, map[string]string{"n.yaml": "{view: n, values: sql, search: {}, " + keys + "}"})
+		r := runWith(t, settings, map[string]string{"n.yaml": "{view: n, search: {}, " + keys + "}"})
 		if len(r.Problems) != 1 || !strings.Contains(r.Problems[0].What, want) {
 			t.Errorf("got %+v, want one problem with %s", r.Problems, want)
 		}

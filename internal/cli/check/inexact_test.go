@@ -19,14 +19,13 @@ func TestOneNoteNamesTheInexactLinesOfAView(t *testing.T) {
 	}}
 	const all = "fields:\n  price:\n  amount:\n  at:\n  name:\n"
 	for lines, want := range map[string]string{
-		all + "values: sql\nsearch: {}": "infinity (lines 5, 6), numbers of over 15 digits (line 5), " +
+		all + "search: {}": "infinity (lines 5, 6), numbers of over 15 digits (line 5), " +
 			"fractions of a millisecond (line 6), long texts (line 7), facets of equal values in several spellings (line 7)",
-		all + "values: sql\npostgres: {}":          "long texts (line 7), facets of equal values in several spellings (line 7)",
-		"fields: [price]\nvalues: sql\nsearch: {}": "",
-		all + "values: sql\ncache: {}":             "",
-		all + "search: {}":                         "",
-		"fields: {at: {as: date_nanos}, amount: {as: keyword}, name: {as: text}}\nvalues: sql\nsearch: {}": "infinity (line 3)",
-		`fields: {open: {cel: "string(row.ends) == 'infinity'"}}` + "\nvalues: sql\nsearch: {}":            "",
+		all + "postgres: {}":          "long texts (line 7), facets of equal values in several spellings (line 7)",
+		"fields: [price]\nsearch: {}": "",
+		all + "cache: {}":             "",
+		"fields: {at: {as: date_nanos}, amount: {as: keyword}, name: {as: text}}\nsearch: {}": "infinity (line 3)",
+		`fields: {open: {cel: "string(row.ends) == 'infinity'"}}` + "\nsearch: {}":            "",
 	} {
 		defs, err := views.Parse("v.yaml", []byte("view: v\nfrom: public.offers\n"+lines))
 		if err != nil {

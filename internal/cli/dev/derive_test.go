@@ -71,7 +71,7 @@ func TestDeriveUsesNothingOfTheDeployment(t *testing.T) {
 }
 
 func TestDeriveKnowsEverySection(t *testing.T) {
-	known := strings.Fields(`Edition Source Journal Cluster Archive Mirror Control Elasticsearch Redis Postgres Embedders HTTP Access Projectors
+	known := strings.Fields(`Source Journal Cluster Archive Mirror Control Elasticsearch Redis Postgres Embedders HTTP Access Projectors
 		DeadLetters Privacy Snapshot Events Processes Telemetry Log Views Store Contracts Consumers Outbox Audit Rules Folds`)
 	for _, section := range []reflect.Type{reflect.TypeFor[config.Config](), reflect.TypeFor[config.Events]()} {
 		for f := range section.Fields() {

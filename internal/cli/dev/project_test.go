@@ -28,7 +28,7 @@ views: [views/*.yaml]
 )
 
 func view(name, fields string) string {
-	return fmt.Sprintf("view: %s\nfrom: public.items\nvalues: sql\nfields: {%s}\ncache: {}\n", name, fields)
+	return fmt.Sprintf("view: %s\nfrom: public.items\nfields: {%s}\ncache: {}\n", name, fields)
 }
 
 // project is a folder with a configuration, and its database.

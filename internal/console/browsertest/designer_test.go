@@ -179,11 +179,6 @@ func TestDesignerWritesLikeInit(t *testing.T) {
 	u.choose("One document for each row of", "teams")
 	u.see(".join", "games many", "games_by_host many")
 	u.await(yamlHas("from: public.teams\nfields:\n  id:\nsearch:"))
-
-	// Without an edition in the configuration, the view names it.
-	u.await(`import("./parts/draft.js").then(({draftOf, yamlOf}) => {
-		window.written = yamlOf(draftOf({table: "public.t", columns: [{name: "id"}]}, []));
-	}) && Boolean(window.written?.includes("\nedition: 2027\n"))`)
 }
 
 // noBrokenWord is a condition: no word in a table or a list is split between lines.

@@ -20,7 +20,7 @@ func TestConsumerOfANewRuleNeedsARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules, err := ReadRules(cfg, types, 0)
+	rules, err := ReadRules(cfg, types)
 	if err := errors.Join(err, rules.checkNeeds(cfg, "big", nil)); err != nil || len(rules.ChangedFiles(cfg)) > 0 {
 		t.Fatalf("with the rules of the start: %v, %v", err, rules.ChangedFiles(cfg))
 	}

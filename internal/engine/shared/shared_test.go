@@ -65,8 +65,8 @@ func TestDifferences(t *testing.T) {
 	base := configOf(t)
 	for name, c := range map[string]struct{ pairs, want []string }{
 		"folder":         {nil, nil},
-		"edition":        {[]string{"cluster:", "edition: 2027\ncluster:"}, []string{"events.rules", "source.schema_change", "view orders"}},
-		"old edition":    {[]string{"cluster:", "edition: 2026\ncluster:"}, nil},
+		"edition":        {[]string{"cluster:", "edition: 2027\ncluster:"}, nil},
+		"edition of a view": {[]string{"cache: {}", "cache: {}\nedition: 2027\nvalues: sql"}, nil},
 		"secrets":        {[]string{"first", "second"}, nil},
 		"addresses":      {[]string{"127.0.0.1", "127.0.0.2", "node: a", "node: b"}, nil},
 		"memory":         {[]string{"64MiB", "128MiB", "dir: one", "dir: two"}, nil},
@@ -96,8 +96,60 @@ func TestDifferences(t *testing.T) {
 
 // Nodes of two releases must compute the same digest. A new setting in one of its sections needs a zero default.
 func TestDigestIsStable(t *testing.T) {
-	if got, want := configOf(t).Digest.Sum(), "28aa18050aa3a3ef36ef6225"; got != want {
+	if got, want := configOf(t).Digest.Sum(), "15dc1cdf6f3cf1a6882ce006"; got != want {
 		t.Errorf("digest is %s, want %s", got, want)
+	}
+}
+
+// The digest is the one that earlier releases have stored for these files, in which they found no edition.
+func TestDigestOfAnEarlierReleaseIsAccepted(t *testing.T) {
+	stored := configOf(t).Digest
+	stored["events.rules"], stored["source.schema_change"] = "26c7384f70cf3dda40869865", "d1cc2cbaf4fadcc70c660b50"
+	if got := stored.Sum(); got != "28aa18050aa3a3ef36ef6225" {
+		t.Fatalf("the sum is %s", got)
+	}
+	for name, c := range map[string]struct{ pairs, want []string }{
+		"same files":    {nil, nil},
+		"same default":  {[]string{"tables:", "schema_change: evolve, tables:"}, nil},
+		"other setting": {[]string{"tables:", "schema_change: follow, tables:"}, []string{"source.schema_change"}},
+		"other rules":   {[]string{"# rules", "# other rules"}, []string{"events.rules"}},
+	} {
+		own, err := DigestLike(load(t, c.pairs...), stored)
+		if got := own.Differences(stored); err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: the sections %q differ, %v", name, got, err)
+		}
+	}
+}
+
+func TestStoredTargetsOpenWithAnyEdition(t *testing.T) {
+	store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	want := configOf(t).Target
+	const files = `"tables": ["public.orders"], "files": [{"name": "o.yaml", "text": "view: orders\nedition: 2026\nfrom: public.orders\nfields: [id]\ncache: {}"}]`
+	for _, text := range []string{`{"format": 1, "value": {` + files + `}}`, `{"format": 2, "value": {"edition": 2027, ` + files + `}}`} {
+		if err := store.Put(t.Context(), keyTarget, []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		got, err := ReadTarget(t.Context(), store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := got.Definitions(); err != nil || len(got.Differences(want)) > 0 {
+			t.Errorf("%s: %q differ, %v", text, got.Differences(want), err)
+		}
+	}
+	if text := string(put(keyTarget, want).Value); !strings.Contains(text, `"edition":2027`) {
+		t.Errorf("an earlier release reads other views from %s", text)
+	}
+}
+
+func TestViewFileWithAnotherEditionIsNotStored(t *testing.T) {
+	_, err := TargetOf(load(t, "cache: {}", "cache: {}\nedition: 2026"))
+	if err == nil || !strings.Contains(err.Error(), `orders.yaml:5: edition: "2026" is not supported; remove the line`) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -25,19 +25,14 @@ func TestStoredKeys(t *testing.T) {
 	}
 }
 
-// A generation of 0.5.0 has stored its Spec without Strcoll.
 func TestStoredKeysOfCodes(t *testing.T) {
-	earlier, now := (&Spec{Type: english}).Comparer(), (&Spec{Type: english, Strcoll: true}).Comparer()
-	for c, want := range map[*Comparer]string{
-		earlier: "key 1/text en-US CLDR 23 libc// ~4DRJu0Mj--3--F-07--07--07--0--31-V7--Ezzzk-lBa3---",
-		now:     "key 1/text en-US CLDR 23 libc strcoll// ~4DRJu0Mj--3--F-07--07--0--31-V7--Ezzzk-lBa3---",
-	} {
-		if got := c.Rules() + " " + c.Key("12a"); got != want {
-			t.Errorf("the rules and the key are %s, want %s", got, want)
-		}
+	c := (&Spec{Type: english}).Comparer()
+	const want = "key 1/text en-US CLDR 23 libc strcoll// ~4DRJu0Mj--3--F-07--07--0--31-V7--Ezzzk-lBa3---"
+	if got := c.Rules() + " " + c.Key("12a"); got != want {
+		t.Errorf("the rules and the key are %s, want %s", got, want)
 	}
-	if earlier.Key("1a") > earlier.Key("1-A") || now.Key("1a") < now.Key("1-A") {
-		t.Error("1a must come before 1-A only in the earlier order")
+	if c.Key("1a") < c.Key("1-A") {
+		t.Error("1a comes before 1-A")
 	}
 }
 

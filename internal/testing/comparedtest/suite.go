@@ -1,4 +1,4 @@
-// Package comparedtest checks that the filters, sorts and rules of a view with "values: sql" give the results of
+// Package comparedtest checks that the filters, sorts and rules of a view give the results of
 // Postgres, in a search engine and in live queries.
 package comparedtest
 
@@ -29,7 +29,6 @@ const (
 	definition = `
 view: things
 from: public.things
-values: sql
 fields:
   id:
   span:
@@ -275,7 +274,6 @@ func (s *suite) filters(t *testing.T) {
 }
 
 func (s *suite) rules(t *testing.T) {
-	released := storetest.Compile(t, strings.Replace(definition, "values: sql\n", "", 1), schema(priority.Labels))
 	for _, test := range [][2]string{
 		{"mail", "ANN@x.org"}, {"mails", "Bob@X.org"}, {"login", "ÉMILE"}, {"code", "ab "}, {"name", "APPLE"}, {"priority", "normal"},
 	} {
@@ -292,9 +290,6 @@ func (s *suite) rules(t *testing.T) {
 		_, err := s.engine.Searcher.Search(t.Context(), query.Query{Restriction: restriction, Sort: []query.Sort{{Field: c.name}}})
 		if err == nil || !strings.HasSuffix(err.Error(), fmt.Sprintf("the view has no field %q; it has id", c.name)) {
 			t.Errorf("a sort by the hidden field %s: %v", c.name, err)
-		}
-		if grant, _ = set.Grant(released, claim); c.name != "priority" {
-			want(t, "rule without the setting on "+c.name, s.matching(grant.Matches), nil)
 		}
 	}
 }

@@ -40,8 +40,7 @@
 // Other blocks are ignored. On every page, TestYAMLExamples in package docs passes each yaml block to the parser of its
 // kind. The kind follows from the title, or from the option as: config (also a part of one), view, fields, process,
 // process-test, rules, folds, contract, or other for the YAML of other programs. With the word invalid, the parser must
-// refuse the block. A part of a configuration is read in the edition 2027. One with source.tables must name that
-// edition, and no block may repeat one of its defaults.
+// refuse the block.
 //
 // # Outputs
 //

@@ -197,7 +197,7 @@ var errRefused = errors.New("refused")
 const viewFile = "view.yaml"
 
 // viewHead returns the first lines of every view.
-func viewHead(name string) string { return "view: " + name + "\nvalues: sql\n" }
+func viewHead(name string) string { return "view: " + name + "\n" }
 
 // compile compiles a view from the lines after its name. A definition that cannot be parsed is the test's mistake.
 func (b *batch) compile(name, lines string) (*views.View, error) {

@@ -32,7 +32,7 @@ func createUsers(t *testing.T, locale devstack.Locale, columns string) (*pgx.Con
 }
 
 func TestRuleOnCitextGrantsWhatSQLFinds(t *testing.T) {
-	defs, err := views.Parse("users.yaml", []byte(`{view: users, from: users, values: sql, fields: [name], cache: {},
+	defs, err := views.Parse("users.yaml", []byte(`{view: users, from: users, fields: [name], cache: {},
   access: [{rule: own, rows: {name: user.name}, fields: all}]}`))
 	must(t, err)
 	for _, locale := range append([]devstack.Locale{"C.UTF-8"}, locales...) {

@@ -2,7 +2,7 @@
 //
 // A subject is a type of docs/views/column-types.md, a domain over it, a text with a collation, or the result of an expression. A use
 // is a place that compares values, such as a join or a filter. TestValuesMeanWhatTheyMeanInPostgres tries each subject
-// in each use, with "values: sql". One of these must hold:
+// in each use. One of these must hold:
 //   - The result equals that of the same SQL. A sum of floats may instead be the exact one, rounded once.
 //   - The definition is refused with its line, or the request with a status 4xx and a reason.
 //   - The result differs only in values for which check names the line, such as NaN; see findings_test.go.

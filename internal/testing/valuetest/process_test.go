@@ -10,7 +10,6 @@ import (
 )
 
 const keyedProcess = `process: p
-values: sql
 start: %s
 key: data.after.%s
 steps:

@@ -140,16 +140,16 @@ func (a *aggregate) sql() string {
 		return "(SELECT count(*) FROM " + rows + ")"
 	}
 	inputs := fmt.Sprintf("(SELECT %s AS input, ARRAY[%s] AS nth FROM %s) inputs", a.input.sql(), order, rows)
-	sorted, compared := a.input.kind().sortable("input", first.target.asSQL), a.input.kind().comparable("input")
+	compared := a.input.kind().comparable("input")
 	switch {
 	case a.op == "min" || a.op == "max": // of equal values, such as 1.0 and 1.00, the first row's is the result
 		direction := map[string]string{"min": "ASC", "max": "DESC"}[a.op]
-		return fmt.Sprintf("(SELECT input FROM %s ORDER BY %s %s NULLS LAST, nth LIMIT 1)", inputs, sorted, direction)
+		return fmt.Sprintf("(SELECT input FROM %s ORDER BY %s %s NULLS LAST, nth LIMIT 1)", inputs, compared, direction)
 	case a.op == "value":
 		return "(SELECT input FROM " + inputs + ")"
 	case a.op == "list" && a.distinct: // of equal values, it has the one with the least text
-		return fmt.Sprintf(`to_json(ARRAY(SELECT input FROM (SELECT DISTINCT ON (%s) input FROM %s ORDER BY %[1]s, input::text COLLATE "C") kept ORDER BY %[3]s))`,
-			compared, inputs, sorted)
+		return fmt.Sprintf(`to_json(ARRAY(SELECT input FROM (SELECT DISTINCT ON (%s) input FROM %s ORDER BY %[1]s, input::text COLLATE "C") kept ORDER BY %[1]s))`,
+			compared, inputs)
 	case a.op == "list":
 		return "to_json(ARRAY(SELECT to_json(input) FROM " + inputs + " ORDER BY nth))"
 	case a.distinct:

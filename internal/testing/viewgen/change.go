@@ -128,7 +128,7 @@ func (g *generator) steps() (steps []*Step) {
 func (g *generator) deleteMinima(t *table, name string) (steps []*Step) {
 	order := ""
 	if c := pick(g, t.ordered); c != nil {
-		order = c.kind.sortable(c.name, false) + pick(g, []string{"", " DESC"}) + " NULLS LAST, "
+		order = c.kind.comparable(c.name) + pick(g, []string{"", " DESC"}) + " NULLS LAST, "
 	}
 	for range 3 {
 		limit := 1

@@ -15,7 +15,7 @@ type expr struct {
 // Kinds of the results of expressions.
 var (
 	decimalResult = &kind{name: "decimal", sorts: true, number: true, cel: celDecimal}
-	stringResult  = &kind{name: "string", sorts: true, asText: true, cel: celString}
+	stringResult  = &kind{name: "string", sorts: true, cel: celString}
 	intResult     = &kind{name: "integer", sorts: true, number: true, cel: celInt}
 )
 

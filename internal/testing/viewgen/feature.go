@@ -21,7 +21,7 @@ const (
 	Unions     Feature = "unions"
 	Tenants    Feature = "tenants"
 	Summaries  Feature = "summaries" // of small groups, filled in small chunks
-	Values     Feature = "values"    // values: sql, and the place of nulls in order_by
+	Values     Feature = "values"    // the place of nulls in order_by
 	Paths      Feature = "paths"     // value and list
 )
 

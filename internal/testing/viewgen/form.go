@@ -19,11 +19,11 @@ type term struct {
 // Kinds that only cases with key forms have.
 var (
 	// codeKind has texts that other values become, and some that are only similar to those.
-	codeKind = &kind{name: "code", sql: "text", domain: "text", sorts: true, asText: true, cel: celString,
+	codeKind = &kind{name: "code", sql: "text", domain: "text", sorts: true, cel: celString,
 		values: []string{"1", "1", "2", "01", "10", "a", "A", "ab", "abab", "aBé", "É", "sad", uuids[1], strings.ToUpper(uuids[1])},
 		keys:   []string{"1", "2", "01", "a", "ab", "aba", "abab", "b"}}
 	// caselessKind is citext that is joined.
-	caselessKind = &kind{name: "login", sql: "citext", domain: "citext", sorts: true, asText: true,
+	caselessKind = &kind{name: "login", sql: "citext", domain: "citext", sorts: true,
 		values: []string{"a", "A", "A", "b", "B", "É", "é"}, keys: []string{"a", "A", "b", "B", "C"}}
 
 	formKinds = []*kind{codeKind, codeKind, caselessKind, intsKind, wordsKind, jsonKind, timeKind, dateKind}

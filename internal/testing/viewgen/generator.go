@@ -12,7 +12,6 @@ type generator struct {
 	made     *Case
 	features []Feature
 	inUnion  bool
-	asSQL    bool // the view has values: sql
 	serial   int  // of aliases and field names
 	joins    int  // how many more the view may have
 }

@@ -1,7 +1,6 @@
 package viewgen
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -187,12 +186,12 @@ func (o order) yaml() string {
 
 // sql returns the item of ORDER BY for the rows of a join.
 func (o order) sql(j *join) string {
-	item := o.column.kind.sortable(j.of(o.column), j.target.asSQL)
+	item := o.column.kind.comparable(j.of(o.column))
 	if o.descending {
 		item += " DESC"
 	}
-	if o.nulls != "" || !j.target.asSQL {
-		item += " NULLS " + cmp.Or(o.nulls, "last")
+	if o.nulls != "" {
+		item += " NULLS " + o.nulls
 	}
 	return item
 }

@@ -10,7 +10,6 @@ type kind struct {
 	values []string // as Postgres reads them. A repeated value is drawn more often
 	keys   []string // the values in a primary key
 	sorts  bool
-	asText bool   // without values: sql, it sorts by the bytes of its text
 	number bool   // it can be summed
 	cel    string // celInt, celDecimal, celString or celBool; "" if expressions only test it for null
 }
@@ -36,9 +35,9 @@ var (
 	bigKind    = &kind{name: "big", sql: "bigint", domain: "int", values: integers, keys: intKeys, sorts: true, number: true, cel: celInt}
 	smallKind  = &kind{name: "small", sql: "smallint", domain: "int", values: []string{"0", "1", "1", "2", "7"}, sorts: true, number: true, cel: celInt}
 	hugeKind   = &kind{name: "huge", sql: "bigint", domain: "int", values: []string{"1", "9223372036854775807", "-9223372036854775808"}, sorts: true, number: true}
-	wordKind   = &kind{name: "word", sql: "text", domain: "text", values: words, keys: words, sorts: true, asText: true, cel: celString}
-	bodyKind   = &kind{name: "body", sql: "text", domain: "text", values: []string{toasted + "a", toasted + "b", "a"}, sorts: true, asText: true}
-	citextKind = &kind{name: "mail", sql: "citext", values: []string{"a", "A", "b", "B", "É", "é"}, sorts: true, asText: true}
+	wordKind   = &kind{name: "word", sql: "text", domain: "text", values: words, keys: words, sorts: true, cel: celString}
+	bodyKind   = &kind{name: "body", sql: "text", domain: "text", values: []string{toasted + "a", toasted + "b", "a"}, sorts: true}
+	citextKind = &kind{name: "mail", sql: "citext", values: []string{"a", "A", "b", "B", "É", "é"}, sorts: true}
 	priceKind  = &kind{name: "price", sql: "numeric(8, 2)", domain: "price", values: []string{"1", "1", "2.5", "-0.25", "10", "0"}, sorts: true, number: true, cel: celDecimal}
 	amountKind = &kind{name: "amount", sql: "numeric", sorts: true, number: true,
 		values: []string{"1", "1.0", "1.00", "2.5", "-0.125", "-1.0", "0.000", "100000000000000000000.01"}}
@@ -47,7 +46,7 @@ var (
 		values: []string{"0.5", "0.5", "-2.25", "-2.25", "1", "1", "0", "1024", "1024", "NaN", "Infinity", "-Infinity"}}
 	boolKind = &kind{name: "flag", sql: "boolean", domain: "bool", values: []string{"t", "f"}, sorts: true, cel: celBool}
 	uuidKind = &kind{name: "uuid", sql: "uuid", domain: "uuid", values: uuids, keys: uuids, sorts: true}
-	moodKind = &kind{name: "mood", sql: "mood", domain: "mood", values: []string{"sad", "b", "a"}, sorts: true, asText: true}
+	moodKind = &kind{name: "mood", sql: "mood", domain: "mood", values: []string{"sad", "b", "a"}, sorts: true}
 	dateKind = &kind{name: "date", sql: "date", domain: "date", sorts: true,
 		values: []string{"2026-03-29", "2026-03-29", "2026-03-28", "2026-10-25", "2026-03-01", "2026-01-01", "infinity"}}
 	// The times surround midnight in several zones, and the changes of daylight saving time in Berlin.
@@ -75,13 +74,3 @@ func literal(value string) string {
 	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
 }
 
-// sortable returns an SQL expression that sorts as a view sorts values of the kind, with or without values: sql.
-func (k *kind) sortable(sql string, asSQL bool) string {
-	if asSQL { // the database has the locale C
-		return k.comparable(sql)
-	}
-	if k.asText {
-		return "(" + sql + `)::text COLLATE "C"`
-	}
-	return sql
-}

@@ -30,7 +30,7 @@ func (g *generator) merge(j *join) *merge {
 	by := pick(g, []string{"last_writer", "preference", "counter", "set", "cel"})
 	m.rule = []option{{key: "by", text: by}}
 	at, source := g.column(t, oneOf(intKind, timeKind)), g.column(t, oneOf(wordKind))
-	greatest := func(c *column) string { return c.kind.sortable(j.of(c), g.asSQL) + " DESC NULLS LAST" }
+	greatest := func(c *column) string { return c.kind.comparable(j.of(c)) + " DESC NULLS LAST" }
 	greatestText := func(c *column) string { return j.of(c) + `::text COLLATE "C" DESC NULLS LAST` }
 	switch {
 	case by == "last_writer":
@@ -60,7 +60,7 @@ func (g *generator) merge(j *join) *merge {
 			kept += " AND " + j.of(removed) + " IS NOT TRUE"
 			m.with("removed", removed.name)
 		}
-		m.before = "SELECT coalesce(json_agg(element ORDER BY " + m.column.kind.sortable("element", g.asSQL) + "), '[]') FROM (SELECT DISTINCT " + j.of(m.column) + " AS element"
+		m.before = "SELECT coalesce(json_agg(element ORDER BY " + m.column.kind.comparable("element") + "), '[]') FROM (SELECT DISTINCT " + j.of(m.column) + " AS element"
 		m.after = "WHERE " + kept + ") elements"
 	case by == "cel":
 		m.column, m.rule = g.column(t, oneOf(intKind)), []option{{key: "cel", text: strconv.Quote("a > b ? a : b")}}

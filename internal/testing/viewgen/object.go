@@ -11,7 +11,6 @@ type object struct {
 	alias  string // in SQL
 	parent *object
 	fields []*field
-	asSQL  bool // its view has values: sql
 	short  bool // its fields are written as a list
 }
 
@@ -32,7 +31,7 @@ type value interface {
 }
 
 func (g *generator) object(t *table, parent *object) *object {
-	return &object{table: t, alias: g.name("r"), parent: parent, asSQL: g.asSQL}
+	return &object{table: t, alias: g.name("r"), parent: parent}
 }
 
 func (o *object) depth() int {

@@ -8,7 +8,6 @@ import (
 type View struct {
 	Name    string
 	roots   []*root // only a union can have several
-	asSQL   bool    // it has values: sql
 	tenants bool    // it has schemas
 	field   string  // that has the tenant's name, or ""
 }
@@ -23,8 +22,7 @@ type root struct {
 
 func (g *generator) view(name string) *View {
 	g.joins, g.inUnion = pick(g, []int{0, 2, 3, 3, 4, 5}), false
-	g.asSQL = g.with(Values, 50, "view: values: sql")
-	v := &View{Name: name, asSQL: g.asSQL}
+	v := &View{Name: name}
 	switch t := pick(g, g.made.tables); {
 	case t.tenant && g.sometimes(85, "view: schemas"):
 		v.tenants, v.roots = true, []*root{g.root(t)}
@@ -61,9 +59,6 @@ func (g *generator) root(t *table) *root {
 // YAML returns the definition of the view.
 func (v *View) YAML() string {
 	options, schema := []option{{key: "view", text: v.Name}}, tenants[0]+"."
-	if v.asSQL {
-		options = append(options, option{key: "values", text: "sql"})
-	}
 	if v.tenants {
 		schemas := option{key: "schemas", nested: []option{{key: "like", text: `"tenant_*"`}}}
 		if v.field != "" {

@@ -7,32 +7,31 @@ import (
 	"testing"
 )
 
-// The settings are those that init wrote in 0.4.0.
-func TestEditionReplacesTheSettingsOfInit(t *testing.T) {
+// The line edition: 2027 changes nothing, so a start without it builds and loads nothing.
+func TestDefaultsNeedNoEdition(t *testing.T) {
 	t.Parallel()
 	s := newMirrorReads(t, mirrorSetup{})
-	configure := func(inSource, inHTTP, more string) {
-		s.writeVerbatim("lanternist.yaml", fmt.Appendf(nil, `postgres: {url: "${SINK_URL}"}
-source: {url: "${SOURCE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.shelves, public.books], %[2]s}
-http: {listen: %[3]q, %[4]s}
+	configure := func(line string) {
+		s.write("lanternist.yaml", fmt.Appendf(nil, `postgres: {url: "${SINK_URL}"}
+source: {url: "${SOURCE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.shelves, public.books]}
+http: {listen: %[2]q}
 views: [views/*.yaml]
-%[5]s`, s.slot, inSource, strings.TrimPrefix(s.base, "http://"), inHTTP, more))
+%[3]s`, s.slot, strings.TrimPrefix(s.base, "http://"), line))
+		s.write("views/book.yaml", []byte(mirrorBookView+line))
 	}
-	configure("", "", "")
-	s.writeVerbatim("views/book.yaml", []byte(mirrorBookView))
-	s.want(t, 0, "source.on_gap changes from exit to recover", "check", "--edition", "2027")
-	s.want(t, 0, "view book is rebuilt", "check", "--edition", "2027")
+	configure("edition: 2026")
+	s.want(t, 2, `lanternist.yaml:5: edition: "2026" is not supported; remove the line`, "run")
 
-	configure("schema_change: follow, spool: 4GiB, on_gap: recover", "wait_for: mirror", "mirror: {index_columns: true}\nsnapshot: {range_rows: 1000000}")
-	s.writeVerbatim("views/book.yaml", []byte(mirrorBookView+"values: sql\n"))
+	configure("edition: 2027")
+	_, settings, _ := s.run("config")
 	d := s.running()
 	s.readBook(fromSink)
-	s.want(t, 0, "2027\n  apply lets files wait", "check", "--edition", "2027")          // no setting comes before it
-	s.want(t, 0, "  sync with ids waits for the sink\n\n", "check", "--edition", "2027") // and no view after it
 	d.stop()
 
-	configure("", "", "edition: 2027")
-	s.writeVerbatim("views/book.yaml", []byte(mirrorBookView))
+	configure("")
+	if _, got, _ := s.run("config"); got != settings || !strings.Contains(got, "schema_change: follow") {
+		t.Errorf("the settings are\n%s\nand with the edition\n%s", got, settings)
+	}
 	next := s.running()
 	s.readBook(fromSink)
 	s.want(t, 0, "", "apply", "--wait")
