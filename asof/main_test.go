@@ -291,8 +291,10 @@ func (m model) change(r *rand.Rand, s *row.Schema) event.Event {
 	return insert(s, values...)
 }
 
-// memory is a sink.
+// memory is a sink. Package asof calls no other methods of a store.
 type memory struct {
+	projectors.Store
+
 	mu         sync.Mutex
 	info       *projectors.Info
 	documents  map[string]string
@@ -329,7 +331,7 @@ func (m *memory) Promote(context.Context, int) error {
 
 func (m *memory) Retire(context.Context, int) error { return errors.New("not asked for") }
 
-// Drop implements projectors.Dropper.
+// Drop implements projectors.Store.
 func (m *memory) Drop(context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -374,4 +376,21 @@ func check(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func (*memory) Remembers() time.Duration { return 0 }
+func (*memory) Pushbacks() uint64        { return 0 }
+
+func (m *memory) Count(context.Context) (int64, bool, error) { return 0, false, nil }
+
+func (m *memory) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	held := make([]projectors.Held, len(ids))
+	for i, id := range ids {
+		if body, ok := m.documents[id]; ok {
+			held[i].Body = []byte(body)
+		}
+	}
+	return held, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
@@ -15,6 +16,8 @@ import (
 // discardStore is a sink without cost: it accepts every document and stores none. So the measured work ends before the sink.
 // It has at most one generation.
 type discardStore struct {
+	projectors.Store // nil: a runner without a lease, repairs or new definitions calls no other methods
+
 	mu         sync.Mutex
 	info       projectors.Info
 	checkpoint projectors.Checkpoint
@@ -68,6 +71,15 @@ func (n *discardStore) SaveCheckpoint(_ context.Context, cp projectors.Checkpoin
 
 func (n *discardStore) IDs(context.Context, func(string) error) error { return nil }
 
+func (*discardStore) Remembers() time.Duration { return 0 }
+func (*discardStore) Pushbacks() uint64        { return 0 }
+
+func (*discardStore) Count(context.Context) (int64, bool, error) { return 0, false, nil }
+
+func (*discardStore) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
+	return make([]projectors.Held, len(ids)), nil
+}
+
 // compile compiles the view of a subject with the table definitions of the mirror.
 func (p *path) compile(what subject) (*views.View, error) {
 	definitions, err := views.Parse(what.Name, what.in(sinkRedis))
@@ -85,7 +97,7 @@ func (p *path) compile(what subject) (*views.View, error) {
 func (p *path) projectors(ctx context.Context) (projectors.Config, *deadletter.Store, error) {
 	letters, err := deadletter.Open(ctx, p.control)
 	return projectors.Config{
-		Sink: "nowhere", Congestion: &projectors.Congestion{}, Circuit: projectors.NewCircuit(projectors.CircuitConfig{}), Memory: projectors.NewMemory(64 << 20),
+		Sink: "nowhere", VerifySample: -1, Congestion: &projectors.Congestion{}, Circuit: projectors.NewCircuit(projectors.CircuitConfig{}), Memory: projectors.NewMemory(64 << 20),
 	}, letters, err
 }
 

@@ -9,14 +9,7 @@ import (
 	"github.com/lanternist/lanternist/journal"
 )
 
-// Forgetful is implemented by a Store whose sink remembers a deletion for some time only. Until then an older write
-// changes nothing; later it would bring the document back.
-type Forgetful interface {
-	// Remembers returns the shortest time for which deletions are remembered.
-	Remembers() time.Duration
-}
-
-// aloneShare is how many times within Forgetful.Remembers the journal is asked whether this process is still its
+// aloneShare is how many times within Store.Remembers the journal is asked whether this process is still its
 // writer. A shard of Elasticsearch can forget at any time, so its share must be shorter than the start of a successor.
 const aloneShare = 100
 
@@ -30,14 +23,13 @@ type writerCheck struct {
 
 // confirm returns an error if writing to a store is not allowed, or not known to be safe.
 func (a *writerCheck) confirm(ctx context.Context, j *journal.Journal, store Store) error {
-	s, ok := store.(Forgetful)
-	if !ok || s.Remembers() <= 0 {
+	if store.Remembers() <= 0 {
 		return nil
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := time.Now()
-	if !a.at.IsZero() && elapsed(a.at, now) < s.Remembers()/aloneShare {
+	if !a.at.IsZero() && elapsed(a.at, now) < store.Remembers()/aloneShare {
 		return nil
 	}
 	err := j.Alone(ctx)

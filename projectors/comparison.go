@@ -73,8 +73,7 @@ func (c *comparison) findParked(ctx context.Context) error {
 
 // findChanged adds the documents of a tenant's root rows that the sink lacks, or has with another body.
 func (c *comparison) findChanged(ctx context.Context, tenant string) error {
-	_, readable := c.generation.(Readable)
-	all := c.tenants[tenant].empty || !readable || !c.view.ShowsLookups()
+	all := c.tenants[tenant].empty || !c.view.ShowsLookups()
 	composer := c.view.Composer()
 	composer.SetContext(ctx)
 	var composed []views.Document

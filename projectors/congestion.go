@@ -64,9 +64,7 @@ func (s *fillPressure) look() string {
 	reason, pushbacks := "", uint64(0)
 	for r := range c.members {
 		pushbacks += r.projector.counters.retries.Load()
-		if p, ok := r.generations.served.Load().Store.(Pressured); ok {
-			pushbacks += p.Pushbacks()
-		}
+		pushbacks += r.generations.served.Load().Store.Pushbacks()
 		if reason == "" {
 			reason = r.projector.late()
 		}
@@ -76,12 +74,6 @@ func (s *fillPressure) look() string {
 	}
 	s.pushbacks = pushbacks
 	return reason
-}
-
-// Pressured may be implemented by a Store whose sink reports when it has no room.
-type Pressured interface {
-	// Pushbacks returns how often the sink has reported that it has no room.
-	Pushbacks() uint64
 }
 
 // delays has the delays of a runner's live generation: of its rounds and of its writes.

@@ -5,20 +5,10 @@ import (
 	"fmt"
 )
 
-// Continuer is implemented by a Store whose live generation can get another definition in place.
-type Continuer interface {
-	// Fits reports whether this store and that of an earlier definition create generations with the same mapping.
-	Fits(earlier Store) bool
-	// Relabel replaces Hash, Binding, Definition and Epoch of the live generation in one step. It is called on the store
-	// of the new definition, and may be repeated. A Generation that is open stays valid.
-	Relabel(ctx context.Context, earlier Store, info Info) error
-}
-
 // continues reports whether a generation of an earlier definition can get this one in place.
 func (d *definition) continues(earlier *definition) bool {
-	store, ok := d.Store.(Continuer)
 	_, alike := d.View.Continuation(earlier.View)
-	return ok && alike && store.Fits(earlier.Store)
+	return alike && d.Store.Fits(earlier.Store)
 }
 
 // continueWith gives the live generation the requested definition, between two rounds. The checkpoint names the changed
@@ -58,12 +48,12 @@ func (u *updater) continueWith(ctx context.Context, request switchRequest) (err 
 	return nil
 }
 
-// relabel calls Continuer.Relabel on the store of def.
+// relabel calls Store.Relabel on the store of def.
 func (gs *generationSet) relabel(ctx context.Context, was, def *definition, info Info) error {
 	return gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
 		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
-		return def.Store.(Continuer).Relabel(ctx, was.Store, info)
+		return def.Store.Relabel(ctx, was.Store, info)
 	})
 }

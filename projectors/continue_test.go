@@ -33,17 +33,10 @@ func compileWith(t *testing.T, text string, tables ...*row.Schema) *views.View {
 	return compiled[0]
 }
 
-// continuing is a sink in memory that implements Continuer.
-type continuing struct{ readableMemory }
+// continuing is a sink in memory that all definitions fit.
+type continuing struct{ *memory }
 
 func (continuing) Fits(Store) bool { return true }
-
-func (c continuing) Relabel(_ context.Context, _ Store, info Info) error {
-	return c.do("relabel", func() error {
-		c.generations[info.Number].info = info
-		return nil
-	})
-}
 
 // inPlace is a runner with Config.InPlace. Each tenant begins with two rows; notesBAgain differs from notesB in two.
 type inPlace struct {
@@ -56,7 +49,7 @@ type inPlace struct {
 }
 
 func newInPlace(t *testing.T, v *views.View) *inPlace {
-	w := &inPlace{source: newSource(t, v), sink: continuing{readableMemory{newMemory()}}}
+	w := &inPlace{source: newSource(t, v), sink: continuing{newMemory()}}
 	for _, table := range []*row.Schema{notesA, notesB, notesC} {
 		w.commit(insert(table, "1", "a", ""), insert(table, "2", "b", ""))
 	}

@@ -15,7 +15,7 @@
 //     written in pieces.
 //   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
 //   - In a cluster, a runner fences its sink before it reads a checkpoint. The sink then refuses every change of an
-//     older term (Lease, Fencer).
+//     older term (Lease, Store.Fence).
 //   - A document has the vector of its present text, or none. No write waits for an embedder (Vectors).
 //   - An Observer gets every write of the live generation, or its observation ends.
 //

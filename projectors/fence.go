@@ -15,8 +15,8 @@ var errLeaseLost = errors.New("the view has another holder")
 
 // useTerm gives a store the term of the lease. So readers of the store never write without one.
 func (p *projector) useTerm(store Store) {
-	if fencer, ok := store.(Fencer); ok && p.cfg.Lease != nil {
-		fencer.UseTerm(p.cfg.Lease.Term())
+	if p.cfg.Lease != nil {
+		store.UseTerm(p.cfg.Lease.Term())
 	}
 }
 

@@ -28,7 +28,7 @@ type Filled struct {
 //
 // It creates and promotes nothing if another process has replaced this one as j's writer.
 //
-// After an error, a part of the view may remain in the store, live or not; Dropper removes it. progress may be nil.
+// After an error, a part of the view may remain in the store, live or not; Store.Drop removes it. progress may be nil.
 func Fill(ctx context.Context, cfg Config, view *views.View, store Store, snapshot *mirror.Snapshot, cp Checkpoint,
 	j *journal.Journal, letters *deadletter.Store, log *slog.Logger, progress Progress,
 ) (Filled, error) {
@@ -119,20 +119,10 @@ func (u *updater) writeAll(ctx context.Context, snapshot *mirror.Snapshot, progr
 	return filled, nil
 }
 
-// Dropper is implemented by a Store that can remove its view with everything that the sink has of it.
-type Dropper interface {
-	// Drop removes every generation, the live one included. A view that the sink does not hold is no error.
-	Drop(ctx context.Context) error
-}
-
 // Erase removes a view from a store, and the letters of its projector. The projector must not run. In a cluster, the
 // caller first calls Fence.
 func Erase(ctx context.Context, projector string, store Store, letters *deadletter.Store) error {
-	d, ok := store.(Dropper)
-	if !ok {
-		return fmt.Errorf("erase %s: the sink cannot remove a view", projector)
-	}
-	if err := d.Drop(ctx); err != nil {
+	if err := store.Drop(ctx); err != nil {
 		return fmt.Errorf("erase %s: %w", projector, err)
 	}
 	_, err := letters.DiscardAll(ctx, deadletter.Filter{Projector: projector, WithStubs: true}, nil, nil)

@@ -20,19 +20,6 @@ type Lease interface {
 	Raise(ctx context.Context, above uint64) error
 }
 
-// Fencer is implemented by a Store whose sink can refuse the writes of a replaced process. The sink stores a term for
-// each view, and keeps it when the view is dropped. A refused call returns a *TermError.
-//
-// A store that was given no term ignores the stored one. So a single process can use what a cluster has written.
-type Fencer interface {
-	// UseTerm sets the term of this store's changes, of the stores of the view's other definitions, and of the
-	// generations that they open or create afterwards. It does no I/O.
-	UseTerm(term uint64)
-	// Fence stores that term in the sink. After it has returned nil, the sink refuses every change of the view with a
-	// lower term. Fence may be repeated.
-	Fence(ctx context.Context) error
-}
-
 // TermError means that a sink has refused a change because it has a higher term. It wraps journal.ErrFenced.
 type TermError struct {
 	Term   uint64 // of the change
@@ -56,16 +43,12 @@ func Fence(ctx context.Context, store Store, lease Lease) error {
 	if lease == nil {
 		return nil
 	}
-	fencer, ok := store.(Fencer)
-	if !ok {
-		return lease.Confirm(ctx)
-	}
 	for {
 		if err := lease.Confirm(ctx); err != nil {
 			return err
 		}
-		fencer.UseTerm(lease.Term())
-		err := fencer.Fence(ctx)
+		store.UseTerm(lease.Term())
+		err := store.Fence(ctx)
 		refusal, refused := errors.AsType[*TermError](err)
 		if !refused {
 			return err

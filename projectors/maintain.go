@@ -37,7 +37,7 @@ func (gs *generationSet) maintain(ctx context.Context) {
 	}
 }
 
-// indexer is implemented by a Store that changes the indexes of the live generation after Continuer.Relabel.
+// indexer is implemented by a Store that changes the indexes of the live generation after Store.Relabel.
 type indexer interface {
 	KeepIndexes(ctx context.Context, owned func(live Info) error) error
 }

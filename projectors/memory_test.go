@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/text/embedding"
@@ -275,4 +276,44 @@ func wantDocuments(t testing.TB, m *memory, want map[string]string) {
 			t.Errorf("document %s should not be there", id)
 		}
 	}
+}
+
+func (m *memory) Drop(context.Context) error {
+	return m.do("drop", func() error {
+		m.generations, m.live = map[int]*memoryGeneration{}, 0
+		return nil
+	})
+}
+
+func (m *memory) PeekCheckpoint(ctx context.Context, number int) (Checkpoint, bool, error) {
+	g, err := m.Open(ctx, number)
+	if err != nil {
+		return Checkpoint{}, false, err
+	}
+	return g.Checkpoint(ctx)
+}
+
+func (m *memory) Relabel(_ context.Context, _ Store, info Info) error {
+	return m.do("relabel", func() error {
+		m.generations[info.Number].info = info
+		return nil
+	})
+}
+
+func (*memory) Fits(Store) bool             { return false }
+func (*memory) UseTerm(uint64)              {}
+func (*memory) Fence(context.Context) error { return nil }
+func (*memory) Remembers() time.Duration    { return 0 }
+func (*memory) Pushbacks() uint64           { return 0 }
+
+func (*memoryGeneration) Count(context.Context) (int64, bool, error) { return 0, false, nil }
+
+func (g *memoryGeneration) Documents(_ context.Context, ids []string) (held []Held, err error) {
+	err = g.store.do("documents", func() error {
+		for _, id := range ids {
+			held = append(held, Held{Body: g.documents[id].body})
+		}
+		return nil
+	})
+	return held, err
 }

@@ -194,17 +194,10 @@ func (gs *generationSet) markShown(ctx context.Context, ids []string, seen []boo
 	return nil
 }
 
-// readBack returns what a generation has under the ids. If it is not Readable, all documents count as expired.
+// readBack returns what a generation has under the ids.
 func (p *projector) readBack(ctx context.Context, g Generation, ids []string) (held []Held, err error) {
-	readable, ok := g.(Readable)
-	if !ok {
-		for range ids {
-			held = append(held, Held{Expired: true})
-		}
-		return held, nil
-	}
 	err = p.ask(ctx, "read documents back", func() (err error) {
-		held, err = readable.Documents(ctx, ids)
+		held, err = g.Documents(ctx, ids)
 		return err
 	})
 	if err == nil && len(held) != len(ids) {

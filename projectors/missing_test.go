@@ -1,7 +1,6 @@
 package projectors
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -16,38 +15,6 @@ from: public.orders
 fields: {id: , number: {cel: "int(row.status)"}}
 search: {}
 `
-
-// readableMemory is a memory whose generations are Readable.
-type readableMemory struct{ *memory }
-
-type readableGeneration struct{ *memoryGeneration }
-
-func (m readableMemory) Create(ctx context.Context, info Info) (Generation, error) {
-	return readable(m.memory.Create(ctx, info))
-}
-
-func (m readableMemory) Open(ctx context.Context, number int) (Generation, error) {
-	return readable(m.memory.Open(ctx, number))
-}
-
-func readable(g Generation, err error) (Generation, error) {
-	if err != nil {
-		return nil, err
-	}
-	return readableGeneration{g.(*memoryGeneration)}, nil
-}
-
-func (g readableGeneration) Count(context.Context) (int64, bool, error) { return 0, false, nil }
-
-func (g readableGeneration) Documents(_ context.Context, ids []string) (held []Held, err error) {
-	err = g.store.do("documents", func() error {
-		for _, id := range ids {
-			held = append(held, Held{Body: g.documents[id].body})
-		}
-		return nil
-	})
-	return held, err
-}
 
 // refuseIDs makes a sink refuse documents for good.
 func refuseIDs(sink *memory, ids string) {
@@ -74,11 +41,11 @@ func wantMissing(t *testing.T, r *Runner, err error, missing int64, reason, comm
 func TestUncomposableDocumentsStopAPromotion(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, numberedOrderView)
 	s, sink := newSource(t, old), newMemory()
-	r := s.runner(old, readableMemory{sink})
+	r := s.runner(old, sink)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "7"), insert(orders, "2", "1", "new"), insert(orders, "3", "1", "paid"), insert(orders, "4", "1", "draft")))
 	following(t, r)
-	next := Definition{View: changed, Store: readableMemory{sink}}
+	next := Definition{View: changed, Store: sink}
 	wantMissing(t, r, r.Redefine(t.Context(), next, nil), 2, "field number", "apply --allow-missing")
 	if _, numbers := sink.held(); len(numbers) != 1 || s.letters.Count("order.memory-g2") != 0 {
 		t.Errorf("generations %v, and %d letters of the refused one", numbers, s.letters.Count("order.memory-g2"))
@@ -96,7 +63,7 @@ func TestUncomposableDocumentsStopAPromotion(t *testing.T) {
 func TestRefusedDocumentsStopARebuildAndARollback(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, readableMemory{sink})
+	r := s.runner(view, sink)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
 	following(t, r)
@@ -114,12 +81,12 @@ func TestRefusedDocumentsStopARebuildAndARollback(t *testing.T) {
 func TestRefusedRepairIsNotRepeated(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, readableMemory{sink})
+	r := s.runner(view, sink)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
 	_ = stop()
 	refuseIDs(sink, "2")
-	r = s.runner(view, readableMemory{sink}, func(c *Config) { c.Epoch = "2" })
+	r = s.runner(view, sink, func(c *Config) { c.Epoch = "2" })
 	s.run(r)
 	eventually(t, "pending", func() bool { return r.Status().State == StatePending })
 	if r.ForgetRefusal(); r.Status().Refused == nil || r.Outdated() {

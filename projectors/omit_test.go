@@ -4,7 +4,7 @@ import "testing"
 
 func TestFirstBuildOmitsPausedTenants(t *testing.T) {
 	view := compileWith(t, tenantView, notesA, notesB, notesC)
-	w := &inPlace{source: newSource(t, view), sink: continuing{readableMemory{newMemory()}}}
+	w := &inPlace{source: newSource(t, view), sink: continuing{newMemory()}}
 	w.commit(insert(notesA, "1", "a", ""), insert(notesB, "1", "b", ""))
 	check(t, w.mirror.DropTable(notesC.OID))
 	w.r = w.runner(view, w.sink, func(cfg *Config) { cfg.InPlace = true })

@@ -46,21 +46,15 @@ func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
 // Surveyed reports whether the result of Reachable is from the present Run. Without Config.Repair, it reports false.
 func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 
-// peeker is a Store that reads a checkpoint without writing.
-type peeker interface {
-	PeekCheckpoint(ctx context.Context, number int) (Checkpoint, bool, error)
-}
-
 // preview lets readers use a live generation of the wanted definition before it is opened. In Postgres, opening needs
 // writes, which the database may refuse for long.
 func (gs *generationSet) preview(ctx context.Context, live Info) {
 	def := gs.wanted.Load()
-	store, ok := def.Store.(peeker)
 	// Redis takes a peek for a sign that another process writes the view.
-	if !ok || gs.cfg.Sink != "postgres" || !gs.cfg.Repair || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
+	if gs.cfg.Sink != "postgres" || !gs.cfg.Repair || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
 		return
 	}
-	cp, found, err := store.PeekCheckpoint(ctx, live.Number)
+	cp, found, err := def.Store.PeekCheckpoint(ctx, live.Number)
 	if err != nil || !found {
 		return // opening the generation reports it
 	}

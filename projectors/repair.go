@@ -32,8 +32,7 @@ func (p *projector) mayRepair(cp Checkpoint) bool {
 // all tables other numbers. If it also has another locale, the comparison would miss what a sink stores beside documents.
 func (gs *generationSet) rebinds(live Info, cp Checkpoint) bool {
 	def := gs.wanted.Load()
-	_, relabels := def.Store.(Continuer)
-	return relabels && def.hash == live.Hash && !def.built(live) && views.SameRules(def.binding, live.Binding) && gs.mayRepair(cp) &&
+	return def.hash == live.Hash && !def.built(live) && views.SameRules(def.binding, live.Binding) && gs.mayRepair(cp) &&
 		(cp.Offset < gs.cfg.Gap || !gs.sameHistory(live.Epoch))
 }
 
@@ -64,8 +63,7 @@ type repair struct {
 // resolves reports whether the repair can take the place of the build that an error asks for.
 func (r *repair) resolves(cause error) bool {
 	_, build := errors.AsType[errBuild](cause)
-	_, relabels := r.def.Store.(Continuer)
-	return build && relabels && r.set.mayRepair(r.cp)
+	return build && r.set.mayRepair(r.cp)
 }
 
 // stale returns the stale tenants of the checkpoint, and all others of the view.

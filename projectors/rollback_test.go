@@ -190,7 +190,7 @@ func TestRollbackIsRefused(t *testing.T) {
 func TestRollbackBringsLettersBack(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, readableMemory{sink})
+	r := s.runner(view, sink)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "fine"), insert(orders, "2", "1", "fine")))
 	sink.script(nil, func(d views.Document) error {
@@ -208,7 +208,7 @@ func TestRollbackBringsLettersBack(t *testing.T) {
 	}
 	s.reach(r, s.commit(update(orders, "2", "1", "healed")))
 	_ = stop()
-	r = s.runner(view, readableMemory{sink})
+	r = s.runner(view, sink)
 	s.run(r)
 	s.reach(r, s.commit(insert(unrelated, "1")))
 	following(t, r)

@@ -85,6 +85,30 @@ type Store interface {
 	// Retire removes a generation with its documents and checkpoint. It returns an error for the live one, and none if
 	// the generation does not exist.
 	Retire(ctx context.Context, number int) error
+	// Drop removes every generation, the live one included. A view that the sink does not hold is no error.
+	Drop(ctx context.Context) error
+	// PeekCheckpoint returns the checkpoint of a generation without writing, or false if none was saved.
+	PeekCheckpoint(ctx context.Context, number int) (Checkpoint, bool, error)
+
+	// Fits reports whether this store and that of an earlier definition create generations with the same mapping.
+	Fits(earlier Store) bool
+	// Relabel replaces Hash, Binding, Definition and Epoch of the live generation in one step. It is called on the store
+	// of the new definition, and may be repeated. A Generation that is open stays valid.
+	Relabel(ctx context.Context, earlier Store, info Info) error
+
+	// UseTerm sets the term of this store's changes, of the stores of the view's other definitions, and of the
+	// generations that they open or create afterwards. It does no I/O. A store that was given no term ignores the stored
+	// one. So a single process can use what a cluster has written.
+	UseTerm(term uint64)
+	// Fence stores that term in the sink, which keeps it even when the view is dropped. After Fence has returned nil,
+	// the sink refuses every change of the view with a lower term, with a *TermError. Fence may be repeated.
+	Fence(ctx context.Context) error
+
+	// Remembers returns the shortest time for which the sink remembers a deletion, or 0 for ever. Until then an older
+	// write changes nothing; later it would bring the document back.
+	Remembers() time.Duration
+	// Pushbacks returns how often the sink has reported that it has no room.
+	Pushbacks() uint64
 }
 
 // Generation is one complete copy of a view's documents, written by one runner at a time. Its methods may be called
@@ -104,21 +128,16 @@ type Generation interface {
 	// written or deleted meanwhile may or may not be visited, and a document may be visited twice. visit may call Write.
 	// An error of visit ends the visit and is returned.
 	IDs(ctx context.Context, visit func(id string) error) error
+	// Documents reads the documents with these ids, in their order, whether readers see the generation or not.
+	Documents(ctx context.Context, ids []string) ([]Held, error)
+	// Count returns the number of documents, or false if it is unknown.
+	Count(ctx context.Context) (int64, bool, error)
 }
 
 // Preparer may be implemented by a Store that can do a part of a promotion in advance. A generation that was prepared
 // need not be promoted.
 type Preparer interface {
 	Prepare(ctx context.Context, number int) error
-}
-
-// Readable is implemented by a Generation whose documents can be read back, whether readers see it or not. Other
-// generations are promoted without verification.
-type Readable interface {
-	// Documents reads the documents with these ids, in their order.
-	Documents(ctx context.Context, ids []string) ([]Held, error)
-	// Count returns the number of documents, or false if it is unknown.
-	Count(ctx context.Context) (int64, bool, error)
 }
 
 // Held is what a sink has under one id.

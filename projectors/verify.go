@@ -32,8 +32,7 @@ const (
 // causes no difference.
 func (u *updater) verify(ctx context.Context) error {
 	r := u.set
-	generation, ok := u.generation.(Readable)
-	if !ok || r.cfg.VerifySample < 0 {
+	if r.cfg.VerifySample < 0 {
 		return nil
 	}
 	snapshot, err := r.mirror.Snapshot(ctx)
@@ -49,7 +48,7 @@ func (u *updater) verify(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	v := &verification{u: u, generation: generation, snapshot: snapshot, composer: u.def.View.Composer()}
+	v := &verification{u: u, snapshot: snapshot, composer: u.def.View.Composer()}
 	v.composer.SetContext(ctx)
 	v.composer.IgnoreSummaries() // so they are verified, too
 	if err := v.run(ctx); err != nil {
@@ -66,10 +65,9 @@ func (u *updater) verify(ctx context.Context) error {
 
 // verification is one comparison of a generation with the mirror.
 type verification struct {
-	u          *updater
-	generation Readable
-	snapshot   *mirror.Snapshot
-	composer   *views.Composer
+	u        *updater
+	snapshot *mirror.Snapshot
+	composer *views.Composer
 
 	rows     int64 // of the root table
 	compared int64
@@ -95,7 +93,7 @@ func (v *verification) run(ctx context.Context) error {
 
 func (v *verification) count(ctx context.Context) (count int64, known bool, err error) {
 	err = v.u.set.ask(ctx, "count documents", func() (err error) {
-		count, known, err = v.generation.Count(ctx)
+		count, known, err = v.u.generation.Count(ctx)
 		return err
 	})
 	return count, known, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -141,6 +142,28 @@ func (s modelStore) Retire(_ context.Context, number int) error {
 	})
 }
 
+func (s modelStore) Drop(context.Context) error {
+	return s.write("drop", func() { delete(s.model.generations, s.projector) })
+}
+
+func (s modelStore) PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error) {
+	g, err := s.Open(ctx, number)
+	if err != nil {
+		return projectors.Checkpoint{}, false, err
+	}
+	return g.Checkpoint(ctx)
+}
+
+func (s modelStore) Relabel(_ context.Context, _ projectors.Store, info projectors.Info) error {
+	return s.write("relabel", func() { s.model.generations[s.projector][info.Number].Info = info })
+}
+
+func (modelStore) Fits(projectors.Store) bool  { return false }
+func (modelStore) UseTerm(uint64)              {}
+func (modelStore) Fence(context.Context) error { return nil }
+func (modelStore) Remembers() time.Duration    { return 0 }
+func (modelStore) Pushbacks() uint64           { return 0 }
+
 // modelWriter writes to one generation.
 type modelWriter struct {
 	modelStore
@@ -168,6 +191,19 @@ func (w modelWriter) Write(_ context.Context, _ event.Offset, docs []views.Docum
 		}
 	})
 	return failures, err
+}
+
+func (modelWriter) Count(context.Context) (int64, bool, error) { return 0, false, nil }
+
+func (w modelWriter) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
+	held := make([]projectors.Held, len(ids))
+	return held, w.read(func() {
+		for i, id := range ids {
+			if body := w.g.documents[id]; body != "" {
+				held[i].Body = []byte(body)
+			}
+		}
+	})
 }
 
 func (w modelWriter) SaveCheckpoint(_ context.Context, cp projectors.Checkpoint) error {

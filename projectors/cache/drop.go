@@ -2,13 +2,9 @@ package cache
 
 import (
 	"context"
-
-	"github.com/lanternist/lanternist/projectors"
 )
 
-var _ projectors.Dropper = (*Store)(nil)
-
-// Drop implements projectors.Dropper. It deletes the pointer to the live generation first, which ends all reads of the
+// Drop implements projectors.Store. It deletes the pointer to the live generation first, which ends all reads of the
 // view.
 func (s *Store) Drop(ctx context.Context) error {
 	if err := s.change(ctx, command{"del", s.liveKey()}); err != nil {

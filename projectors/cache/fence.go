@@ -20,18 +20,16 @@ const termFormat = 1
 // term, and only a process that has just confirmed its lease stores a new one.
 const droppedTermTTL = time.Hour
 
-var _ projectors.Fencer = (*Store)(nil)
-
 func (s *Store) termKey() string { return s.key + "term" }
 
 func termText(term uint64) string { return fmt.Sprintf("%d:%020d", termFormat, term) }
 
-// UseTerm implements projectors.Fencer.
+// UseTerm implements projectors.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Fencer. If Redis loses the term, every change returns projectors.ErrLost until Fence is
+// Fence implements projectors.Store. If Redis loses the term, every change returns projectors.ErrLost until Fence is
 // called again.
 func (s *Store) Fence(ctx context.Context) error {
 	term := s.term.Load()

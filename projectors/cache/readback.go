@@ -12,7 +12,7 @@ import (
 // countMax is how many documents Count counts at most: it remembers 8 bytes of each.
 const countMax = 8 << 20
 
-// Documents implements projectors.Readable.
+// Documents implements projectors.Generation.
 func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
 	keys := make([]string, len(ids))
 	for i, id := range ids {
@@ -40,7 +40,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Readable. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan may
+// Count implements projectors.Generation. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan may
 // visit a key twice, so hashes of ids are remembered; two that are the same by chance make the count too small by one.
 func (g *generation) Count(ctx context.Context) (int64, bool, error) {
 	if g.store.ttl > 0 {

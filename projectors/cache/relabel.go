@@ -9,15 +9,13 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-var _ projectors.Continuer = (*Store)(nil)
-
-// Fits implements projectors.Continuer.
+// Fits implements projectors.Store.
 func (s *Store) Fits(earlier projectors.Store) bool {
 	other, ok := earlier.(*Store)
 	return ok && s.ttl == other.ttl && slices.Equal(s.lookups, other.lookups)
 }
 
-// Relabel implements projectors.Continuer.
+// Relabel implements projectors.Store.
 func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
 	if err := s.relabel(ctx, info); err != nil {
 		return s.classify("relabel generation", err)

@@ -35,7 +35,7 @@ func TestReadBackWithFieldsNamedLikeAliases(t *testing.T) {
 	s := testClient(t, nil).Store(storetest.Compile(t,
 		"view: t\nfrom: public.t\npostgres:\nfields: {id: , n: {column: id}, t: {column: id}, wanted: {column: id}}", schema))
 	const body = `{"id":1,"n":1,"t":1,"wanted":1}`
-	held, err := createdWith(t, s, 1, "1", body).(projectors.Readable).Documents(t.Context(), []string{"2", "1"})
+	held, err := createdWith(t, s, 1, "1", body).Documents(t.Context(), []string{"2", "1"})
 	if err != nil || held[0].Body != nil || string(held[1].Body) != body {
 		t.Errorf("documents: %v, %v", held, err)
 	}

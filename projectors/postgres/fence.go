@@ -17,14 +17,12 @@ import (
 // termsFormat is the format of a row of _terms, and of the term in _writers.
 const termsFormat = 1
 
-var _ projectors.Fencer = (*Store)(nil)
-
-// UseTerm implements projectors.Fencer.
+// UseTerm implements projectors.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Fencer. It returns projectors.ErrBlocked while a transaction of the former holder stays
+// Fence implements projectors.Store. It returns projectors.ErrBlocked while a transaction of the former holder stays
 // open.
 func (s *Store) Fence(ctx context.Context) error {
 	term := s.term.Load()

@@ -52,10 +52,7 @@ type generation struct {
 	mergeFailed atomic.Bool  // mergePending has logged a failure
 }
 
-var (
-	_ projectors.Generation = (*generation)(nil)
-	_ projectors.Readable   = (*generation)(nil)
-)
+var _ projectors.Generation = (*generation)(nil)
 
 // opened returns the generation that this process writes from now on, instead of an earlier one with the same identity.
 func (c *Client) opened(s *Store, r *record) *generation {
@@ -319,7 +316,7 @@ func (g *generation) readError(err error) error {
 	return classify(err)
 }
 
-// Documents implements projectors.Readable.
+// Documents implements projectors.Generation.
 func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
@@ -339,7 +336,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Readable.
+// Count implements projectors.Generation.
 func (g *generation) Count(ctx context.Context) (n int64, ok bool, err error) {
 	err = g.store.client.pool.QueryRow(ctx, `SELECT count(*) FROM `+g.table+` WHERE _deleted IS NULL`).Scan(&n)
 	if err != nil {

@@ -13,12 +13,9 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-var (
-	_ projectors.Continuer    = (*Store)(nil)
-	_ projectors.PrefixLister = (*generation)(nil)
-)
+var _ projectors.PrefixLister = (*generation)(nil)
 
-// Fits implements projectors.Continuer.
+// Fits implements projectors.Store.
 func (s *Store) Fits(earlier projectors.Store) bool {
 	other, ok := earlier.(*Store)
 	if !ok {
@@ -42,7 +39,7 @@ func (c *Client) hasUnranked(view string) bool {
 	})
 }
 
-// Relabel implements projectors.Continuer.
+// Relabel implements projectors.Store.
 func (s *Store) Relabel(ctx context.Context, _ projectors.Store, info projectors.Info) error {
 	defer s.live.Store(nil)
 	info.Live = false // a column has that

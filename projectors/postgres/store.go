@@ -49,11 +49,8 @@ type shared struct {
 }
 
 var (
-	_ projectors.Store     = (*Store)(nil)
-	_ projectors.Preparer  = (*Store)(nil)
-	_ projectors.Forgetful = (*Store)(nil)
-	_ projectors.Dropper   = (*Store)(nil)
-	_ projectors.Pressured = (*Store)(nil)
+	_ projectors.Store    = (*Store)(nil)
+	_ projectors.Preparer = (*Store)(nil)
 )
 
 func newStore(c *Client, view View) *Store {
@@ -68,10 +65,10 @@ func (s *Store) Redefined(view View) *Store {
 	}
 }
 
-// Pushbacks implements projectors.Pressured.
+// Pushbacks implements projectors.Store.
 func (s *Store) Pushbacks() uint64 { return s.client.pushbacks.Load() }
 
-// Remembers implements projectors.Forgetful.
+// Remembers implements projectors.Store.
 func (s *Store) Remembers() time.Duration { return s.client.cfg.Tombstones }
 
 // record is a row of _generations.
@@ -307,7 +304,7 @@ func (s *Store) numberedTables(ctx context.Context, from querier, condition stri
 	}), err
 }
 
-// Drop implements projectors.Dropper.
+// Drop implements projectors.Store.
 func (s *Store) Drop(ctx context.Context) error {
 	tables, err := s.tables(ctx, s.client.pool)
 	if err != nil {

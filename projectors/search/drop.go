@@ -3,13 +3,9 @@ package search
 import (
 	"context"
 	"fmt"
-
-	"github.com/lanternist/lanternist/projectors"
 )
 
-var _ projectors.Dropper = (*Store)(nil)
-
-// Drop implements projectors.Dropper. An index is deleted with its aliases, in one step.
+// Drop implements projectors.Store. An index is deleted with its aliases, in one step.
 func (s *Store) Drop(ctx context.Context) error {
 	if s.nameFail != nil {
 		return s.nameFail

@@ -30,14 +30,12 @@ const termsFormat = 1
 // changes them at the same time.
 const fenceAttempts = 8
 
-var _ projectors.Fencer = (*Store)(nil)
-
-// UseTerm implements projectors.Fencer.
+// UseTerm implements projectors.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Fencer. The calls of several views share their requests.
+// Fence implements projectors.Store. The calls of several views share their requests.
 //
 // It succeeds only after it has listed the aliases and found its own term alone. Of two processes that add their terms at
 // the same time, at least one sees the other. The one with the lower term then gives up, or loses its aliases.

@@ -145,7 +145,7 @@ func (s *nameShop) rebuildForTerms() {
 	if s.must(err); infos[0].Hash != s.view.Hash() {
 		s.Errorf("the hash of the view has changed from %s to %s", infos[0].Hash, s.view.Hash())
 	}
-	s.must(s.Store.(projectors.Continuer).Relabel(s.Context(), s.Store, infos[0]))
+	s.must(s.Store.Relabel(s.Context(), s.Store, infos[0]))
 	names := append(slices.Clone(secondTermsNames), "کتاب")
 	g, err := s.Store.Open(s.Context(), 1)
 	s.must(err)

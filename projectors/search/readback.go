@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Documents implements projectors.Readable. It reads what was written last, refreshed or not.
+// Documents implements projectors.Generation. It reads what was written last, refreshed or not.
 func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
 	held := make([]projectors.Held, len(ids))
 	var asked []string
@@ -40,7 +40,7 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Readable. The index is refreshed first.
+// Count implements projectors.Generation. The index is refreshed first.
 func (g *Generation) Count(ctx context.Context) (int64, bool, error) {
 	if err := g.store.client.refresh(ctx, g.names.index); err != nil {
 		return 0, false, fmt.Errorf("count documents of %s: refresh: %w", g.names.index, classify(err))

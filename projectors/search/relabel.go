@@ -12,15 +12,13 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-var _ projectors.Continuer = (*Store)(nil)
-
-// Fits implements projectors.Continuer.
+// Fits implements projectors.Store.
 func (s *Store) Fits(earlier projectors.Store) bool {
 	other, ok := earlier.(*Store)
 	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash)) && s.keys.keepsOrder(other.keys)
 }
 
-// Relabel implements projectors.Continuer. It changes the index through the writers' alias, which a higher term
+// Relabel implements projectors.Store. It changes the index through the writers' alias, which a higher term
 // removes.
 func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
 	state, err := s.state(ctx, info.Number)

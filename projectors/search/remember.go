@@ -4,17 +4,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/lanternist/lanternist/projectors"
 )
-
-var _ projectors.Forgetful = (*Store)(nil)
 
 // remembersMax is how long Elasticsearch is relied on to remember a deletion, whatever index.gc_deletes is. It keeps
 // deletions in memory only, and a shard loses them when it restarts or moves to another node.
 const remembersMax = 20 * time.Second
 
-// Remembers implements projectors.Forgetful.
+// Remembers implements projectors.Store.
 func (s *Store) Remembers() time.Duration { return min(s.gcDeletes(), remembersMax) }
 
 // gcDeletes returns index.gc_deletes, which the view's settings can set.

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// RunFences tests a store that implements projectors.Fencer and projectors.Dropper. open prepares an empty sink for one
+// RunFences tests the terms of a store. open prepares an empty sink for one
 // test. Each call of its result returns a store of that sink that shares no state with the others, as in another process.
 func RunFences(t *testing.T, open func(t *testing.T, view *views.View) (process func() Sink)) {
 	for _, test := range []struct {
@@ -31,12 +31,8 @@ func RunFences(t *testing.T, open func(t *testing.T, view *views.View) (process 
 // fence gives a store a term and stores it.
 func fence(t *testing.T, s Sink, term uint64) error {
 	t.Helper()
-	fencer, ok := s.Store.(projectors.Fencer)
-	if !ok {
-		t.Fatalf("%T is no Fencer", s.Store)
-	}
-	fencer.UseTerm(term)
-	return fencer.Fence(t.Context())
+	s.Store.UseTerm(term)
+	return s.Store.Fence(t.Context())
 }
 
 func holder(t *testing.T, s Sink, term uint64) Sink {
@@ -110,7 +106,7 @@ func olderTerm(t *testing.T, process func() Sink) {
 	wantRefused(t, "create", err, refusal)
 	wantRefused(t, "promote", old.Store.Promote(ctx, 2), refusal)
 	wantRefused(t, "retire", old.Store.Retire(ctx, 2), refusal)
-	wantRefused(t, "drop", old.Store.(projectors.Dropper).Drop(ctx), refusal)
+	wantRefused(t, "drop", old.Store.Drop(ctx), refusal)
 	wantRefused(t, "fence", fence(t, old, 9), refusal)
 	wantGenerations(t, now, "1:true 2:false ")
 	wantCheckpoint(t, g, 5)
@@ -119,7 +115,7 @@ func olderTerm(t *testing.T, process func() Sink) {
 	now.want(t, "3", "")
 
 	must(t, now.Store.Retire(ctx, 2))
-	must(t, now.Store.(projectors.Dropper).Drop(ctx))
+	must(t, now.Store.Drop(ctx))
 	_, err = old.Store.Create(ctx, projectors.Info{Number: 1})
 	wantRefused(t, "create after the view was dropped", err, refusal)
 	wantGenerations(t, now, "")

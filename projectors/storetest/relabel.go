@@ -8,12 +8,9 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// relabel tests a store that is a projectors.Continuer. Any other one passes.
+// relabel tests Store.Relabel.
 func relabel(t *testing.T, s Sink) {
-	store, ok := s.Store.(projectors.Continuer)
-	if !ok {
-		return
-	}
+	store := s.Store
 	g, first, second := live(t, s, 1), Order(1, "a", "before"), Order(2, "a", "after")
 	put(t, g, 1, first)
 	want, err := s.Store.Generations(t.Context())

@@ -230,20 +230,18 @@ func ids(t *testing.T, s Sink) {
 	if err := g.IDs(t.Context(), func(string) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("error of visit: %v", err)
 	}
-	if r, ok := g.(projectors.Readable); ok {
-		held, err := r.Documents(t.Context(), []string{"2000", "1000", "1001"})
-		must(t, err)
-		if string(held[0].Body) != string(docs[1000].Body) || held[1].Body != nil || string(held[2].Body) != string(docs[1].Body) {
-			t.Errorf("documents: %s, %s, %s", held[0].Body, held[1].Body, held[2].Body)
-		}
-		held, err = r.Documents(t.Context(), []string{"", strings.Repeat("x", 9000), "1001"}) // as dead letters have them
-		must(t, err)
-		if held[0].Body != nil || held[1].Body != nil || string(held[2].Body) != string(docs[1].Body) {
-			t.Errorf("documents with impossible ids: %s, %s, %s", held[0].Body, held[1].Body, held[2].Body)
-		}
-		if n, ok, err := r.Count(t.Context()); err != nil || ok && n != 2499 {
-			t.Errorf("count: %d, %v", n, err)
-		}
+	held, err := g.Documents(t.Context(), []string{"2000", "1000", "1001"})
+	must(t, err)
+	if string(held[0].Body) != string(docs[1000].Body) || held[1].Body != nil || string(held[2].Body) != string(docs[1].Body) {
+		t.Errorf("documents: %s, %s, %s", held[0].Body, held[1].Body, held[2].Body)
+	}
+	held, err = g.Documents(t.Context(), []string{"", strings.Repeat("x", 9000), "1001"}) // as dead letters have them
+	must(t, err)
+	if held[0].Body != nil || held[1].Body != nil || string(held[2].Body) != string(docs[1].Body) {
+		t.Errorf("documents with impossible ids: %s, %s, %s", held[0].Body, held[1].Body, held[2].Body)
+	}
+	if n, ok, err := g.Count(t.Context()); err != nil || ok && n != 2499 {
+		t.Errorf("count: %d, %v", n, err)
 	}
 }
 
@@ -304,14 +302,10 @@ func concurrentWrites(t *testing.T, s Sink) {
 }
 
 func drop(t *testing.T, s Sink) {
-	d, ok := s.Store.(projectors.Dropper)
-	if !ok {
-		t.Skip("the sink cannot remove a view")
-	}
-	must(t, d.Drop(t.Context())) // nothing is there
+	must(t, s.Store.Drop(t.Context())) // nothing is there
 	put(t, live(t, s, 1), 1, Order(1, "7", "one"))
 	created(t, s, 2)
-	must(t, d.Drop(t.Context()))
+	must(t, s.Store.Drop(t.Context()))
 	if infos, err := s.Store.Generations(t.Context()); err != nil || len(infos) != 0 {
 		t.Errorf("generations: %v, %v", infos, err)
 	}

@@ -29,19 +29,10 @@ func (g *generation) is(info projectors.Info) bool {
 	return g.info.Number == info.Number && g.info.Created.Equal(info.Created)
 }
 
-// peeker is a store that reads a checkpoint without opening its generation for writing.
-type peeker interface {
-	PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error)
-}
-
 // readCheckpoint reads the checkpoint. Only a lenient reader accepts one from before a gap, or one that is older than
 // the last.
 func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record) error {
-	store, ok := g.Store.(peeker)
-	if !ok {
-		return fmt.Errorf("a %T cannot read the checkpoint of another process", g.Store)
-	}
-	cp, ok, err := store.PeekCheckpoint(ctx, g.info.Number)
+	cp, ok, err := g.Store.PeekCheckpoint(ctx, g.info.Number)
 	left, earlier := record.Epochs[g.info.Epoch]
 	current := g.info.Epoch == record.Source.Epoch()
 	outdated := record.Journal.ID != "" && cp.JournalID != record.Journal.ID || cp.Offset < record.Gap || !current && !earlier

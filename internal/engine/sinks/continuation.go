@@ -12,8 +12,7 @@ import (
 // instead of building another one. inPlace is projectors.Config.InPlace. It needs no open sink.
 func KeepsGeneration(sink string, served, next *views.View, inPlace bool) bool {
 	_, alike := next.Continuation(served)
-	store, ok := detachedStore(sink, next).(projectors.Continuer)
-	return (inPlace || next.Renews(served)) && alike && ok && store.Fits(detachedStore(sink, served))
+	return (inPlace || next.Renews(served)) && alike && detachedStore(sink, next).Fits(detachedStore(sink, served))
 }
 
 // detachedStore returns a store that has the mapping of a view, and cannot connect.

@@ -184,7 +184,7 @@ func (s *suite) newLabel(t *testing.T) {
 	earlier := s.engine
 	s.view = compile(t, schema(priority.Labels))
 	s.engine = s.Redefined(earlier, s.view)
-	store := s.engine.Store.(projectors.Continuer)
+	store := s.engine.Store
 	if !store.Fits(earlier.Store) {
 		t.Error("a new label must keep the generation")
 	}
@@ -204,7 +204,7 @@ func (s *suite) otherCollation(t *testing.T) {
 	table := schema(priority.Labels)
 	table.Columns[table.Column("name")].Type.Collation.Locale = "sv"
 	other := compile(t, table)
-	if s.Redefined(s.engine, other).Store.(projectors.Continuer).Fits(s.engine.Store) {
+	if s.Redefined(s.engine, other).Store.Fits(s.engine.Store) {
 		t.Error("another collation must need a new generation")
 	}
 }

@@ -30,7 +30,7 @@ func RunFirstFormat(t *testing.T, open Open) {
 	infos, err := s.Store.Generations(t.Context())
 	must(t, err)
 	wantSame(t, "the hash of the view", s.view.Hash(), infos[0].Hash)
-	must(t, s.Store.(projectors.Continuer).Relabel(t.Context(), s.Store, infos[0]))
+	must(t, s.Store.Relabel(t.Context(), s.Store, infos[0]))
 	s.generation, err = s.Store.Open(t.Context(), 1)
 	must(t, err)
 	added := product{ID: 4, Name: "Kanne 1,5 l", Description: "978-3-16-148410-0"}
