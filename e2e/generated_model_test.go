@@ -211,7 +211,7 @@ func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 		inner, _ := parseNetwork(v.text)
 		outer := netip.MustParsePrefix(text)
 		return outer.Contains(inner.Addr()) && outer.Bits() <= inner.Bits()
-	case f.Op == query.In && l.index != "ip" && slices.Contains(parsedTypes, strings.TrimSuffix(l.sql, "[]")):
+	case f.Op == query.In && l.index != "ip" && slices.Contains(parsedTypes, l.element()):
 		return strings.EqualFold(v.text, strings.TrimSpace(text))
 	case f.Op == query.In && strings.HasPrefix(l.sql, "tsvector"):
 		return v.text == strings.TrimSpace(text)
@@ -358,8 +358,28 @@ func decodeExactly(text []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// parsedTypes are indexed as texts, but a filter finds their values in any case, and with blanks around them.
-var parsedTypes = []string{
-	"uuid", "time", "timetz", "interval", "inet", "cidr", "macaddr", "macaddr8", "bit(5)", "bit varying",
-	"pg_lsn", "xid", "xid8", "cid", "tid", "int4range", "daterange", "tstzrange",
+// The types that are indexed as texts, and compared as in SQL. Package comparedtest checks their own orders.
+var (
+	// parsedTypes have literals. A filter finds their values in any case, and with blanks around them.
+	parsedTypes = []string{
+		"uuid", "time", "timetz", "inet", "cidr", "macaddr", "macaddr8", "bit(5)", "bit varying",
+		"pg_lsn", "xid", "xid8", "cid", "tid", "int4range", "daterange", "tstzrange",
+	}
+	// orderedAsText are the types whose order is that of their bytes, also those that only as: makes texts.
+	orderedAsText = []string{
+		"", "text", "varchar(20)", "name", `"char"`, "tags", "integer", "numeric", "boolean", "date",
+		"uuid", "time", "macaddr", "macaddr8", "bit(5)", "bit varying",
+	}
+)
+
+func (l leaf) element() string { return strings.TrimSuffix(l.sql, "[]") }
+
+// isOrdered reports whether the evaluator knows the order of the field's values.
+func (l leaf) isOrdered() bool {
+	return l.index != "string" && !l.isKeyword() || slices.Contains(orderedAsText, l.element())
+}
+
+// hasEquality reports whether the evaluator knows which of the field's values are equal.
+func (l leaf) hasEquality() bool {
+	return l.isOrdered() || slices.Contains(parsedTypes, l.element()) || slices.Contains([]string{"character(7)", "tsvector", "mood"}, l.element())
 }

@@ -49,8 +49,9 @@ func newRequest(r *rand.Rand, s *generatedSchema, docs []modelDocument) *generat
 			q.filters = append(q.filters, f)
 		}
 	}
-	for _, i := range r.Perm(len(exact))[:min(len(exact), oneOf(r, 0, 1, 1, 2, 3))] {
-		q.sorts = append(q.sorts, generatedSort{exact[i], r.IntN(2) == 0})
+	ordered := slices.DeleteFunc(slices.Clone(exact), func(l leaf) bool { return !l.isOrdered() })
+	for _, i := range r.Perm(len(ordered))[:min(len(ordered), oneOf(r, 0, 1, 1, 2, 3))] {
+		q.sorts = append(q.sorts, generatedSort{ordered[i], r.IntN(2) == 0})
 	}
 	for _, i := range r.Perm(len(exact))[:min(len(exact), r.IntN(3))] {
 		q.facets = append(q.facets, exact[i])
@@ -87,10 +88,10 @@ func newFilter(r *rand.Rand, l leaf, docs []modelDocument) modelFilter {
 	}
 	op := oneOf(r, query.In, query.In, query.In, query.Gt, query.Gte, query.Lt, query.Lte)
 	switch {
-	case l.index == "boolean":
-		op = query.In
-	case (l.index == "string" || l.isKeyword()) && r.IntN(4) == 0:
+	case !l.hasEquality(), (l.index == "string" || l.isKeyword()) && r.IntN(4) == 0:
 		op = query.Prefix
+	case l.index == "boolean", !l.isOrdered():
+		op = query.In
 	}
 	for range 1 + r.IntN(3) {
 		if value, ok := filterValue(r, l, op, oneOf(r, stored...)); ok && len(value) <= filterBytesMax && (op == query.In || f.Values == nil) {
@@ -107,6 +108,12 @@ func filterValue(r *rand.Rand, l leaf, op query.Op, stored string) (string, bool
 	if l.index == "string" || l.isKeyword() {
 		if op == query.Prefix || len(stored) > filterBytesMax {
 			return string([]rune(stored)[:min(len([]rune(stored)), oneOf(r, 1, 2, 25, 420))]), true
+		}
+		if l.element() == "tsvector" {
+			return oneOf(r, stored, stored+" "), true
+		}
+		if slices.Contains(parsedTypes, l.element()) { // any other text is no literal of the type
+			return ifElse(op == query.In, oneOf(r, stored, stored+" ", strings.ToUpper(stored)), stored), true
 		}
 		return oneOf(r, stored, stored, stored, stored+" ", stored+"\x00", strings.ToUpper(stored)), true
 	}
@@ -134,6 +141,9 @@ func filterValue(r *rand.Rand, l leaf, op query.Op, stored string) (string, bool
 			value += ".5"
 		}
 		return value, true
+	case l.isFloat() && len(stored) > 15:
+		f, _ := v.number.Float64()
+		return strconv.FormatFloat(f, 'g', -1, 64), true // Elasticsearch refuses a number that it would round
 	}
 	return stored, true
 }

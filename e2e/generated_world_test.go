@@ -107,7 +107,7 @@ views: [views/*.yaml]
 
 func (w *generatedWorld) writeViews() {
 	for _, in := range []*installation{w.postgres, w.search} {
-		in.write("views/generated.yaml", append(w.schema.view(in == w.postgres), comparesTexts...)) // as the evaluator does
+		in.write("views/generated.yaml", w.schema.view(in == w.postgres))
 		in.write("views/catalogue.yaml", w.catalogue.view())
 	}
 }

@@ -152,9 +152,6 @@ const (
 // withSpool makes the daemon receive a large transaction before its commit. No edition sets it.
 const withSpool = "spool: 4GiB"
 
-// comparesTexts is the line for a view without values: sql, whose filters compare the texts of all types.
-const comparesTexts = "edition: 2026\n"
-
 // setInSource adds settings to the section source, as install and installCluster write it.
 func (in *installation) setInSource(settings ...string) {
 	in.t.Helper()

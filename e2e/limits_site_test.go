@@ -39,7 +39,7 @@ func (s *limitSite) addItems() {
 	s.Exec("INSERT INTO t (id, body) VALUES (1, 'lamp')")
 	s.put("v", "{view: v, from: t, search: {}, contains: [word], fields: [id, body, attrs, code, at, price, {word: {column: body, as: keyword}}, "+
 		numberedList(17, "{f#: {column: id}}", ", ")+"]}")
-	s.write("views/padded.yaml", []byte("view: padded\nfrom: t\nsearch: {}\nfields: [code]\n"+comparesTexts))
+	s.write("views/padded.yaml", []byte("view: padded\nfrom: t\nsearch: {mappings: {code: {type: keyword, normalizer: lowercase}}}\nfields: [code]\n"))
 	s.edit("events: {", "events: {consumers: {q: {queue: {}}}, ")
 }
 

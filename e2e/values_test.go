@@ -77,7 +77,6 @@ func valuesRoundTrip(t *testing.T, database *devstack.Database) {
 		w.insert(random, id)
 	}
 	in := install(t, options{database: w.database, tables: []string{"public.every"}, views: map[string][]byte{"every": w.view()}})
-	in.put("as_text", strings.Replace(string(w.view()), "view: every", "view: as_text", 1)+comparesTexts)
 	d := in.start()
 	d.ready()
 	for id := rows / 2; id < rows; id++ {
@@ -321,7 +320,7 @@ func (in *installation) compareFilters(random *rand.Rand, w *valuesWorld, rows i
 				in.t.Fatal(err)
 			}
 			quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
-			if got := in.findIDs("as_text", c.name+operator+quoted); !slices.Equal(got, want) {
+			if got := in.findIDs("every", c.name+operator+quoted); !slices.Equal(got, want) {
 				in.t.Errorf("%s %s %.80q finds %v, in Postgres %v", c.name, operator, text, got, want)
 			}
 			tried++

@@ -29,6 +29,7 @@ func TestFilterValuesFollowTheColumnType(t *testing.T) {
 		{Name: "host", Type: row.Type{Mod: -1, Name: "inet", Class: row.Network}},
 		{Name: "note", Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}},
 	}}
+	// The sinks convert the values of a field with Field.SQL. A field with a normalizer has none.
 	defs, err := views.Parse("parts.yaml", []byte(`
 view: parts
 from: parts
@@ -46,7 +47,20 @@ fields:
   mapped: {column: ch}
   items: {many: parts, on: {id: id}, fields: {uid: , ch: }}
   uids: {many: parts, on: {id: id}, value: uid}
-search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: long}}}}}`))
+  plain: {column: ch}
+search:
+  mappings:
+    mapped: {type: integer}
+    uid: &own {normalizer: lowercase}
+    items: {properties: {ch: {type: long}, uid: *own}}
+    ch: {fields: {keyword: *own}}
+    wide: *own
+    codes: *own
+    code: *own
+    opens: *own
+    lasts: *own
+    host: *own
+    uids: *own`))
 	must(t, err)
 	compiled, err := views.Compile(defs, []*row.Schema{schema})
 	must(t, err)
@@ -64,7 +78,7 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 		"ch:ab": {"ab   ", "ab"}, "ch.keyword:é": {"é    ", "é"}, `ch:"ab   "`: {"ab   "}, "codes:a": {"a  ", "a"},
 		"code:ab": {"ab  ", "ab"}, "opens:9:00": {"09:00:00", "9:00"}, `lasts:"90 minutes"`: {"01:30:00", "90 minutes"}, "host:10.0.0.1/32": {"10.0.0.1", "10.0.0.1/32"},
 		"(ch:ab | uid:none)": {"ab   ", "ab"}, "-items{uid:" + upper + "}": {lower, upper},
-		"ch:ab*": {"ab"}, "ch>ab": {"ab"}, "number:12": {"12"}, "mapped:12": {"12"}, "items.ch:12": {"12"}, "unknown:a": {"a"},
+		"ch:ab*": {"ab"}, "ch>ab": {"ab"}, "number:12": {"12"}, "mapped:12": {"12"}, "items.ch:12": {"12"}, "unknown:a": {"a"}, "plain:ab": {"ab"},
 		"ch:a" + strings.Repeat(",a", query.FilterValuesMax-1): slices.Repeat([]string{"a    "}, query.FilterValuesMax),
 	} {
 		if w.get("/v1/views/parts/search?filter="+url.QueryEscape(filter)).want(t, 200); !slices.Equal(got, want) {

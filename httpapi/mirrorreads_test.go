@@ -273,13 +273,14 @@ func TestSyncFromTheMirror(t *testing.T) {
 	sync := func(body string) reply {
 		return w.send(http.MethodPost, "/v1/views/orders/sync", body, "Content-Type", "application/json")
 	}
-	r := sync(`{"token": "0/20", "ids": ["8", "none", "7"]}`).want(t, 200).header(t, readFrom, "mirror")
+	r := sync(`{"token": "0/20", "ids": ["8", "none", "7"], "wait_for": "mirror"}`).want(t, 200).header(t, readFrom, "mirror")
 	got := into[syncAnswer](t, r)
 	if len(got.Documents) != 2 || got.Documents[0].ID != "8" || got.Documents[1].Version != 2 || len(got.Missing) != 1 || got.Position != "0/20@"+epoch {
 		t.Errorf("%s", r.body)
 	}
 	sync(`{"token": "0/20", "wait": "30ms", "wait_for": "mirror"}`).want(t, 504)
 	sync(`{"token": "0/20", "wait": "30ms", "wait_for": "sink", "ids": ["7"]}`).want(t, 504)
+	sync(`{"token": "0/20", "wait": "30ms", "ids": ["7"]}`).want(t, 504) // whatever http.wait_for is
 	sync(`{"token": "0/20", "wait_for": "both"}`).want(t, 422)
 	if p := sync(`{"token": "x", "ids": ["7"]}`).want(t, 422).problem(t); p.Errors[0].Location != "body.token" {
 		t.Errorf("%+v", p.Errors[0])

@@ -113,7 +113,7 @@ func TestRedefine(t *testing.T) {
 		t.Errorf("generation %d was built of the same definition", got)
 	}
 	check(t, r.Rebuild(context.Background(), nil))
-	if live, _ := sink.held(); live.info.Hash != changed.Hash() || live.info.Number != 3 || live.info.Definition != changed.Source() {
+	if live, _ := sink.held(); live.info.Hash != changed.Hash() || live.info.Number != 3 || live.info.Definition != changed.Stored() {
 		t.Errorf("rebuilt: %+v", live.info)
 	}
 }

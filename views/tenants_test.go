@@ -91,7 +91,7 @@ func TestStoredDefinitionKeepsItsTenants(t *testing.T) {
 	if err != nil || !slices.Equal(fixed.Branches(), old.Branches()) {
 		t.Errorf("fixed: %v", err)
 	}
-	if plain := compileView(t, orderSummary); plain.Stored() != plain.Source() {
+	if plain := compileView(t, orderSummary); plain.Stored() != plain.Source()+"edition: 2027\n" {
 		t.Errorf("a view without schemas stores\n%s", plain.Stored())
 	}
 }

@@ -165,7 +165,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		}
 	}
 	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).FollowsNames || len(was.Aliases) > 0) {
-		v.wanted = follow.Completed(earlier, def.After(p), catalog) // reconcile continues from here
+		v.wanted = earlier // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
 	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {

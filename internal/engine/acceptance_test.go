@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -125,33 +126,35 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 	}
 }
 
-// The first start after an upgrade completes the definitions of a release. A view that does not depend on what they have
-// lacked continues with the new ones.
-func TestCompletedDefinitionsDoNotChangeAView(t *testing.T) {
-	store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	defs, err := views.Parse("order.yaml", []byte("view: order\nfrom: orders\nfields: {id: , status: }\ncache:\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := changedTable{t, store, defs}
-	released, completed := c.orders("id", "status"), c.orders("id", "status")
-	released.Incomplete, completed.Columns[1].Type.Collation.Locale = true, "en_US.UTF-8"
-	r, before := c.open(released)
-	if err := r.compiler.acceptDefinitions(t.Context(), before, r.state.get().tables); err != nil {
-		t.Fatal(err)
-	}
-	r, evolving := c.open(completed)
-	r.cfg.Source.SchemaChange = "follow"
-	if err := r.compiler.compileAccepted(t.Context(), defs); err != nil {
-		t.Fatal(err)
-	}
-	for _, v := range []*views.View{evolving, r.state.get().view("order").wanted} {
-		if reasons, _ := r.pauses.conflicts(v); !v.Same(before) || len(reasons) > 0 || v.Root().Incomplete || v.Root().Version != 1 {
-			t.Errorf("the view has the table %+v, and is paused for %q", v.Root(), reasons)
+// A release has stored the tables of an acceptance without collations, and its text with an edition. The view continues
+// from that acceptance, also if its table has changed since.
+func TestAcceptanceOfAReleaseIsKept(t *testing.T) {
+	for column, paused := range map[string]bool{"status": false, "state": true} {
+		store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+		mustSucceed(t, err)
+		defer store.Close()
+		defs, err := views.Parse("order.yaml", []byte("view: order\nfrom: orders\nfields: {id: , status: }\ncache:\n"))
+		mustSucceed(t, err)
+		c := changedTable{t, store, defs}
+		released, present := c.orders("id", "status"), c.orders("id", column)
+		released.Incomplete, present.Columns[1].Type.Collation.Locale = true, "en_US.UTF-8"
+		registry, err := schemas.Open(t.Context(), store)
+		mustSucceed(t, err)
+		released, err = registry.Register(t.Context(), released)
+		mustSucceed(t, err)
+		stored := acceptance{Source: defs[0].Source() + "edition: 2026\n", Tables: map[uint32]uint32{released.OID: released.ID}}
+		mustSucceed(t, jsonrecord.Write(t.Context(), store, keyAccepted+"order", stored))
+
+		r, evolving := c.open(present)
+		if reasons, _ := r.pauses.conflicts(evolving); len(reasons) > 0 != paused {
+			t.Errorf("%s: the view is paused for %q", column, reasons)
+		}
+		r.cfg.Source.SchemaChange = "follow"
+		mustSucceed(t, r.compiler.compileAccepted(t.Context(), defs))
+		for _, v := range []*views.View{evolving, r.state.get().view("order").wanted} {
+			if root := v.Root(); root.Version != 1 || root.Columns[1].Type.Collation.Locale != "en_US.UTF-8" {
+				t.Errorf("%s: the view has the table %+v", column, root)
+			}
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (m *model) parse(t modelTarget) (defs []*views.Definition) {
 	for _, v := range t.views {
 		parsed, err := views.Parse(v.name+".yaml", []byte(v.text()))
 		m.check(err)
-		m.meanings[parsed[0].Source()] = v
+		m.meanings[parsed[0].StoredSource()] = v
 		defs = append(defs, parsed...)
 	}
 	return defs

@@ -60,15 +60,6 @@ func Accepted(a shared.Acceptance, file *views.Definition, registry *schemas.Reg
 	return list[0]
 }
 
-// Completed compiles a view again if its tables are as a release has stored them, without bases, labels and collations.
-// It returns v if the definition does not compile, or if the new view would compose different documents.
-func Completed(v *views.View, def *views.Definition, catalog []*row.Schema) *views.View {
-	if !slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool { return s.Incomplete }) {
-		return v
-	}
-	return cmp.Or(Reproduce(v.Hash(), v.Binding(), []*views.Definition{def}, catalog), v)
-}
-
 // OnlyAdds reports whether a newer definition of a table has only more columns, or facts of types that a release has not
 // stored. now may be nil.
 func OnlyAdds(was, now *row.Schema) bool {
@@ -87,10 +78,36 @@ func OnlyAdds(was, now *row.Schema) bool {
 func Definitions(ids map[uint32]uint32, registry *schemas.Registry) (tables []*row.Schema) {
 	for _, id := range slices.Backward(slices.Sorted(maps.Values(ids))) {
 		if s, ok := registry.Schema(id); ok {
-			tables = append(tables, s)
+			tables = append(tables, completed(s, registry))
 		}
 	}
 	return tables
+}
+
+// completed adds the bases, labels and collations to a definition that a release has stored without them. It takes them
+// from the table's first definition that has them.
+func completed(s *row.Schema, registry *schemas.Registry) *row.Schema {
+	if !s.Incomplete {
+		return s
+	}
+	versions := registry.Versions(s.OID)
+	i := slices.IndexFunc(versions, func(later *row.Schema) bool { return !later.Incomplete && later.Era == s.Era })
+	if i < 0 {
+		return s
+	}
+	later := versions[i]
+	if later.Version == s.Version {
+		return later
+	}
+	made := *s
+	made.Columns, made.Incomplete = slices.Clone(s.Columns), false
+	for i := range made.Columns {
+		c := &made.Columns[i]
+		if at, presence := later.Place(c); presence == row.Present && later.Columns[at].Type.OID == c.Type.OID && later.Columns[at].Type.Mod == c.Type.Mod {
+			c.Type = later.Columns[at].Type
+		}
+	}
+	return &made
 }
 
 // Reproduce returns the first compilation of one of the definitions with one of the catalogs that has a hash and a

@@ -55,7 +55,9 @@ func MustBeEqual(cfg *config.Config, setting string) bool {
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
 // or an address, it includes only that it is set; AccessDigest has the exception. It does not depend on the names of
 // folders.
-func DigestOf(cfg *config.Config) (Digest, error) { return digestOf(cfg, "edition=2027") }
+func DigestOf(cfg *config.Config) (Digest, error) {
+	return digestOf(cfg, "edition=2027") // part of the stored form
+}
 
 // DigestLike is DigestOf for a comparison with the digest of another node, which may be nil. For the same files, earlier
 // releases could compute two sections in another way: the rules without an edition, and source.schema_change with the
