@@ -257,9 +257,7 @@ func TestFaultPlaceOutOfBounds(t *testing.T) {
 		"  id:\n  place: {as: geo_point}\n  label: {as: keyword}\nsearch:",
 		`jsonb_build_object('id', id, 'label', label, 'place', CASE WHEN place IS NULL THEN 'null' WHEN place[0] = 'Infinity' THEN to_jsonb(place::text) ELSE jsonb_build_array(place[0], place[1]) END)`)
 	v.write(`INSERT INTO t VALUES (3, '(200,100)', 'a'), (4, '(-180,90)', 'a'), (5, '(Infinity,0)', 'a'); UPDATE t SET place = '(59.9,100)' WHERE id = 2`)
-	// Document 2 existed before, and the index still has its old version.
 	v.finds("place:*", "1", "4")
-	v.in.elasticsearch(http.MethodDelete, v.in.search+"/"+v.in.searchPrefix+"t/_doc/2", nil, nil)
 	v.judge(map[string]string{"2": "latitude", "3": "latitude", "5": "parse"})
 	v.corrected(`UPDATE t SET place = '(20,40)' WHERE id IN (2, 3, 5)`)
 	v.finds("place:*", "1", "2", "3", "4", "5")
