@@ -394,3 +394,4 @@ func (m *memory) Documents(_ context.Context, ids []string) ([]projectors.Held, 
 	}
 	return held, nil
 }
+func (*memory) HasLayout(context.Context, int) (bool, error) { return true, nil }

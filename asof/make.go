@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Phase is a step of making a view.
@@ -76,11 +77,12 @@ func (s *Service) make(ctx context.Context, p *Plan, progress func(Progress)) (_
 	v := &View{Definition: fixed, Stores: stores, Record: Record{
 		Name: p.Name, View: p.View.Name(), State: Making, At: p.Moment.String(), Epoch: s.cfg.Epoch, JournalID: s.Journal.Identity(),
 		Sinks: slices.Sorted(maps.Keys(stores)), Source: p.View.Stored(), Types: p.types, Made: time.Now().UTC(),
+		Behavior: projectors.Behavior,
 	}}
 	for _, schema := range fixed.Schemas() {
 		v.Schemas = append(v.Schemas, schema.ID)
 	}
-	if _, err := v.compile(s.Schemas); err != nil { // it could not be opened again
+	if _, err := v.compile(s.Schemas, views.Fixed); err != nil { // it could not be opened again
 		return nil, err
 	}
 	if err := s.save(ctx, &v.Record); err != nil {

@@ -114,7 +114,7 @@ func TestAroundAChangedType(t *testing.T) {
 		w.refused(at, ErrUnavailable, "rewritten", "up to "+right.String(), "from "+after[0].String())
 	}
 	v, _ := w.made(right)
-	if opened, err := v.compile(catalog); err != nil || opened.Hash() != v.Definition.Hash() {
+	if opened, err := v.compile(catalog, views.Fixed); err != nil || opened.Hash() != v.Definition.Hash() {
 		t.Errorf("the record gives another view: %v", err)
 	}
 }

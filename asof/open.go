@@ -9,8 +9,10 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Open reads the records of all views, and returns the views that are complete. Run removes what a crash has left of
@@ -45,21 +47,31 @@ func (s *Service) Open(ctx context.Context) ([]*View, error) {
 
 // assemble returns the view of a record.
 func (s *Service) assemble(r Record) (*View, error) {
+	if r.Behavior < projectors.Behavior {
+		r.findCompletions(s.Schemas)
+	}
 	v := &View{Record: r}
 	var err error
-	if v.Definition, err = r.compile(s.Schemas); err != nil {
+	v.Definition, err = r.compile(s.Schemas, views.Fixed)
+	if refusal, ok := errors.AsType[views.Problems](err); ok {
+		v.unsearchable.Store(new(errors.New(refusal[0].Text)))
+		v.Definition, err = r.compile(s.Schemas, views.FixedIDs)
+	} else if r.Behavior < projectors.Behavior {
+		v.unsearchable.Store(new(query.ErrUpgrading))
+	}
+	if err != nil {
 		return nil, err
 	}
 	v.Stores, err = s.Stores(v.Definition, r.Sinks)
 	return v, err
 }
 
-// Run removes what a crash left, as soon as the sinks let it, and then waits for the end of the context, whose cause it
-// returns.
+// Run upgrades the views of earlier versions and removes what a crash left, as soon as the sinks let it. It then waits
+// for the end of the context, whose cause it returns.
 func (s *Service) Run(ctx context.Context) error {
 	waits := backoff.New(s.cfg.Backoff)
 	for {
-		err := s.CleanUp(ctx)
+		err := errors.Join(s.upgradeAll(ctx), s.CleanUp(ctx))
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -67,7 +79,7 @@ func (s *Service) Run(ctx context.Context) error {
 			<-ctx.Done()
 			return context.Cause(ctx)
 		}
-		s.log.Warn("remaining data of a view not removed yet", "error", err)
+		s.log.Warn("view as of a moment not upgraded or removed yet", "error", err)
 		if err := waits.Wait(ctx); err != nil {
 			return context.Cause(ctx)
 		}

@@ -61,11 +61,16 @@ type Record struct {
 	Documents int64    `json:"documents"`
 	Parked    int64    `json:"parked"` // documents that a sink refused: dead letters
 
+	// Behavior is projectors.Behavior of the version that has made the view, or has upgraded it.
+	Behavior int `json:"behavior,omitempty"`
+
 	Source  string   `json:"source"`  // text of the view's definition
 	Schemas []uint32 `json:"schemas"` // that it was compiled against
 	// Types are earlier definitions of those tables whose columns had other kinds of types at the moment. Older versions
 	// store none, and ignore them.
 	Types []uint32 `json:"types,omitempty"`
+	// Completions are later definitions of those tables that were stored without collations and labels.
+	Completions []uint32 `json:"completions,omitempty"`
 }
 
 func (r *Record) key() string { return recordPrefix + r.Name }
@@ -92,8 +97,8 @@ func Records(ctx context.Context, store control.Store) ([]Record, error) {
 	return records, nil
 }
 
-// compile returns the view of the record.
-func (r *Record) compile(schemas mirror.Schemas) (*views.View, error) {
+// compile returns the view of the record. fixed is views.Fixed or views.FixedIDs.
+func (r *Record) compile(schemas mirror.Schemas, fixed func(name, source string, tables []*row.Schema) (*views.View, error)) (*views.View, error) {
 	var tables []*row.Schema
 	for _, id := range slices.Concat(r.Schemas, r.Types) {
 		s, ok := schemas.Schema(id)
@@ -108,7 +113,10 @@ func (r *Record) compile(schemas mirror.Schemas) (*views.View, error) {
 			tables[i] = withTypes(tables[i], was)
 		}
 	}
-	v, err := views.Fixed(r.Name, r.Source, tables)
+	for i := range tables {
+		tables[i] = r.completed(tables[i], schemas)
+	}
+	v, err := fixed(r.Name, r.Source, tables)
 	if err != nil {
 		return nil, fmt.Errorf("view %s: %w", r.Name, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -128,6 +129,8 @@ type View struct {
 	Record
 	Definition *views.View
 	Stores     map[string]projectors.Store // by sink
+
+	unsearchable atomic.Pointer[error] // see Unsearchable
 }
 
 // All returns the views that are complete, ordered by name.

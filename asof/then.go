@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // leaveOutLaterTenants removes the tenants that were first captured after the moment from the plan's view. They had no
@@ -125,7 +126,7 @@ func (s *Service) recompile(p *Plan, tables []*row.Schema) error {
 	for _, table := range tables {
 		r.Schemas = append(r.Schemas, table.ID)
 	}
-	v, err := r.compile(s.Schemas)
+	v, err := r.compile(s.Schemas, views.Fixed)
 	if err != nil {
 		return fmt.Errorf("%w: the present definition does not fit the tables as of %s: %w", ErrUnavailable, p.Moment, err)
 	}

@@ -124,3 +124,5 @@ func (p *path) runners(ctx context.Context, what subject, count int) ([]*project
 	}
 	return runners, nil
 }
+
+func (*discardStore) HasLayout(context.Context, int) (bool, error) { return true, nil }

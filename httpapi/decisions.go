@@ -30,7 +30,7 @@ func (s *servedViews) decide(ctx context.Context, p *access.Principal, v *View) 
 		key.view, definition = v.name(), v.Definition
 		original := key.view
 		if f := v.frozen(); f != nil {
-			original = f.record.View
+			original = f.view.View
 		}
 		policy = s.cfg.policyOf(original)
 	}

@@ -182,7 +182,7 @@ func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids [
 		}
 		return docs, nil
 	}
-	if exact {
+	if exact || isUnreadable(r.projector()) {
 		if read := s.mirror.begin(r, waitFor, ids, readSink); read != nil {
 			return read.run(ctx, f, least, nil)
 		}

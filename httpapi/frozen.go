@@ -48,9 +48,9 @@ func frozenStatus(r *asof.Record) FrozenStatus {
 
 // Frozen takes the place of a projector for a view as of a moment. Its position never changes.
 type Frozen struct {
-	record *asof.Record
-	sink   string
-	never  chan struct{}
+	view  *asof.View
+	sink  string
+	never chan struct{}
 }
 
 // NewFrozen returns the View that serves a view as of a moment. As for a live view, Postgres serves only the reads that
@@ -58,7 +58,7 @@ type Frozen struct {
 func NewFrozen(v *asof.View) (*View, error) {
 	view := &View{Definition: v.Definition}
 	for sink, store := range v.Stores {
-		p := &Frozen{record: &v.Record, sink: sink, never: make(chan struct{})}
+		p := &Frozen{view: v, sink: sink, never: make(chan struct{})}
 		switch store := store.(type) {
 		case *cache.Store:
 			view.Cache = &CacheSink{Documents: cache.NewReader(store, composeNothing), Projector: p}
@@ -97,14 +97,14 @@ func (v *View) frozen() *Frozen {
 
 // Watermark implements Projector.
 func (f *Frozen) Watermark() (mirror.Progress, <-chan struct{}) {
-	return mirror.Progress{Offset: f.record.Offset, LSN: f.record.LSN}, f.never
+	return mirror.Progress{Offset: f.view.Offset, LSN: f.view.LSN}, f.never
 }
 
 // Status implements Projector.
 func (f *Frozen) Status() projectors.Status {
 	return projectors.Status{
-		Projector: asof.ProjectorName(f.record.Name, f.sink), View: f.record.Name, Sink: f.sink, Generation: 1, State: projectors.StateFrozen,
-		Offset: f.record.Offset, LSN: f.record.LSN, Parked: int(f.record.Parked),
+		Projector: asof.ProjectorName(f.view.Name, f.sink), View: f.view.Name, Sink: f.sink, Generation: 1, State: projectors.StateFrozen,
+		Offset: f.view.Offset, LSN: f.view.LSN, Parked: int(f.view.Parked),
 	}
 }
 
@@ -131,23 +131,23 @@ func (f *Frozen) Replay(context.Context, projectors.ReplayRange, func(projectors
 // refusal returns the problem of a request that only a view that follows the source can serve.
 func (f *Frozen) refusal(what string) *Problem {
 	return problem(codeViewFrozen, "view %s shows view %s as of %s, and cannot be %s; make another one under a new name with: lanternist rebuild %s --as-of %s --into NAME",
-		f.record.Name, f.record.View, f.record.At, what, f.record.View, f.record.At)
+		f.view.Name, f.view.View, f.view.At, what, f.view.View, f.view.At)
 }
 
 // tooOld returns the problem of a request that asks for more than the view will ever reflect.
 func (f *Frozen) tooOld(pos position, wanted string) *Problem {
-	p := problem(codeViewFrozen, "view %s shows view %s as of %s, and will never reflect %s; read view %s instead", f.record.Name, f.record.View, f.record.At, wanted, f.record.View)
+	p := problem(codeViewFrozen, "view %s shows view %s as of %s, and will never reflect %s; read view %s instead", f.view.Name, f.view.View, f.view.At, wanted, f.view.View)
 	p.Wanted, p.Reached = wanted, pos.token()
 	return p.at(pos)
 }
 
 // position returns the position that all answers of the view reflect.
 func (f *Frozen) position() position {
-	pos := position{lsn: f.record.LSN, offset: f.record.Offset, at: f.record.Made, asOf: f.record.At, epoch: f.record.Epoch}
-	if f.record.Last != nil {
-		pos.at = f.record.Last.CommitTime
+	pos := position{lsn: f.view.LSN, offset: f.view.Offset, at: f.view.Made, asOf: f.view.At, epoch: f.view.Epoch}
+	if f.view.Last != nil {
+		pos.at = f.view.Last.CommitTime
 	}
-	if m, err := asof.ParseMoment(f.record.At); err == nil && m.LSN == 0 {
+	if m, err := asof.ParseMoment(f.view.At); err == nil && m.LSN == 0 {
 		pos.at = m.Time
 	}
 	return pos

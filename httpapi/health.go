@@ -105,6 +105,8 @@ func (s *Server) notReady(all []ProjectorStatus) []string {
 			reasons = append(reasons, p.Projector+" cannot be read: its sink does not answer")
 		case missing && p.Error != "":
 			reasons = append(reasons, p.Projector+" cannot be built and is "+string(p.State))
+		case !running && p.Pending != "":
+			reasons = append(reasons, p.Projector+" is "+string(p.State)+": "+p.Pending)
 		case !running || missing:
 			reasons = append(reasons, p.Projector+" is "+string(p.State))
 		}

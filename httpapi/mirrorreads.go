@@ -77,6 +77,9 @@ type mirrorRead struct {
 // begin returns a read of documents, or nil if the request must wait for the sink. waitFor is its parameter.
 func (m *mirrorReader) begin(r *viewReader, waitFor string, ids []string, readSink sinkRead) *mirrorRead {
 	composing := traitsOf(r.projector()).composing
+	if isUnreadable(r.projector()) {
+		waitFor = cmp.Or(waitFor, fromMirror)
+	}
 	if composing == nil || len(ids) == 0 || cmp.Or(waitFor, m.cfg.WaitFor) != fromMirror {
 		return nil
 	}

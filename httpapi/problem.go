@@ -133,6 +133,8 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 			retryAfter(open.RetryAfter).passesWithin(reconnectPatience)
 	case errors.Is(err, projectors.ErrForeign):
 		return problem(codeViewFailed, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
+	case errors.Is(err, query.ErrUpgrading):
+		return upgradeProblem(p)
 	case errors.Is(err, cache.ErrEvicts):
 		p.Recheck()
 		return problem(codeViewFailed, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).

@@ -148,7 +148,7 @@ func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, sco
 	}
 	q.Cursor, pos.epoch = inner, s.cfg.Epoch
 	if f := traitsOf(sink.Projector).frozen; f != nil {
-		pos.asOf, pos.epoch = f.record.At, f.record.Epoch
+		pos.asOf, pos.epoch = f.view.At, f.view.Epoch
 	}
 	if in.After == "" {
 		return pos, nil

@@ -192,7 +192,7 @@ func (s *servedViews) frozen() []FrozenStatus {
 	all := []FrozenStatus{}
 	for _, v := range s.all() {
 		if f := v.frozen(); f != nil {
-			all = append(all, frozenStatus(f.record))
+			all = append(all, frozenStatus(&f.view.Record))
 		}
 	}
 	return all

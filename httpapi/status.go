@@ -164,7 +164,7 @@ func entryOf(v *View) viewEntry {
 		}
 	}
 	if f := v.frozen(); f != nil {
-		status := frozenStatus(f.record)
+		status := frozenStatus(&f.view.Record)
 		e.AsOf = &status
 	}
 	e.Fields = appendFields(e.Fields, v.Definition.Fields())

@@ -27,6 +27,7 @@ type traits struct {
 	redriver  Redriver
 	ruled     ruledProjector
 	vectors   vectorProjector
+	upgraded  upgradedProjector
 
 	// Of both of these:
 	switching switchingProjector
@@ -58,6 +59,7 @@ func traitsOf(projector Replayer) (t traits) {
 	t.redriver, _ = p.(Redriver)
 	t.ruled, _ = p.(ruledProjector)
 	t.vectors, _ = p.(vectorProjector)
+	t.upgraded, _ = p.(upgradedProjector)
 	t.switching, _ = p.(switchingProjector)
 	t.tenants, _ = p.(tenantProjector)
 	return t

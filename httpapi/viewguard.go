@@ -64,6 +64,9 @@ func readGuarded[T any](ctx context.Context, r *viewReader, p Projector, read fu
 
 // checkSink returns a Problem if the documents of a projector are too old for the caller's rule, or do not fit it.
 func (r *viewReader) checkSink(ctx context.Context, p Projector) error {
+	if isUnreadable(p) {
+		return upgradeProblem(p)
+	}
 	if err := r.checkAge(ctx, p); err != nil || !r.restricted() {
 		return err
 	}

@@ -35,6 +35,9 @@ func (r *viewReader) lookups() []views.Lookup {
 
 // lookup returns a page of one of r.lookups. Its error is a Problem, or that of the sink.
 func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string, after string, limit int) (query.Page, error) {
+	if err := checkSearchable(r.projector()); err != nil {
+		return query.Page{}, err
+	}
 	gone, err := r.goneTenants(r.projector())
 	if err != nil {
 		return query.Page{}, err

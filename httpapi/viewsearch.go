@@ -16,7 +16,7 @@ func (r *viewReader) searchSink() (*SearchSink, error) {
 	if r.view.Search == nil {
 		return nil, problem(codeReadNotSupported, "view %s has no search section", r.name())
 	}
-	return r.view.Search, nil
+	return r.view.Search, checkSearchable(r.view.Search.Projector)
 }
 
 // search runs a query for the caller, and returns only visible documents and fields. It does not wait: the caller sets

@@ -52,6 +52,9 @@ func (w *waiter) reach(ctx context.Context, p Projector, scope readScope, f Fres
 	if elsewhere := traitsOf(p).checkpointed; elsewhere != nil {
 		return w.reachCheckpointed(elsewhere, f.After != "" || minVersion != 0)
 	}
+	if isUnreadable(p) {
+		return position{}, upgradeProblem(p)
+	}
 	if f.After == "" && minVersion == 0 {
 		progress, _ := p.Watermark()
 		return w.position(p, scope, progress), nil
@@ -116,7 +119,7 @@ func (w *waiter) reachFrozen(ctx context.Context, f *Frozen, fresh Freshness, mi
 	if err != nil {
 		return pos, err
 	}
-	if f.record.Epoch != w.cfg.Epoch { // positions of the current epoch come after all of an earlier one
+	if f.view.Epoch != w.cfg.Epoch { // positions of the current epoch come after all of an earlier one
 		return pos, f.tooOld(pos, fresh.After)
 	}
 	if token.XID != 0 {
@@ -176,6 +179,8 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, last await
 	const late = "view %s has not reached the position in time"
 	switch held := want.confirmed; {
 	case refused != nil:
+	case isUnreadable(p):
+		refused = upgradeProblem(p)
 	case held.Paused:
 		refused = pausedProblem(status.View, held.Hold)
 	case len(status.Paused) > 0:

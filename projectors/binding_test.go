@@ -55,7 +55,6 @@ func TestRedefineWithAnotherTableOfTheName(t *testing.T) {
 		generation int
 	}{
 		{"nothing has changed", now, now.Binding(), 2},
-		{"an older version made the generation", now, "", 2},
 		{"the table is another one since", old, now.Binding(), 3},
 	} {
 		sink.generations[2].info.Binding = c.binding

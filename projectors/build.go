@@ -107,13 +107,22 @@ func (gs *generationSet) build(ctx context.Context, def *definition, progress Pr
 	return u, nil
 }
 
+// newInfo describes the first generation of a view.
+func (c *Config) newInfo(v *views.View) Info {
+	info := Info{Number: 1, Hash: v.Hash(), Definition: v.Stored(), Binding: v.Binding(), Epoch: c.Epoch, Behavior: Behavior, Created: time.Now().UTC()}
+	if len(c.Deployments) > 0 {
+		info.Deployment = c.Deployments[0]
+	}
+	return info
+}
+
 // create creates the generation with the next number.
 func (gs *generationSet) create(ctx context.Context, def *definition) (*updater, error) {
 	infos, err := gs.infos(ctx)
 	if err != nil {
 		return nil, err
 	}
-	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
+	info := gs.cfg.newInfo(def.View)
 	for _, other := range infos {
 		info.Number = max(info.Number, other.Number+1)
 		if !other.Live && gs.owned(other) == nil {
@@ -134,6 +143,7 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*updater,
 		gs.compiled.keep(def) // for EmbeddingHashes
 	}
 	gs.inventory.put(info)
+	gs.standings.Delete(info.Number) // a sink that was emptied uses its numbers again
 	gs.log.Info("generation created", "generation", info.Number)
 	// The journal keeps everything from a position at or before the snapshot, which fill takes later.
 	from, _ := gs.mirror.Progress()
@@ -317,7 +327,7 @@ func (gs *generationSet) prepare(ctx context.Context, u *updater) error {
 }
 
 // retireOthers keeps the live generation and the Config.KeepGenerations that were live before it, and removes the
-// others. A generation that could not be examined at the start is examined now. If that fails again, it stays until the
+// others, among them the outdated ones. A generation that could not be examined at the start is examined now. If that fails again, it stays until the
 // next time.
 func (gs *generationSet) retireOthers(ctx context.Context) error {
 	gs.lookAgain(ctx)
@@ -326,7 +336,7 @@ func (gs *generationSet) retireOthers(ctx context.Context) error {
 		if !g.known {
 			continue
 		}
-		if g.cp.Served && kept < gs.cfg.KeepGenerations {
+		if standing, _ := gs.standing(g.info.Number); g.cp.Served && standing == Current && kept < gs.cfg.KeepGenerations {
 			kept++
 			continue
 		}
@@ -350,6 +360,6 @@ func (gs *generationSet) lookAgain(ctx context.Context) {
 			continue
 		}
 		gs.inventory.saved(g.info.Number, cp)
-		_, _ = gs.definitionOf(ctx, g.info)
+		gs.examineKept(ctx, g.info)
 	}
 }

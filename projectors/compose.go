@@ -28,7 +28,7 @@ type Composed struct {
 // Compose returns the documents of ids as the live generation will have them when it reaches the mirror's progress. It
 // does not use the sink, and does not wait.
 //
-// It fails unless the runner follows the live generation, and can continue to do so. The error wraps views.ErrTooLarge
+// It fails unless the runner follows the live generation, and can continue to do so, or replaces an Unreadable one. The error wraps views.ErrTooLarge
 // if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if one cannot be composed.
 func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
 	p := r.projector
@@ -41,7 +41,9 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 		return Composed{}, err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	if err := r.generations.checkLive(live, def); err != nil {
+	if r.Standing() == Unreadable && def == r.generations.served.Load() {
+		mark, stale = snapshot.Progress(), Stale{} // no reader gets the documents of the sink
+	} else if err := r.generations.checkLive(live, def); err != nil {
 		return Composed{}, err
 	}
 	if len(p.paused()) > 0 {

@@ -65,11 +65,8 @@ func define(d Definition) *definition {
 // is reports whether both make the same documents of the same tables and columns.
 func (d *definition) is(other *definition) bool { return d.View.Same(other.View) }
 
-// built reports whether the generation's documents are those that the definition makes. If the generation has no
-// binding, only the hash is compared. Such a generation is older than all rules of comparison that a binding can have.
-func (d *definition) built(info Info) bool {
-	return d.hash == info.Hash && (info.Binding == "" && views.SameRules("", d.binding) || info.Binding == d.binding)
-}
+// built reports whether the generation's documents are those that the definition makes.
+func (d *definition) built(info Info) bool { return d.hash == info.Hash && d.binding == info.Binding }
 
 // compiled caches the definitions of generations, because Status asks for them repeatedly. It is safe for concurrent
 // use; its zero value is empty.
@@ -116,9 +113,6 @@ func (c *compiled) put(info Info, found compilation) {
 // keep caches a definition for the generations that it has built.
 func (c *compiled) keep(def *definition) {
 	c.put(Info{Hash: def.hash, Binding: def.binding}, compilation{def: def})
-	if unbound := (Info{Hash: def.hash}); def.built(unbound) {
-		c.put(unbound, compilation{def: def})
-	}
 }
 
 // keepOnly forgets the definitions that no generation has.
@@ -161,9 +155,9 @@ var errReplacedTable = errors.New("a table or a column that it was built from ha
 
 var errChangedTables = errors.New("its definition no longer fits the tables")
 
-var errOtherMeaning = errors.New("a migration or an upgrade has changed the documents that its definition gives")
+var errOtherMeaning = errors.New("a migration has changed the documents that its definition gives")
 
-var errOtherRules = errors.New("it compares values by other rules: a collation or the type of a column has changed, or Lanternist has")
+var errOtherRules = errors.New("it compares values by other rules: a collation or the type of a column has changed")
 
 func (d *definitions) compile(ctx context.Context, info Info) (*definition, error) {
 	switch {

@@ -56,7 +56,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	if err := gs.fence(ctx); err != nil {
 		return filled, err
 	}
-	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
+	info := gs.cfg.newInfo(def.View)
 	u := &updater{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
 	err = gs.ask(ctx, "create generation", func() (err error) {
 		if err := gs.confirm(ctx); err != nil {

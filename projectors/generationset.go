@@ -11,6 +11,7 @@ type generationSet struct {
 	definitions
 	building  sync.Mutex // held while a generation is opened, built or removed
 	inventory inventory
+	standings sync.Map // of Standing, by the numbers of earlier generations
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest

@@ -153,6 +153,9 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 	case !gs.sameHistory(info.Epoch):
 		return errBuild{fmt.Sprintf("is of epoch %q, the source is of %q", info.Epoch, gs.cfg.Epoch)}
 	}
+	if standing, _ := gs.standing(info.Number); standing != Current {
+		return errEarlierVersion
+	}
 	if known := gs.knownDefinition(info); known.def == nil {
 		return errBuild{refusedDefinition(known.refusal)}
 	}
@@ -179,8 +182,9 @@ func (gs *generationSet) generationStatuses() []GenerationStatus {
 	var all []GenerationStatus
 	wanted := gs.wanted.Load()
 	for _, g := range gs.inventory.list() {
+		standing, _ := gs.standing(g.info.Number)
 		s := GenerationStatus{
-			Number: g.info.Number, Live: g.info.Live, Created: g.info.Created, Current: wanted.built(g.info),
+			Number: g.info.Number, Live: g.info.Live, Created: g.info.Created, Current: wanted.built(g.info) && standing == Current,
 			Offset: g.cp.Offset, LSN: g.cp.LSN.String(),
 		}
 		if err := gs.refusal(g.info, g.cp); err != nil && !s.Live {

@@ -26,7 +26,7 @@ func (gs *generationSet) maintain(ctx context.Context) {
 			return
 		}
 		// The store warns of an error that lasts, and the runner of a sink that is down.
-		if err := store.Maintain(ctx, gs.owned); err != nil && ctx.Err() == nil {
+		if err := store.Maintain(ctx, gs.admit); err != nil && ctx.Err() == nil {
 			gs.log.Debug("maintenance failed and will be repeated", "error", err)
 		}
 		select {
@@ -63,7 +63,7 @@ func (gs *generationSet) keepIndexes(ctx context.Context, served <-chan struct{}
 		work.Go(func() {
 			pauses := backoff.New(backoff.Config{Min: time.Second, Max: 5 * time.Minute})
 			for {
-				err := store.KeepIndexes(current, gs.owned)
+				err := store.KeepIndexes(current, gs.admit)
 				if err == nil || pauses.Wait(current) != nil {
 					return
 				}

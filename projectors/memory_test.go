@@ -317,3 +317,4 @@ func (g *memoryGeneration) Documents(_ context.Context, ids []string) (held []He
 	})
 	return held, err
 }
+func (*memory) HasLayout(context.Context, int) (bool, error) { return true, nil }

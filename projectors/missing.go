@@ -65,6 +65,9 @@ func (gs *generationSet) findMissing(ctx context.Context, u *updater, request sw
 	if u.letters.empty() || request.allowMissing || gs.cfg.AllowMissing != nil && gs.cfg.AllowMissing() {
 		return nil
 	}
+	if gs.liveStanding() != Current { // the live generation cannot stay
+		return nil
+	}
 	c := missingCount{next: u, shown: []*generationSet{gs}}
 	if gs.status.live.Load() == 0 && gs.cfg.Replaces != nil {
 		c.shown = nil

@@ -63,6 +63,14 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	if def == nil || !def.built(live) {
 		def, changed = gs.definitionOf(ctx, live)
 	}
+	var standing Standing
+	err := gs.ask(ctx, fmt.Sprintf("examine generation %d", live.Number), func() (err error) {
+		standing, err = gs.examine(ctx, live, def)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
 	if changed != nil {
 		def = gs.wanted.Load() // its store opens every generation
 	}
@@ -73,7 +81,7 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	if err == nil {
 		gs.stale.Store(cp.Stale)
 	}
-	gs.setReachable(live, def, changed == nil && gs.sameTables(live, def, cp))
+	gs.setReachable(live, def, changed == nil)
 	if err == nil {
 		err = gs.awaitMirror(ctx, cp)
 	}
@@ -86,6 +94,10 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 		promise := gs.inherited(live, cp)
 		gs.watermark.reset(mirror.Progress{LSN: promise.LSN}) // a restored journal gives the same offsets to other events
 		return nil, err
+	}
+	if standing == Unreadable {
+		gs.firstHead.CompareAndSwap(nil, new(gs.journal.Head().Offset)) // for Compose
+		return nil, errEarlierVersion
 	}
 	broken, r := gs.discontinuity(ctx, live, cp), repair{gs, def, generation, live, cp}
 	repairs := changed == nil && r.resolves(broken)
@@ -112,6 +124,9 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 		return nil, errRedefined{errBuild{fmt.Sprintf("the view's definition has changed, and the live generation cannot be followed: %v", changed)}}
 	}
 	if err := gs.letterbox(live.Number, true).adopt(ctx); err != nil {
+		return nil, err
+	}
+	if live, err = gs.confirmCurrent(ctx, def, live); err != nil {
 		return nil, err
 	}
 	gs.settle(def)
@@ -168,7 +183,7 @@ func (gs *generationSet) survey(ctx context.Context, infos []Info, live int) err
 			gs.log.Warn("generation cannot be looked at", "generation", info.Number, "error", err)
 		case info.Number < live, found && cp.Served && live != 0:
 			gs.inventory.saved(info.Number, cp)
-			_, _ = gs.definitionOf(ctx, info) // remembered, with the reason when there is none
+			gs.examineKept(ctx, info)
 		default:
 			gs.log.Info("half-built generation found", "generation", info.Number, "created", info.Created)
 			if err := gs.retire(ctx, info.Number); gs.postponeIfBlocked(err) {

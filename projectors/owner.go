@@ -17,14 +17,6 @@ import (
 // watchEvery is how often a runner that follows its generation asks the sink whether that is still the live one.
 const watchEvery = 10 * time.Second
 
-// deployment returns the name that new generations of this runner get.
-func (p *projector) deployment() string {
-	if len(p.cfg.Deployments) == 0 {
-		return ""
-	}
-	return p.cfg.Deployments[0]
-}
-
 // ErrForeign in the chain of an error means that the live generation belongs to another deployment.
 var ErrForeign = errors.New("another deployment writes this view in the same place")
 
@@ -50,9 +42,6 @@ func Owned(live Info, view, sink string, deployments []string) error {
 	return Fatalf(hint, "generation %d, made %s, belongs to deployment %s, this is %s: %w",
 		live.Number, live.Created.Format(time.RFC3339), live.Deployment, deployments[0], ErrForeign)
 }
-
-// Owned is the function Owned for the runner's view, sink and deployment. It does no I/O.
-func (r *Runner) Owned(live Info) error { return r.generations.owned(live) }
 
 func (gs *generationSet) owned(live Info) error {
 	return Owned(live, gs.wanted.Load().View.Name(), gs.cfg.Sink, gs.cfg.Deployments)

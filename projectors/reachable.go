@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -23,12 +22,6 @@ func (r *Runner) Reachable() ([]Reachable, bool) {
 		return *list, true
 	}
 	return nil, false
-}
-
-// sameTables reports whether a generation was built from the tables of def, and not from others of their names. Without
-// a binding, as in Redis, that is known only of the configured definition, and only if no table was loaded since.
-func (gs *generationSet) sameTables(info Info, def *definition, cp Checkpoint) bool {
-	return info.Binding != "" || def.is(gs.wanted.Load()) && gs.checkLoads(def.View, mirror.Progress{LSN: cp.LSN}) == nil
 }
 
 // setReachable records the live generation. built reports that def has its definition and its tables.
@@ -60,7 +53,7 @@ func (gs *generationSet) preview(ctx context.Context, live Info) {
 	}
 	gs.stale.Store(cp.Stale)
 	gs.status.live.Store(int64(live.Number))
-	gs.setReachable(live, def, gs.sameTables(live, def, cp))
+	gs.setReachable(live, def, true)
 }
 
 // addReachable records a generation before it is promoted. undo removes it again.

@@ -90,6 +90,9 @@ func (gs *generationSet) goneBackFrom() int {
 
 // pending returns Status.Pending.
 func (gs *generationSet) pending() string {
+	if standing := gs.liveStanding(); standing != Current {
+		return standing.pending()
+	}
 	wanted := gs.wanted.Load()
 	live, ok := gs.inventory.live()
 	if !ok || wanted.built(live.info) || live.info.Hash == wanted.hash && gs.served.Load().built(live.info) {

@@ -63,6 +63,9 @@ func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, er
 	if err != nil {
 		return nil, errBuild{refusedDefinition(err)}
 	}
+	if _, err := gs.examine(ctx, info, def); err != nil {
+		return nil, err
+	}
 	generation, cp, err := gs.resume(ctx, def, info)
 	if _, unusable := errors.AsType[errBuild](err); unusable || err == nil {
 		gs.inventory.saved(info.Number, cp)

@@ -38,6 +38,8 @@ type Info struct {
 	Epoch string `json:"epoch"`
 	// Deployment is the name of the deployment that made it. It is empty in generations that an older version made.
 	Deployment string `json:"deployment,omitempty"`
+	// Behavior is the constant of that name in the version that has created the generation, or has found it current.
+	Behavior int `json:"behavior,omitempty"`
 	// Created is when Create was called.
 	Created time.Time `json:"created"`
 }
@@ -79,6 +81,8 @@ type Store interface {
 	Create(ctx context.Context, info Info) (Generation, error)
 	// Open returns an existing generation, or ErrNoGeneration.
 	Open(ctx context.Context, number int) (Generation, error)
+	// HasLayout reports whether a generation has the columns, words and lookups of one that Create would make.
+	HasLayout(ctx context.Context, number int) (bool, error)
 	// Promote sends readers to the generation, and away from every other one, in one atomic step. Promoting the live
 	// generation changes nothing.
 	Promote(ctx context.Context, number int) error
@@ -92,8 +96,8 @@ type Store interface {
 
 	// Fits reports whether this store and that of an earlier definition create generations with the same mapping.
 	Fits(earlier Store) bool
-	// Relabel replaces Hash, Binding, Definition and Epoch of the live generation in one step. It is called on the store
-	// of the new definition, and may be repeated. A Generation that is open stays valid.
+	// Relabel replaces Hash, Binding, Definition, Epoch and Behavior of the live generation in one step. It is called on
+	// the store of the new definition, and may be repeated. A Generation that is open stays valid.
 	Relabel(ctx context.Context, earlier Store, info Info) error
 
 	// UseTerm sets the term of this store's changes, of the stores of the view's other definitions, and of the
@@ -143,6 +147,8 @@ type Preparer interface {
 // Held is what a sink has under one id.
 type Held struct {
 	Body []byte // JSON, or whatever the sink has; nil if it has nothing
+	// Lookups has the stored value of each of LookupNames, if there is a Body.
+	Lookups, LookupNames []string
 	// Expired reports that there is no document, and that the sink may have removed it because of its time to live.
 	Expired bool
 }

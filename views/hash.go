@@ -8,6 +8,7 @@ import (
 	"hash"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -65,7 +66,7 @@ func (h hasher) view(v *View, def *Definition) string {
 		h.json("postgres", v.postgres)
 	}
 	if v.text != nil {
-		h.json("text", v.text.InFirstFormat()) // a new format of terms starts no rebuild
+		h.json("text", terms.Settings{Language: v.text.Language, Fields: v.text.Fields}) // the layout has the format
 	}
 	if v.embedding != nil {
 		h.json("embedding", v.embedding)

@@ -36,6 +36,16 @@ func (v *View) Fixed(name string) (*View, error) {
 // Fixed compiles the view that source declares against these definitions of tables, and returns it as View.Fixed does.
 // source may be from View.Stored. A view with schemas gets the tenants that the tables have.
 func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
+	return compileFixed(name, source, schemas, func(d *Definition) *Definition { return d })
+}
+
+// FixedIDs is Fixed for a stored source that this version refuses. The view has no fields, and serves only to read
+// documents by id.
+func FixedIDs(name, source string, schemas []*row.Schema) (*View, error) {
+	return compileFixed(name, source, schemas, (*Definition).onlyIDs)
+}
+
+func compileFixed(name, source string, schemas []*row.Schema, part func(*Definition) *Definition) (*View, error) {
 	if !IsName(name) {
 		return nil, fmt.Errorf("%q is not a name: %s", name, ident.Rule)
 	}
@@ -46,7 +56,7 @@ func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
 	if len(defs) != 1 {
 		return nil, fmt.Errorf("the stored text of view %s declares %d views", name, len(defs))
 	}
-	def := *defs[0]
+	def := *part(defs[0])
 	def.Name, def.access, def.rules = name, nil, nil // end users cannot read such a view
 	def.expanded = nil
 	if def.cache != nil {

@@ -41,6 +41,7 @@ type View struct {
 	byRow        bool
 	filtered     bool
 	prepared     bool
+	outdated     bool // see InPlaceOf
 
 	refusedRules Problems
 	dependencies []string // see compiler.dependsOn

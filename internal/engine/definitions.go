@@ -69,6 +69,9 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 			return was, nil
 		}
 	}
+	if built.IsEarlier() && len(defs) == 1 {
+		return d.compileEarlier(defs[0], built)
+	}
 	list, err := views.Compile(defs, d.state.get().tables.usable())
 	if err != nil {
 		return nil, err
@@ -77,6 +80,22 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 		return nil, fmt.Errorf("%s: %d views, want one", storedFile, len(list))
 	}
 	return list[0], nil
+}
+
+// compileEarlier returns the view that follows a generation of an earlier version. If that view has another hash or
+// binding, it takes those of the generation, unless a migration may have changed its documents too.
+func (d *definitions) compileEarlier(def *views.Definition, built projectors.Info) (*views.View, error) {
+	now := d.state.get()
+	deployed := now.view(def.Name)
+	list, err := views.Compile([]*views.Definition{def.After(views.Precedent{Names: deployed.startNames})}, now.tables.usable())
+	if err != nil {
+		return nil, err
+	}
+	v := list[0]
+	if v.Hash() == built.Hash && v.Binding() == built.Binding || deployed.atStart != nil && !now.tables.fit(deployed.atStart) {
+		return v, nil
+	}
+	return v.InPlaceOf(built.Hash, built.Binding), nil
 }
 
 // compileFor returns projectors.Config.Compile for the projector of a view in a sink.

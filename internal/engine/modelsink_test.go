@@ -229,3 +229,5 @@ func (w modelWriter) IDs(_ context.Context, visit func(string) error) error {
 	}
 	return err
 }
+
+func (modelStore) HasLayout(context.Context, int) (bool, error) { return true, nil }

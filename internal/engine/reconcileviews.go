@@ -113,8 +113,8 @@ func (r *reconciler) buildIndexes(now *state) []schedule.Step {
 	}}}
 }
 
-// buildGenerations moves projectors to the wanted view. With views.auto_rebuild, it also builds the definitions that
-// changed while the daemon did not run.
+// buildGenerations moves projectors to the wanted view, and replaces outdated generations. With views.auto_rebuild, it
+// also builds the definitions that changed while the daemon did not run.
 func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 	for _, v := range now.views {
 		for _, p := range v.projectors {
@@ -122,6 +122,10 @@ func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 			case !v.wants(p) || !isHeld(p.duty):
 			case v.switching != nil && v.indexed && v.needsBuild(p):
 				due = append(due, r.buildStep(v, p, v.wanted))
+			case p.view().Outdated() && len(p.Paused()) == 0 && !r.awaitsUpgrade(p):
+				s := r.buildStep(v, p, p.Configured().View)
+				s.Name, s.Background = "upgrade: "+s.Name, true
+				due = append(due, s)
 			case v.isRejected(p.view()) || v.isRejected(p.Configured().View): // a person has chosen the live generation
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
 				!r.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):

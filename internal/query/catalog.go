@@ -19,7 +19,7 @@ type Index struct {
 	Growing []*Field          // objects with a dynamic mapping of their own, outer ones first
 	Dynamic bool              // the engine may know further fields
 	// Numbers reports that the numbers in flattened objects are indexed; see jsonnumbers.go. If they are not, NumbersObstacle
-	// has the reason and the fix, or is "" if a rebuild would add them.
+	// has the reason and the fix.
 	Numbers         bool
 	NumbersObstacle string
 

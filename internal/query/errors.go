@@ -15,6 +15,8 @@ var (
 	// ErrNotPrepared is wrapped if the live generation cannot answer a query under its Restriction. It was built before
 	// the view had rules, or does not index a field of the conditions exactly.
 	ErrNotPrepared = errors.New("the live generation was not built for this restricted search")
+	// ErrUpgrading is wrapped if the live generation has a layout that this version cannot search.
+	ErrUpgrading = errors.New("the view is being upgraded")
 	// ErrOtherEmbedding is wrapped if the live generation does not have the embedding of Query.Nearest.
 	ErrOtherEmbedding = errors.New("the live generation has vectors of another embedding")
 )

@@ -8,9 +8,6 @@ import (
 // inMax is how many fields Query.In may name.
 const inMax = 64
 
-// ErrInNeedsRebuild is returned for Query.In by a generation that has not stored the fields of its words.
-var ErrInNeedsRebuild = fmt.Errorf("%w: in: an earlier version has built the view; run lanternist rebuild, or leave in out", ErrBadQuery)
-
 // inProblems checks Query.In. A hidden field gets the message of one that does not exist.
 func (p *Plan) inProblems() (problems []string) {
 	switch in := p.Query.In; {

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 )
@@ -26,18 +25,13 @@ func (f *Field) numbers() *Field {
 	return &numbers
 }
 
-// withoutNumbers explains why a catalog lacks Index.Numbers.
-func (c *Catalog) withoutNumbers() string {
-	return cmp.Or(c.NumbersObstacle, "an earlier version has built the view; run lanternist rebuild")
-}
-
 // orNumbers replaces a Keyed field by its numbers. It takes the results of a function that finds a field.
 func (c *Catalog) orNumbers(f *Field, err error) (*Field, error) {
 	switch {
 	case err != nil || !f.Keyed:
 		return f, err
 	case !c.Numbers:
-		return nil, fmt.Errorf("the numbers in %q are not indexed, because %s", f.Path, c.withoutNumbers())
+		return nil, fmt.Errorf("the numbers in %q are not indexed, because %s", f.Path, c.NumbersObstacle)
 	}
 	return f.numbers(), nil
 }
@@ -59,7 +53,7 @@ func (p *Plan) compareNumbers(f *PlannedFilter) {
 		f.Numbers = &PlannedFilter{Filter: Filter{Field: f.Field, Op: f.Op}, On: f.On.numbers()}
 		f.Numbers.Values = slices.DeleteFunc(slices.Clone(f.Values), func(value string) bool { return !isNumber(value) })
 	case f.On.Keyed:
-		p.noteText(f.On, p.Fields.withoutNumbers())
+		p.noteText(f.On, p.Fields.NumbersObstacle)
 	case f.Op != In && slices.ContainsFunc(p.Fields.Open, isOpen):
 		p.noteText(f.On, "it is a whole object; name a path in it")
 	}
@@ -70,6 +64,6 @@ func (p *Plan) sortNumbers(s PlannedSort) {
 	if p.Fields.Numbers {
 		p.Sorts = append(p.Sorts, PlannedSort{Sort: s.Sort, On: s.On.numbers(), Ordering: "JSON numbers"})
 	} else {
-		p.noteText(s.On, p.Fields.withoutNumbers())
+		p.noteText(s.On, p.Fields.NumbersObstacle)
 	}
 }

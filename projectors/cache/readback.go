@@ -34,7 +34,12 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 		case err != nil:
 			held[i].Body = fmt.Appendf(nil, "%q", err.Error()) // which no document is equal to
 		case !decoded.deleted:
-			held[i].Body = []byte(decoded.body)
+			held[i] = projectors.Held{Body: []byte(decoded.body), Lookups: make([]string, len(g.record.Lookups)), LookupNames: g.record.Lookups}
+			for k := range held[i].Lookups {
+				if held[i].Lookups[k], err = decoded.lookup(k); err != nil {
+					return nil, g.store.classify("read documents", err)
+				}
+			}
 		}
 	}
 	return held, nil

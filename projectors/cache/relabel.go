@@ -15,6 +15,15 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 	return ok && s.ttl == other.ttl && slices.Equal(s.lookups, other.lookups)
 }
 
+// HasLayout implements projectors.Store.
+func (s *Store) HasLayout(ctx context.Context, number int) (bool, error) {
+	r, ok, err := s.record(ctx, number)
+	if !ok {
+		return false, s.classify("read layout", cmp.Or(err, errGone(number)))
+	}
+	return slices.Equal(r.Lookups, s.lookups), nil
+}
+
 // Relabel implements projectors.Store.
 func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
 	if err := s.relabel(ctx, info); err != nil {
@@ -40,7 +49,7 @@ func (s *Store) relabel(ctx context.Context, info projectors.Info) error {
 	if !ok {
 		return cmp.Or(err, errGone(info.Number))
 	}
-	r.Hash, r.Binding, r.Definition, r.Epoch = info.Hash, info.Binding, info.Definition, info.Epoch
+	r.Hash, r.Binding, r.Definition, r.Epoch, r.Behavior = info.Hash, info.Binding, info.Definition, info.Epoch, info.Behavior
 	text, err := json.Marshal(r)
 	if err != nil {
 		return err

@@ -75,6 +75,7 @@ type record struct {
 	Definition string    `json:"definition,omitempty"`
 	Epoch      string    `json:"epoch"`
 	Deployment string    `json:"deployment,omitempty"`
+	Behavior   int       `json:"behavior,omitempty"`
 	Lookups    []string  `json:"lookups"`
 	Created    time.Time `json:"created"`
 	// Evictions is the last report at which the generation had all its keys. Older versions store none, and ignore it.
@@ -143,7 +144,7 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 		}
 		infos = append(infos, projectors.Info{
 			Number: number, Hash: r.Hash, Definition: r.Definition, Epoch: r.Epoch, Deployment: r.Deployment, Created: r.Created,
-			Binding: r.Binding, Live: live.Val() == pointerText(number, r.Identity),
+			Binding: r.Binding, Behavior: r.Behavior, Live: live.Val() == pointerText(number, r.Identity),
 		})
 	}
 	slices.SortFunc(infos, func(a, b projectors.Info) int { return a.Number - b.Number })
@@ -169,7 +170,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	}
 	r := record{
 		Format: recordFormat, Identity: newIdentity(), Hash: info.Hash, Binding: info.Binding, Definition: info.Definition, Epoch: info.Epoch, Deployment: info.Deployment,
-		Lookups: s.lookups, Created: info.Created, Evictions: check.evictions,
+		Behavior: info.Behavior, Lookups: s.lookups, Created: info.Created, Evictions: check.evictions,
 	}
 	text, err := json.Marshal(r)
 	if err != nil {

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,7 +53,7 @@ func (l *layout) catalog(unindexed []string) *query.Catalog {
 		c := &l.Columns[f.Origin]
 		f.Nest, f.DateOnly, f.Contains = c.Nest, c.Type == sqlDate, c.Folded > 0
 	}
-	fields.Text, fields.Embedding, fields.Numbers = l.Text, l.Embedding, l.Format >= partsFormat
+	fields.Text, fields.Embedding, fields.Numbers = l.Text, l.Embedding, true
 	return fields
 }
 
@@ -83,18 +82,11 @@ func (l *layout) columnsOf(fields []*query.Field) []*column {
 
 // check returns the plan of a query, or its problems. current is the layout that a new generation would get.
 func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) {
-	named, unindexed := namedPaths(&asked), r.Unindexed
-	outdated := (r.Format < rankedFormat || len(r.Unindexed) > len(current.Unindexed)) && r.Hash == current.definition
-	if outdated {
-		unindexed = current.Unindexed
-	}
+	named := namedPaths(&asked)
 	fields := r.withLabelsOf(current).catalog(slices.DeleteFunc(slices.Clone(named), func(path string) bool {
-		return !slices.ContainsFunc(unindexed, func(field string) bool { return path == field || isBelow(path, field) })
+		return !slices.ContainsFunc(r.Unindexed, func(field string) bool { return path == field || isBelow(path, field) })
 	}))
 	p, err := fields.Plan(asked)
-	if err != nil && outdated {
-		return nil, cmp.Or(needsRebuild(&asked, fields, current.catalog(nil)), err)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -104,17 +96,6 @@ func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) 
 		}
 	}
 	return p, nil
-}
-
-// needsRebuild returns an error if a query names a visible field that only a rebuilt generation would have.
-func needsRebuild(asked *query.Query, live, rebuilt *query.Catalog) error {
-	for _, path := range namedPaths(asked) {
-		visible := asked.Restriction == nil || asked.Restriction.Visible(path)
-		if visible && live.Find(path) == nil && rebuilt.Find(path) != nil {
-			return fmt.Errorf("%w: %q is not indexed, because an earlier version has built the view; %s", query.ErrBadQuery, path, hintRebuild)
-		}
-	}
-	return nil
 }
 
 // namedPaths returns the paths in a query as the reader wrote them.

@@ -27,8 +27,6 @@ type column struct {
 	// Indexed reports that the column is in an index that the view names.
 	Indexed bool `json:"indexed,omitempty"`
 
-	// Format 1 has none of the following.
-
 	// As is the type of Elasticsearch by which queries are checked; "" if it follows from Type. A column with asNone is
 	// only in the SQL view, and one with asFlattened has all values of an object.
 	As string `json:"as,omitempty"`
@@ -41,26 +39,22 @@ type column struct {
 	Packed bool `json:"packed,omitempty"`
 	// Hidden reports that the SQL view leaves the column out.
 	Hidden bool `json:"hidden,omitempty"`
-	// Shown is the type of one value in the SQL view, if a mapping has changed Type; see keepTypes.
+	// Shown is the type of one value in the SQL view, if a mapping has changed Type. Only stored layouts have it.
 	Shown string `json:"shown,omitempty"`
 
-	// Formats 1 to 4 have none of the following; see keys.go.
-
-	// SQL is views.Field.SQL, without the labels of an enum.
+	// SQL is views.Field.SQL, without the labels of an enum; see keys.go.
 	SQL *fieldvalue.Spec `json:"sql,omitempty"`
 	// Key is the index of the column with the keys of the values; 0 if they have none.
 	Key int `json:"key,omitempty"`
 	// KeyRules is set in a column of keys. It identifies how they were computed.
 	KeyRules string `json:"key_rules,omitempty"`
 
-	// Releases up to 0.5.0 store none of the following; see sqlviewindexes.go.
-
 	// Collated reports that the column is an Indexed text, and has the database's collation in the SQL view.
 	Collated bool `json:"collated,omitempty"`
 	// UUID reports that each index that the view names has a copy in which this text is a uuid.
 	UUID bool `json:"uuid,omitempty"`
 
-	// Folded is the index of the column that the filter ~ compares, or 0; see contains.go. Formats 1 to 6 have none.
+	// Folded is the index of the column that the filter ~ compares, or 0; see contains.go.
 	Folded int `json:"folded,omitempty"`
 
 	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
@@ -74,7 +68,7 @@ const (
 	asPlace     = "geo_point"
 )
 
-// SQL types of columns. Only format 1, and the generations that replace it, have smallint and integer.
+// SQL types of columns. New generations have no smallint and no integer field.
 const (
 	sqlText        = "text"
 	sqlSmallint    = "smallint"

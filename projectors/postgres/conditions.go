@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/big"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,14 +37,8 @@ func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) 
 	if c.Op == query.Contains && c.partSums() != nil {
 		text += " AND t." + partsColumn(c.column.Name) + " @> " + s.list(c.partSums(), sqlInteger)
 	}
-	if c.column.Type == sqlText && c.column != &ignoredColumn {
-		omitted, err := c.holdsIfOmitted(s, r, now)
-		if err != nil {
-			return "", err
-		}
-		if omitted != "" {
-			text = "(" + text + ") OR " + omitted
-		}
+	if c.Op == query.Exists && c.column.Type == sqlText && c.column != &ignoredColumn { // the column omits some texts
+		text = "(" + text + ") OR t._ignored && ARRAY[" + s.arg(c.column.exactPath()) + "]"
 	}
 	return c.signed(text), nil
 }
@@ -70,22 +63,6 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 	}
 	from, value := column.each(s)
 	return c.compareAny(s, from, value, now)
-}
-
-// holdsIfOmitted returns the condition on texts that the column does not have; "" if none of them can meet it. Format 1
-// omits long texts, which are then read from the document.
-func (c *condition) holdsIfOmitted(s *statement, r *record, now time.Time) (string, error) {
-	long := func(value string) bool { return len(value) > c.column.firstFormatBytesMax() }
-	if c.Op != query.Exists && (r.Format > firstFormat || c.Op == query.In && !slices.ContainsFunc(c.Values, long)) {
-		return "", nil
-	}
-	omitted := "t._ignored && ARRAY[" + s.arg(c.column.exactPath()) + "]"
-	if c.Op == query.Exists {
-		return omitted, nil
-	}
-	from, value := c.column.eachInDocument(s, "t._doc", c.column.Path)
-	text, err := c.compareAny(s, from, value, now)
-	return "CASE WHEN " + omitted + " THEN " + text + " END", err
 }
 
 // compareAny returns the condition that one of several values meets the filter.

@@ -32,7 +32,7 @@ func (l *layout) addContains(paths []string) {
 			continue
 		}
 		name := "_folded" + strconv.Itoa(i)
-		c.Folded, l.Format = len(l.Columns), partsFormat
+		c.Folded = len(l.Columns)
 		l.Columns = append(l.Columns,
 			column{Name: name, Path: "..." + c.Path, Type: sqlText, List: c.List, Nest: c.Nest, Hidden: true, KeyRules: partsRules},
 			column{Name: partsColumn(name), Path: "...." + c.Path, Type: sqlInteger, List: true, Hidden: true, KeyRules: partsRules})

@@ -12,18 +12,12 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
 const weightedText = "text: {language: english, fields: {name: 3, brand: 2, description: 1}}\n"
-
-// withFirstTerms is a view whose generations get terms of format 1.
-type withFirstTerms struct{ *views.View }
-
-func (v withFirstTerms) Text() *terms.Settings { return v.View.Text().InFirstFormat() }
 
 // generatedProducts returns a live generation of n documents.
 func generatedProducts(t *testing.T, view View, n int, body func(id int) string) *namedProducts {
@@ -44,38 +38,36 @@ func generatedProducts(t *testing.T, view View, n int, body func(id int) string)
 
 func TestBestHitsAmongManyMatches(t *testing.T) {
 	view := searchboxtest.View(t, weightedText)
-	for format, view := range map[int]View{1: withFirstTerms{view}, 2: view} {
-		p := generatedProducts(t, view, totalMax+130, func(id int) string {
-			if id < totalMax+100 {
-				return `{"name":"Plain case","description":"For a phone","price":1}`
-			}
-			return `{"name":"Case phone","description":"Rare phone","price":2}`
-		})
-		for what, q := range map[string]query.Query{
-			"a word":         {Typed: &typed.Input{Text: "phone"}},
-			"a prefix":       {Typed: &typed.Input{Text: "pho", Prefix: true}},
-			"a sort":         {Typed: &typed.Input{Text: "phone"}, Sort: []query.Sort{{Field: "price", Descending: true}, {Field: query.ScoreField}}},
-			"all names":      {Typed: &typed.Input{Text: "case"}},
-			"a boost":        {Typed: &typed.Input{Text: "case"}, Boost: "price"},
-			"some words":     {Typed: &typed.Input{Text: "rare plain"}},
-			"a list of many": {Typed: &typed.Input{Text: "phone", Step: typed.AnyWord}},
-		} {
-			q.Size = 30
-			result, err := p.store.Searcher().Search(t.Context(), q)
-			if p.check(err); len(result.Hits) == 0 {
-				result = p.find(q).Result
-			}
-			for i, hit := range result.Hits[:q.Size] {
-				if hit.ID < fmt.Sprintf("%06d", totalMax+100) {
-					t.Errorf("format %d, %s: hit %d is %s", format, what, i, hit.ID)
-					break
-				}
+	p := generatedProducts(t, view, totalMax+130, func(id int) string {
+		if id < totalMax+100 {
+			return `{"name":"Plain case","description":"For a phone","price":1}`
+		}
+		return `{"name":"Case phone","description":"Rare phone","price":2}`
+	})
+	for what, q := range map[string]query.Query{
+		"a word":         {Typed: &typed.Input{Text: "phone"}},
+		"a prefix":       {Typed: &typed.Input{Text: "pho", Prefix: true}},
+		"a sort":         {Typed: &typed.Input{Text: "phone"}, Sort: []query.Sort{{Field: "price", Descending: true}, {Field: query.ScoreField}}},
+		"all names":      {Typed: &typed.Input{Text: "case"}},
+		"a boost":        {Typed: &typed.Input{Text: "case"}, Boost: "price"},
+		"some words":     {Typed: &typed.Input{Text: "rare plain"}},
+		"a list of many": {Typed: &typed.Input{Text: "phone", Step: typed.AnyWord}},
+	} {
+		q.Size = 30
+		result, err := p.store.Searcher().Search(t.Context(), q)
+		if p.check(err); len(result.Hits) == 0 {
+			result = p.find(q).Result
+		}
+		for i, hit := range result.Hits[:q.Size] {
+			if hit.ID < fmt.Sprintf("%06d", totalMax+100) {
+				t.Errorf("%s: hit %d is %s", what, i, hit.ID)
+				break
 			}
 		}
-		result, err := p.store.Searcher().Search(t.Context(), query.Query{Text: "phone", In: []string{"name"}})
-		if format == 1 && !errors.Is(err, query.ErrInNeedsRebuild) || format == 2 && (err != nil || result.Total != 30) {
-			t.Errorf("format %d, in: %+v, %v", format, result, err)
-		}
+	}
+	result, err := p.store.Searcher().Search(t.Context(), query.Query{Text: "phone", In: []string{"name"}})
+	if err != nil || result.Total != 30 {
+		t.Errorf("in: %+v, %v", result, err)
 	}
 }
 

@@ -20,7 +20,7 @@ type cursor struct {
 	Query []byte `json:"q"` // fingerprint of what was asked
 	Total int64  `json:"t"`
 	Exact bool   `json:"e"`
-	// Orders has the ordering of each sort key. The cursors of older versions have none.
+	// Orders has the ordering of each sort key.
 	Orders []string `json:"o,omitempty"`
 	// Statistics are those of the first page; nil if its order needs none.
 	Statistics *statistics `json:"s,omitempty"`
@@ -65,7 +65,7 @@ func (q *request) decodeCursor(text string) error {
 		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 	case c.After == nil: // of Elasticsearch, which served the view before
 		return fmt.Errorf("%w: the view is served by another sink now", query.ErrCursorExpired)
-	case string(c.Query) == string(q.fingerprint()) && c.Orders != nil && !slices.Equal(c.Orders, q.orderings()):
+	case string(c.Query) == string(q.fingerprint()) && !slices.Equal(c.Orders, q.orderings()):
 		return fmt.Errorf("%w: the type or the order of a sort field, or the format of the words, has changed", query.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
 		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
@@ -82,10 +82,10 @@ func (q *request) orderings() []string {
 	list := make([]string, len(q.sorts))
 	for i, key := range q.sorts {
 		if list[i] = key.ordering(); key.column == nil && q.ranksNames() {
-			list[i] += " of names" // a rebuild from format 1 changes the scale
+			list[i] += " of names" // such scores have another scale
 		}
 	}
-	if q.text != nil && q.text.scope.Settings != nil && q.text.scope.Settings.Format > 2 { // earlier releases have no such entry
+	if q.text != nil && q.text.scope.Settings != nil {
 		list = append(list, fmt.Sprint("words ", q.text.scope.Settings.Format))
 	}
 	return list

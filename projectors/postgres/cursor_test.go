@@ -1,9 +1,7 @@
 package postgres
 
 import (
-	"encoding/base64"
 	"errors"
-	"regexp"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -45,14 +43,5 @@ func TestCursorExpiresWithTheTypeOfItsSortField(t *testing.T) {
 			t.Fatalf("first page: %+v, %v", first, err)
 		}
 		cursor = first.Cursor
-	}
-
-	text, err := base64.RawURLEncoding.DecodeString(cursor)
-	older := regexp.MustCompile(`,"o":\[.*\]`).ReplaceAll(text, nil)
-	if err != nil || len(older) == len(text) {
-		t.Fatalf("cursor %s: %v", text, err)
-	}
-	if next, err := page(base64.RawURLEncoding.EncodeToString(older)); err != nil || len(next.Hits) != 1 || next.Hits[0].ID != "2" {
-		t.Errorf("cursor of an older version: %+v, %v", next, err)
 	}
 }

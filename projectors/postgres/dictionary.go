@@ -32,8 +32,6 @@ const (
 // sampleDocuments is about how many documents are counted for a view without a text section, which corrects no words.
 const sampleDocuments = 50_000
 
-func (l *layout) hasDictionary() bool { return l.Format >= rankedFormat }
-
 func (c *Client) dictionary(r *record) string { return c.table(sideTable(r.table, dictionarySuffix)) }
 
 // lookUp returns the numbers that the dictionary has for some entries.
@@ -132,7 +130,7 @@ func (s *Store) keepDictionary(ctx context.Context, owned func(live projectors.I
 		return err
 	}
 	g := s.client.writing(r.identity)
-	if !r.hasDictionary() || g == nil || owned(r.Info) != nil || !g.uncounted.Swap(false) {
+	if !r.Searched || g == nil || owned(r.Info) != nil || !g.uncounted.Swap(false) {
 		return nil // the runner reports a generation of another deployment
 	}
 	age, outdated, err := s.client.ageOfDictionary(bounded, r)
@@ -170,7 +168,7 @@ func (s *Store) FillDictionaries(ctx context.Context) (n int, err error) {
 	s = s.client.Store(named(s.view)) // without a term, because any node may ask for this
 	records, err := s.records(ctx, s.client.pool)
 	for _, r := range records {
-		if !r.hasDictionary() {
+		if !r.Searched {
 			continue
 		}
 		if failed := s.fillDictionary(ctx, r); !isMissing(failed) { // else it was retired meanwhile

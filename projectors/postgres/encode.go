@@ -50,10 +50,10 @@ func (l *layout) writtenColumns() (names, types []string) {
 		add("_words", "tsvector")
 		add("_ignored", "text[]")
 	}
-	if l.hasDictionary() {
+	if l.Searched {
 		add("_length", sqlInteger)
 	}
-	if l.hasFieldWords() {
+	if l.HasFieldWords {
 		add(fieldWordsColumn, "tsvector")
 	}
 	if l.marksLong() {
@@ -126,10 +126,10 @@ func (e *encoder) addSearched(doc *views.Document, stored extent) error {
 	} else {
 		e.list().add(arrayLiteral(row.ignored))
 	}
-	if e.record.hasDictionary() {
+	if e.record.Searched {
 		e.list().add(strconv.Itoa(row.length))
 	}
-	if e.record.hasFieldWords() {
+	if e.record.HasFieldWords {
 		e.list().addBytes(row.fieldWords)
 	}
 	if e.long {

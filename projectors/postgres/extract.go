@@ -47,7 +47,7 @@ func newExtractor(r *record) *extractor {
 	if r.Searched {
 		e.words = r.newWords()
 	}
-	if r.hasFieldWords() {
+	if r.HasFieldWords {
 		e.fieldWords = r.newFieldWords()
 	}
 	if r.Text != nil {
@@ -106,7 +106,6 @@ func (e *extractor) add(i int, value string, _ bool) {
 		return // no value, as in Elasticsearch
 	}
 	value, ok := c.read(value)
-	ok = ok && (e.record.Format > firstFormat || len(value) <= c.firstFormatBytesMax())
 	if (!ok || !c.counts(value)) && c.As != asNone {
 		row.ignore(c.exactPath())
 	}
@@ -114,7 +113,7 @@ func (e *extractor) add(i int, value string, _ bool) {
 		return
 	}
 	cell.set, cell.longest = true, max(cell.longest, len(value))
-	if c.Nest != "" && e.record.HasPacked {
+	if c.Nest != "" {
 		row.packed.addToElement(c.Nest, c.packedKey(), value)
 	}
 	switch {
@@ -151,7 +150,7 @@ func (e *extractor) addFlattened(i int, object []byte) {
 		if below != "" {
 			add(c.packedKey()+below, value)
 		}
-		if below != "" && !quoted && e.record.Format >= partsFormat && isNumeric(value) {
+		if below != "" && !quoted && isNumeric(value) {
 			add(numbersMark+c.Path+below, value)
 		}
 	})

@@ -13,9 +13,6 @@ const (
 // fieldLexemesMax limits the lexemes of a query of _field_words. The time of an index scan grows with their square.
 const fieldLexemesMax = 8192
 
-// hasFieldWords reports whether the table has the column _field_words.
-func (l *layout) hasFieldWords() bool { return l.Format == fieldWordsFormat || l.HasFieldWords }
-
 // isPrepared returns views.View.Prepared, which the interface View lacks.
 func isPrepared(view View) bool {
 	v, ok := view.(interface{ Prepared() bool })

@@ -320,18 +320,21 @@ func (g *generation) readError(err error) error {
 func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
-	rows, err := g.store.client.pool.Query(ctx, `SELECT t._doc FROM unnest($1::text[]) WITH ORDINALITY AS wanted (id, n) LEFT JOIN `+g.table+
-		` AS t ON t._id = wanted.id ORDER BY wanted.n`, ids)
-	var bodies [][]byte
+	lookups := make([]string, len(g.Lookups))
+	for i := range lookups {
+		lookups[i] = "coalesce(t." + lookupColumn(i) + ", '')"
+	}
+	rows, err := g.store.client.pool.Query(ctx, `SELECT t._doc, ARRAY[`+strings.Join(lookups, ", ")+`]::text[]
+		FROM unnest($1::text[]) WITH ORDINALITY AS wanted (id, n) LEFT JOIN `+g.table+` AS t ON t._id = wanted.id ORDER BY wanted.n`, ids)
+	var held []projectors.Held
 	if err == nil {
-		bodies, err = pgx.CollectRows(rows, pgx.RowTo[[]byte])
+		held, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (h projectors.Held, err error) {
+			h.LookupNames, err = g.Lookups, row.Scan(&h.Body, &h.Lookups)
+			return h, err
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), g.store.view, g.readError(err))
-	}
-	held := make([]projectors.Held, len(bodies))
-	for i, body := range bodies {
-		held[i].Body = body
 	}
 	return held, nil
 }

@@ -40,10 +40,7 @@ func (g *grouping) sources() (list []string) {
 		list = append(list, c.source())
 	}
 	if g.Nest != "" {
-		list = append(list, "t._doc")
-	}
-	if g.Nest != "" && g.record.HasPacked {
-		list = append(list, "t._packed")
+		list = append(list, "t._doc", "t._packed")
 	}
 	return list
 }
@@ -133,10 +130,10 @@ func (g *grouping) elements(st *statement, now time.Time) (*groupedRows, error) 
 		return &groupedRows{}, nil
 	}
 	found, element, err := g.braces.matchingElements(st, g.record, now)
-	if g.record.HasPacked && g.braces.acceptsEmpty() && slices.ContainsFunc(g.keys, func(c *column) bool { return c.Nest != "" }) {
+	if g.braces.acceptsEmpty() && slices.ContainsFunc(g.keys, func(c *column) bool { return c.Nest != "" }) {
 		found.from = fmt.Sprintf("(SELECT n.v FROM %s UNION ALL SELECT '{}' WHERE %s) AS n(v)", found.from, hasEmptyElement(st, g.Nest))
 	}
-	return &groupedRows{st: st, matches: found, each: func(c *column) (string, string) { return c.eachInElement(st, g.record, element) }}, err
+	return &groupedRows{st: st, matches: found, each: func(c *column) (string, string) { return c.eachPacked(st, element) }}, err
 }
 
 // groupedRows are documents or elements, joined with the values of their lists.

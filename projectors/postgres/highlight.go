@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 )
 
@@ -12,7 +13,7 @@ func (q *textQuery) matches(word string) bool {
 	if q.words[q.analyzer.lexeme(word)] {
 		return true
 	}
-	if slices.ContainsFunc(q.analyzer.characters(word), func(character string) bool { return q.words[character] }) {
+	if slices.ContainsFunc(analysis.Characters(word), func(character string) bool { return q.words[character] }) {
 		return true
 	}
 	for _, prefix := range q.prefixes {

@@ -22,7 +22,7 @@ func (l *layout) compareAsSQL(c *column, f *views.Field) {
 	if f.SQL == nil || c.Type != sqlText || c.As == asNone || c.NoValues {
 		return
 	}
-	c.SQL, l.Format = new(*f.SQL), keyedFormat
+	c.SQL = new(*f.SQL)
 	if c.SQL.Type.Class == row.Enum {
 		if l.Labels == nil {
 			l.Labels = map[string][]string{}

@@ -2,7 +2,7 @@ package postgres
 
 import "github.com/lanternist/lanternist/internal/text/terms"
 
-// Since format 2 of terms, _words also has the field of each word. A position has one of four labels, which Postgres calls
+// _words also has the field of each word. A position has one of four labels, which Postgres calls
 // weights. Three of them stand for the last fields of the lowest weight, which usually have most of the words. All other
 // fields share the fourth, and store their words a second time, after ownMark. The index has no labels, so only those
 // copies let it find the words of a name.

@@ -10,23 +10,9 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Formats of a generation: its row in _generations, and what its table stores. A generation keeps its format, and is
-// read and written by it, until the view is rebuilt.
-const (
-	firstFormat  = 1
-	recordFormat = 2 // of new generations that are not searched
-	// fieldWordsFormat is recordFormat with the column _field_words. Only prepared views have it; see fieldwords.go.
-	fieldWordsFormat = 3
-	// rankedFormat is that of new generations that are searched. It adds _length, places and the dictionary.
-	rankedFormat = 4
-	// keyedFormat is rankedFormat with fields that are compared as in SQL; see keys.go.
-	keyedFormat = 5
-	// secondTermsFormat is keyedFormat with a text section whose terms have format 2.
-	secondTermsFormat = 6
-	// partsFormat is that of new generations with contains, with a flattened object, or with terms of format 3; see
-	// contains.go and numbers.go.
-	partsFormat = 7
-)
+// layoutFormat is the format of new generations: their row in _generations, and what their table stores. For earlier
+// ones, see HasLayout.
+const layoutFormat = 7
 
 // layout is the shape of a generation's table.
 type layout struct {
@@ -39,16 +25,12 @@ type layout struct {
 	// Language is the language for stemming words; "" if they are not stemmed.
 	Language string `json:"language,omitempty"`
 
-	// Format 1 has none of the following.
-
 	// Unindexed has the paths of fields that are only in the document, such as json.
 	Unindexed []string `json:"unindexed,omitempty"`
 	// HasPacked reports that the table has the column _packed; see packed.go.
 	HasPacked bool `json:"has_packed,omitempty"`
 	// HasLong reports that the table has the column _long; see indexes.go.
 	HasLong bool `json:"has_long,omitempty"`
-
-	// Formats 1 to 3 have none of the following.
 
 	// HasFieldWords reports that the table has the column _field_words.
 	HasFieldWords bool `json:"has_field_words,omitempty"`
@@ -59,14 +41,12 @@ type layout struct {
 	// VectorSchema is the schema of pgvector, if there are vectors.
 	VectorSchema string `json:"vector_schema,omitempty"`
 
-	// Labels has the labels of the enums with column.SQL, by path. Formats 1 to 4 have none.
+	// Labels has the labels of the enums with column.SQL, by path.
 	Labels map[string][]string `json:"labels,omitempty"`
-
-	definition string // hash of the view that the layout was derived from; "" for a stored layout
 }
 
 func layoutOf(view View) layout {
-	l := layout{Format: recordFormat, Searched: view.Search() != nil || view.Postgres() != nil, definition: view.Hash()}
+	l := layout{Format: layoutFormat, Searched: view.Search() != nil || view.Postgres() != nil}
 	if cache := view.Cache(); cache != nil {
 		for _, lookup := range cache.Lookups {
 			l.Lookups = append(l.Lookups, lookup.Name())
@@ -75,7 +55,7 @@ func layoutOf(view View) layout {
 	if !l.Searched {
 		return l
 	}
-	l.Format, l.HasFieldWords = rankedFormat, isPrepared(view)
+	l.HasFieldWords = isPrepared(view)
 	l.Text, l.Embedding = sectionsOf(view)
 	l.deriveColumns(view.Fields(), mappingsOf(view.Search()), column{})
 	var indexes [][]string
@@ -90,12 +70,6 @@ func layoutOf(view View) layout {
 		c.Words = c.Words && l.Text == nil
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
 		c.Collated = c.Indexed && c.Text
-	}
-	if l.Text != nil && !l.Text.IsFirstFormat() {
-		l.Format = secondTermsFormat
-	}
-	if l.Text != nil && l.Text.Format == terms.Format || slices.ContainsFunc(l.Columns, func(c column) bool { return c.As == asFlattened }) {
-		l.Format = partsFormat
 	}
 	l.placeColumns(2 * len(containsOf(view)))
 	l.addContains(containsOf(view))

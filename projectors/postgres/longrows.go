@@ -11,7 +11,7 @@ import (
 
 // marksLong reports whether writers set _long. While the first index that needs it is built, readers do not use it yet.
 func (l *layout) marksLong() bool {
-	return l.HasLong || l.Format >= rankedFormat && slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
+	return l.HasLong || slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
 }
 
 // addLongColumn adds _long if only the wanted layout has it. Postgres rewrites no row for that.

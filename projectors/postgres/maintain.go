@@ -9,7 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -79,15 +78,12 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 }
 
 // Warnings returns what is wrong with the SQL view and the tables, as of the last call of Promote or Maintain. It also
-// names terms of an earlier format, a change of indexes, and missing indexes. It does no I/O.
+// names a change of indexes, and missing indexes. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
 	for _, list := range []*[]string{s.harm.Load(), s.warnings.Load()} {
 		if list != nil {
 			warnings = append(warnings, *list...)
 		}
-	}
-	if r := s.live.Load(); r != nil && r.Text != nil && r.Text.IsFirstFormat() {
-		warnings = append(warnings, terms.FirstFormatWarning(s.view))
 	}
 	if text := s.indexing.Load(); text != nil {
 		warnings = append(warnings, *text)
@@ -106,7 +102,7 @@ func (s *Store) showAndWarn(ctx context.Context, tx *pgx.Conn, r *record, repair
 	if err != nil {
 		return err
 	}
-	s.warn(slices.Concat(warnings, s.outdatedColumns(r), encoding))
+	s.warn(slices.Concat(warnings, encoding))
 	return nil
 }
 

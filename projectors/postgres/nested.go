@@ -9,7 +9,7 @@ import (
 
 // A view may declare that a list is nested: conditions on several of its fields must then hold for one and the same
 // element. Columns have the values of all elements together. So such conditions are also compared with each element, in
-// the rows that the columns leave. The elements are in _packed; format 1 has them only in the document.
+// the rows that the columns leave. The elements are in _packed.
 
 // inAnyElement returns the condition that an element meets a pair of braces.
 func (c *condition) inAnyElement(st *statement, r *record, now time.Time) (string, error) {
@@ -19,7 +19,7 @@ func (c *condition) inAnyElement(st *statement, r *record, now time.Time) (strin
 	}
 	found, _, err := c.matchingElements(st, r, now)
 	text := candidates + " AND EXISTS (SELECT FROM " + found.sql() + ")"
-	if r.HasPacked && c.acceptsEmpty() {
+	if c.acceptsEmpty() {
 		text += " OR " + hasEmptyElement(st, c.Field)
 	}
 	return text, err
@@ -40,11 +40,7 @@ func (c *condition) byColumns(st *statement, r *record, now time.Time) (string, 
 
 // matchingElements returns the elements of the row t that meet a pair of braces, and the name of one.
 func (c *condition) matchingElements(st *statement, r *record, now time.Time) (found matches, element string, err error) {
-	if r.HasPacked {
-		found, element = matches{packedElements(st, c.Field), "true"}, "n.v"
-	} else {
-		found, element = objectsAt(st, "t._doc", c.Field)
-	}
+	found, element = matches{packedElements(st, c.Field), "true"}, "n.v"
 	text, err := c.inElement(st, r, element, now)
 	found.where += " AND " + text
 	return found, element, err
@@ -61,7 +57,7 @@ func (c *condition) inElement(st *statement, r *record, element string, now time
 		return c.textsOrNumbers(st, element, func(one *condition) (string, error) { return one.inElement(st, r, element, now) })
 	}
 	if !c.IsGroup() {
-		from, value := c.column.eachInElement(st, r, element)
+		from, value := c.column.eachPacked(st, element)
 		return c.compareAny(st, from, value, now)
 	}
 	return c.join(func(inner *condition) (string, error) {
@@ -88,24 +84,6 @@ func hasEmptyElement(st *statement, nest string) string {
 func objectsAt(st *statement, document, path string) (all matches, object string) {
 	from, object := elements(st, document, "n", path)
 	return matches{from, "pg_catalog.json_typeof(" + object + ") = 'object'"}, object
-}
-
-// eachInElement is column.each for one of matchingElements.
-func (c *column) eachInElement(st *statement, r *record, element string) (from, value string) {
-	if r.HasPacked {
-		return c.eachPacked(st, element)
-	}
-	return c.eachInDocument(st, element, strings.TrimPrefix(c.Path, c.Nest+"."))
-}
-
-// eachInDocument is column.each for the values at a path below a part of the document.
-func (c *column) eachInDocument(st *statement, object, path string) (from, value string) {
-	from, value = elements(st, object, "e", path)
-	value = "(" + value + " #>> '{}')"
-	if c.Type == sqlTimestampTZ { // a time without a zone is in UTC
-		return from, fmt.Sprintf("(CASE WHEN %s ~ ':.*[Z+-]' THEN %[1]s::timestamptz ELSE %[1]s::timestamp AT TIME ZONE 'UTC' END)", value)
-	}
-	return from, c.cast(value)
 }
 
 // elements returns a FROM clause with all values at a path below a JSON value, and the name of such a value. Lists on

@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// Since format 7, _packed also has the JSON numbers at each path of a flattened object. Its texts cannot tell 9 from "9",
+// _packed also has the JSON numbers at each path of a flattened object. Its texts cannot tell 9 from "9",
 // and the document would have to be parsed for each row. A flattened column of the type numeric reads them.
 
 // numbersMark begins the keys of such numbers. Paths with fewer dots belong to keys.go and contains.go.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 )
 
@@ -16,9 +15,6 @@ import (
 func (r *record) plan(asked query.Query, current *layout, now time.Time) (*request, error) {
 	if !r.Searched {
 		return nil, fmt.Errorf("%w: the view has no search section", query.ErrNotReady)
-	}
-	if asked.Restriction != nil && r.Format == firstFormat {
-		return nil, query.ErrNotPrepared
 	}
 	p, err := r.check(asked, current)
 	if err != nil {
@@ -67,14 +63,9 @@ func (q *request) translateText(r *record, p *query.Plan) (err error) {
 	if q.query.Highlight {
 		q.marked = slices.DeleteFunc(slices.Clone(r.Columns), func(c column) bool { return !c.Text || !c.Words })
 	}
-	if r.Format == firstFormat && analysis.HasEmoji(q.query.Text) {
-		q.notes = append(q.notes, noteEmoji)
-	}
 	q.text, err = r.textQuery(p.Text, q.query.Restriction)
 	return err
 }
-
-const noteEmoji = "q: this view was built without emoji, so they are ignored; run lanternist rebuild to find them"
 
 // translateSorts sets the keys of the order. It must follow translateText.
 func (q *request) translateSorts(r *record, p *query.Plan) {

@@ -32,7 +32,7 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 	if err == nil && r.Embedding != nil {
 		err = c.pool.vacuum(ctx, c.vectors(r))
 	}
-	if err != nil || !r.hasDictionary() {
+	if err != nil || !r.Searched {
 		return err
 	}
 	both, ctx := errgroup.WithContext(ctx) // each reads the whole table with one processor of the server
@@ -52,7 +52,7 @@ func (c *Client) indexWords(ctx context.Context, r *record) error {
 			return fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s ON %s USING gin (%s);", quote(wordIndexName(r.table, column)), c.table(r.table), column)
 		}
 		sql := create(wordsColumn)
-		if r.hasFieldWords() {
+		if r.HasFieldWords {
 			sql += create(fieldWordsColumn)
 		}
 		for i := range r.Columns {
@@ -76,7 +76,7 @@ func (s *Store) prepareOnce(ctx context.Context, number int) error {
 	if errors.Is(err, projectors.ErrNoGeneration) {
 		return nil // promote reports it, after it has compared the term
 	}
-	if err != nil || !r.hasDictionary() {
+	if err != nil || !r.Searched {
 		return classify(err)
 	}
 	prepared, err := s.client.isPrepared(ctx, r)

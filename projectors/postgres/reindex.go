@@ -19,7 +19,7 @@ import (
 func (s *Store) KeepIndexes(ctx context.Context, owned func(live projectors.Info) error) error {
 	records, err := s.records(ctx, s.client.pool)
 	live := slices.IndexFunc(records, func(r *record) bool {
-		return r.Live && r.Hash == s.hash && r.Format >= rankedFormat && owned(r.Info) == nil
+		return r.Live && r.Hash == s.hash && r.Searched && owned(r.Info) == nil
 	})
 	if live >= 0 {
 		err = s.reindex(ctx, records[live])

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -21,22 +19,9 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 	if !ok {
 		return false
 	}
-	own := s.layout
-	if !s.client.hasUnranked(s.view) {
-		own = own.withIndexes(other.section.Indexes)
-		own.HasLong = other.layout.HasLong
-	}
-	own.definition, own.Labels = other.layout.definition, other.layout.Labels
+	own := s.layout.withIndexes(other.section.Indexes)
+	own.HasLong, own.Labels = other.layout.HasLong, other.layout.Labels
 	return reflect.DeepEqual(own, other.layout)
-}
-
-// hasUnranked reports whether an open generation of a view has a format whose indexes KeepIndexes does not change.
-func (c *Client) hasUnranked(view string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.ContainsFunc(slices.Collect(maps.Values(c.open)), func(g *generation) bool {
-		return g.store.view == view && g.Searched && g.Format < rankedFormat
-	})
 }
 
 // Relabel implements projectors.Store.

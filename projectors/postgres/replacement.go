@@ -151,3 +151,16 @@ func (o *originalColumn) collated(value, own string) string {
 	}
 	return value + " COLLATE " + o.Collation
 }
+
+// presentColumns returns the columns of the SQL view with their paths, or none if Lanternist has made no SQL view.
+func (s *Store) presentColumns(ctx context.Context, tx *pgx.Conn) ([]sqlColumn, error) {
+	present, err := s.readSQLView(ctx, tx)
+	if err != nil || present.foreign || len(present.columns) == 0 {
+		return nil, err
+	}
+	remembered, err := s.rememberedColumns(ctx, tx)
+	if err != nil {
+		return nil, err
+	}
+	return present.columns, s.findPaths(ctx, tx, present.columns, remembered)
+}

@@ -40,7 +40,7 @@ func (q *request) restrict(r *record, granted []query.PlannedFilter) error {
 	if r.Text != nil {
 		all = match.NewScope(r.Text, restriction.Visible, false).IsWhole()
 	}
-	if !all && r.hasFieldWords() {
+	if !all && r.HasFieldWords {
 		q.reindex = newExtractor(r)
 		q.reindex.words = nil
 	}

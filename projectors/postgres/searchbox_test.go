@@ -38,13 +38,6 @@ func TestSearchBoxInOtherEncoding(t *testing.T) {
 	searchboxtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
 }
 
-func TestSpellingWithFirstTerms(t *testing.T) {
-	searchboxtest.RunSpelling(t, func(t *testing.T, view *views.View) storetest.Engine {
-		s := testClient(t, nil).Store(withFirstTerms{view})
-		return storetest.Engine{Store: s, Searcher: s.Searcher()}
-	})
-}
-
 func TestMeaning(t *testing.T) {
 	testplan.Subject(t, "search")
 	searchboxtest.RunMeaning(t, openIn(devstack.WithVectors()))

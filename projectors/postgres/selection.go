@@ -61,16 +61,13 @@ func (s *selection) each(st *statement, c *column) (from, value string) {
 	if s.statement != st {
 		_ = s.write(st) // selectElements has written the same conditions without an error
 	}
-	from, value = c.eachInElement(st, s.record, s.element)
+	from, value = c.eachPacked(st, s.element)
 	return fmt.Sprintf("LATERAL (SELECT %s FROM %s, %s WHERE %s) AS e(v)", value, s.elements.from, from, s.elements.where), "e.v"
 }
 
 // source returns the column of the table t from which the values are read.
 func (c *column) source() string {
-	switch {
-	case c.selection != nil && !c.selection.record.HasPacked:
-		return "t._doc"
-	case c.selection != nil || c.Packed:
+	if c.selection != nil || c.Packed {
 		return "t._packed"
 	}
 	return "t." + quote(c.Name)

@@ -39,9 +39,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		if err := s.findPaths(ctx, tx, present.columns, remembered); err != nil {
 			return nil, err
 		}
-		if err := s.keepCollations(ctx, tx, present, fields); err != nil {
-			return nil, err
-		}
+		fields.keepCollations(present.columns)
 		if err := s.admitOwner(ctx, tx, r); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/storetest"
@@ -168,15 +169,15 @@ func TestSQLViewOfAnOlderVersion(t *testing.T) {
 		v := newChangingView(t)
 		v.db.Exec(string(dump), "CREATE VIEW public.report AS SELECT * FROM lanternist_views.orders")
 		v.store, v.number = v.client.Store(storetest.Shop(t, "postgres: {indexes: [id]}", "cache: {lookups: [status]}")), 1
-		const rows, definition = "SELECT t::text FROM lanternist_views.orders AS t ORDER BY _id", "SELECT pg_get_viewdef('lanternist_views.orders')"
-		wantRows, wantDefinition := ask(t, v.client.pool, rows), ask(t, v.client.pool, definition)
-		v.maintain()
+		const definition = "SELECT pg_get_viewdef('lanternist_views.orders')"
+		wantDefinition := ask(t, v.client.pool, definition)
+		if err := v.store.Maintain(t.Context(), func(projectors.Info) error { return query.ErrUpgrading }); err != nil {
+			t.Fatal(err)
+		}
 		v.want(definition, wantDefinition)
 		v.build(`{"id":9,"customer":{"name":"Ada"},"items":[{"qty":2},{"qty":3}]}`)
 		v.want("SELECT id::text, customer_name, items_qty::text FROM public.report", "9|Ada|{2,3}")
 		v.wantWarning()
-		promote(t, v.store, 1)
-		v.want(rows, wantRows)
 	})
 	t.Run("integers", func(t *testing.T) {
 		v := newChangingView(t)

@@ -6,7 +6,7 @@ import "slices"
 // the SQL view compares natural language in the database's collation, and may cast a text back to a uuid. So an index
 // that the view names has a copy for such queries.
 //
-// An index that a release up to 0.5.0 has created has no copy, and the SQL view shows its texts in the collation "C".
+// A stored layout may have an index without a copy. The SQL view then shows its texts in the collation "C".
 
 // needsCopy reports whether an index needs a copy for the SQL view.
 func (l *layout) needsCopy(x fieldIndex) bool {

@@ -89,8 +89,6 @@ func TestIndexKeepsTheCollation(t *testing.T) {
 	v.db.Exec("DROP VIEW lanternist_views.t")
 	v.maintain()
 	check()
-	v.build(body)
-	check()
 
 	// Removing the index, and adding it again, ends the collation "C".
 	for _, list := range []string{"[city]", "[old, city]"} {
@@ -107,7 +105,7 @@ func TestComputedDecimalOfARelease(t *testing.T) {
 	v.asRelease(body)
 	v.maintain()
 	v.wantRow("amount double precision 0.12345678901234568")
-	v.wantWarning("amount is a double precision", "lanternist rebuild t")
+	v.wantLayout(false)
 
 	v.db.Exec("CREATE VIEW public.report AS SELECT amount FROM lanternist_views.t")
 	v.build(body)
@@ -132,12 +130,10 @@ func TestTypesOfSQLInAs(t *testing.T) {
 	v.store = current
 	v.store.warnings.Store(nil)
 	v.maintain()
-	v.wantWarning("price has no column", "lanternist rebuild t")
+	v.wantLayout(false)
 	live := liveTable{t, v.store}
-	if _, err := v.store.Searcher().Search(t.Context(), live.query("filter=price:0.1")); err == nil || !strings.Contains(err.Error(), "lanternist rebuild") {
-		t.Errorf("a filter before the rebuild: %v", err)
-	}
 	v.build(`{"price":0.10}`)
+	v.wantLayout(true)
 	v.wantRow("price numeric 0.10")
 	v.wantWarning()
 	if _, err := v.store.Searcher().Search(t.Context(), live.query("filter=price:0.1")); err != nil {

@@ -122,13 +122,13 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		if err := row.Scan(&number, &r.identity, &live, &info, &layout); err != nil {
 			return nil, err
 		}
-		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, partsFormat, &r.layout))
+		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, layoutFormat, &r.layout))
 		switch {
 		case errors.Is(err, jsonrecord.ErrNewer):
 			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s: %w", number, s.view, err)
 		case err != nil:
 			return nil, fmt.Errorf("generation %d: %w", number, err)
-		case r.Format < firstFormat:
+		case r.Format < 1:
 			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s has no format", number, s.view)
 		}
 		r.Number, r.Live, r.table, r.readAt = number, live, tableName(s.view, number), time.Now()
@@ -171,9 +171,6 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	}
 	err := s.exclusively(ctx, dropWait, []string{s.view, r.table}, func(tx *pgx.Conn) error {
 		if err := s.makeRoom(ctx, tx, info.Number); err != nil {
-			return err
-		}
-		if err := s.keepTypes(ctx, tx, r); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(ctx, s.client.createTable(r)); err != nil {

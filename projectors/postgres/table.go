@@ -10,12 +10,9 @@ func (c *Client) createTable(r *record) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE %s (\n  _id text COLLATE \"C\" PRIMARY KEY,\n  _version bigint NOT NULL,\n  _deleted bigint,\n  _doc json", c.table(r.table))
 	if r.Searched {
-		b.WriteString(",\n  _words tsvector,\n  _ignored text[]")
+		b.WriteString(",\n  _words tsvector,\n  _ignored text[],\n  _length integer")
 	}
-	if r.hasDictionary() {
-		b.WriteString(",\n  _length integer")
-	}
-	if r.hasFieldWords() {
+	if r.HasFieldWords {
 		b.WriteString(",\n  " + fieldWordsColumn + " tsvector")
 	}
 	if r.HasLong {
@@ -39,7 +36,7 @@ func (c *Client) createTable(r *record) string {
 	for i, definition := range r.indexes() {
 		fmt.Fprintf(&b, "CREATE INDEX %s ON %s %s;\n", quote(indexName(r.table, i+1)), c.table(r.table), definition)
 	}
-	if r.hasDictionary() {
+	if r.Searched {
 		fmt.Fprintf(&b, "CREATE TABLE %s (word text COLLATE \"C\" PRIMARY KEY, documents bigint NOT NULL);\n", c.dictionary(r))
 	}
 	if r.Embedding != nil {

@@ -6,7 +6,7 @@ import (
 )
 
 // In a view with a text section, the words are those of package terms, and not those of the columns. _words has each
-// term with its positions, and the spellings. labels.go describes what format 2 adds.
+// term with its positions, and the spellings. labels.go describes how it has their fields.
 
 // sectionsOf returns views.View.Text and views.View.Embedding, which the interface View lacks.
 func sectionsOf(view View) (*terms.Settings, *embedding.Settings) {
@@ -39,7 +39,7 @@ func (e *extractor) addSearched(document []byte) {
 			whole = e.words.addOfField(settings, value)
 		}
 		if e.fieldWords != nil {
-			whole = e.fieldWords.inField(value.Field, func() bool { return e.fieldWords.addSpelled(value.Words, false) }) && whole
+			whole = e.fieldWords.inField(value.Field, func() bool { return e.fieldWords.addSpelled(value.Words) }) && whole
 		}
 		if !whole {
 			e.row.ignore(field.Path)
@@ -60,35 +60,29 @@ func (l *wordList) addTokens(mark string, tokens []string) bool {
 
 // addOfField enters a value for _words, and returns the result of addSpelled.
 func (l *wordList) addOfField(settings *terms.Settings, value terms.Value) bool {
-	first, start := settings.IsFirstFormat(), l.at
-	if !first {
-		l.label = labelOf(settings, value.Field)
-	}
-	l.prefix, l.labelled = "", !first
-	whole := l.addSpelled(value.Words, first && settings.IsWeighted(value.Field))
+	start := l.at
+	l.prefix, l.labelled, l.label = "", true, labelOf(settings, value.Field)
+	whole := l.addSpelled(value.Words)
 	for range settings.Fields[value.Field].Weight - 1 {
 		l.addTerms(value.Words) // a position that is lost here only lowers the score
 	}
 	if l.label == sharedLabel { // last, so that the copies of a long value leave room for its words
 		at, length := l.at, l.length
 		l.at, l.prefix, l.labelled = start, ownMark(value.Field), false
-		whole = l.addSpelled(value.Words, false) && whole
+		whole = l.addSpelled(value.Words) && whole
 		l.at, l.length = at, length
 	}
 	return whole
 }
 
 // addSpelled enters the terms and the spellings of a value. It reports false if a search can miss a word or a phrase.
-func (l *wordList) addSpelled(words []*terms.Forms, weighted bool) bool {
+func (l *wordList) addSpelled(words []*terms.Forms) bool {
 	whole := l.addTerms(words)
 	for _, forms := range words {
 		if e := l.entry(forms.Spelled); e == nil {
 			whole = false
 		} else {
 			l.keepLabel(e)
-		}
-		if weighted {
-			l.entry(forms.Weighted)
 		}
 	}
 	return whole

@@ -15,10 +15,8 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 	switch {
 	case words == nil:
 		return nil, nil
-	case scope.Private && !r.hasFieldWords():
+	case scope.Private && !r.HasFieldWords:
 		return nil, query.ErrNotPrepared
-	case !scope.IsWhole() && r.Text.IsFirstFormat() && !r.hasFieldWords():
-		return nil, query.ErrInNeedsRebuild
 	}
 	lexemes := 0
 	for leaf := range words.Match.Leaves() {
@@ -28,7 +26,7 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 		return nil, fmt.Errorf("%w: q or text is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(scope.Fields))
 	}
 	q := &textQuery{vector: wordsColumn, match: words.Match, parts: words.Parts, scope: scope}
-	if !scope.IsWhole() && (scope.Private || r.Text.IsFirstFormat()) {
+	if !scope.IsWhole() && scope.Private {
 		q.vector = fieldWordsColumn
 	}
 	q.query, q.ranking = q.tsquery(words.Match), q.rankingOf(p.Score())
@@ -40,7 +38,7 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 
 // rankingOf translates a score.
 func (q *textQuery) rankingOf(score *match.Score) *ranking {
-	r := &ranking{vector: q.vector, terms: score.Terms, shares: score.Shares, spellings: score.Spellings, labelled: !q.scope.Settings.IsFirstFormat()}
+	r := &ranking{vector: q.vector, terms: score.Terms, shares: score.Shares, spellings: score.Spellings, labelled: true}
 	if q.scope.Private {
 		r.vector = fieldWordsColumn
 	}

@@ -17,7 +17,7 @@ import (
 type textQuery struct {
 	query  string // of type tsquery; "" matches nothing
 	vector string // the column that it is compared with
-	// ranking is nil if ts_rank scores the documents: in older formats, and where statistics would reveal hidden ones.
+	// ranking is nil if ts_rank scores the documents, where statistics would reveal hidden ones.
 	ranking *ranking
 
 	// With a text section:
@@ -52,7 +52,7 @@ func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction)
 	searched, all := r.searchedColumns(restriction)
 	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
 	if !all {
-		if !r.hasFieldWords() {
+		if !r.HasFieldWords {
 			return nil, query.ErrNotPrepared
 		}
 		q.vector, q.fields = fieldWordsColumn, nil
@@ -66,7 +66,7 @@ func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction)
 	if !all && q.lexemes > fieldLexemesMax {
 		return nil, fmt.Errorf("%w: q is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(q.fields))
 	}
-	if r.hasDictionary() && restriction == nil {
+	if restriction == nil {
 		q.ranking = &ranking{vector: wordsColumn, terms: slices.Sorted(maps.Keys(q.words))}
 		for _, prefix := range q.prefixes {
 			q.ranking.bonuses = append(q.ranking.bonuses, []bonus{{quoteLexeme(prefix) + ":*", match.InexactScore}})
@@ -154,9 +154,9 @@ func (q *textQuery) inAnyField(suffix string, lexemes ...string) string {
 // wordless returns the tsquery of a leaf without a word. As a term or a phrase, it can only be a keyword.
 func (q *textQuery) wordless(n *textquery.Node) string {
 	switch {
-	case q.analyzer.format == firstFormat, !q.keywords && n.Kind != textquery.Prefix:
+	case !q.keywords && n.Kind != textquery.Prefix:
 		return ""
-	case !q.analyzer.storesWhole(n.Text):
+	case !storesWhole(n.Text):
 		return "!" + matchAll
 	case n.Kind == textquery.Prefix:
 		return q.inAnyField(":*", n.Text)

@@ -37,20 +37,6 @@ func (c *column) read(value string) (string, bool) {
 	return readTime(value, c.Type)
 }
 
-// firstFormatBytesMax returns the size of the longest value that the column holds in format 1, whose indexes contain
-// every row.
-func (c *column) firstFormatBytesMax() int {
-	switch {
-	case c.Type != sqlText:
-		return 2000
-	case c.Facet || c.Indexed:
-		return 400
-	case c.Text:
-		return 3 * 1024
-	}
-	return 3 * 8191
-}
-
 // bits returns the size of an integer column; 0 for other types.
 func (c *column) bits() int {
 	switch c.Type {

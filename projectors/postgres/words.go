@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // Limits of a tsvector.
@@ -53,12 +55,12 @@ func (l *wordList) addValue(c *column, value string) bool {
 		} else if !l.place(e) {
 			placed = false
 		}
-		for _, character := range l.analyzer.characters(word.Text) {
+		for _, character := range analysis.Characters(word.Text) {
 			stored = l.entry(character) != nil && stored
 		}
 	}
 	if n == 0 {
-		return c.Text || !l.analyzer.storesWhole(value) || l.entry(value) != nil
+		return c.Text || !storesWhole(value) || l.entry(value) != nil
 	}
 	l.at++ // an empty position, so that no phrase continues in the next value
 	return stored && (placed || n == 1)

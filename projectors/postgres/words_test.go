@@ -26,11 +26,10 @@ import (
 // corpus is a live generation of storetest.Shop. The ids of its documents count from 1.
 type corpus struct{ storetest.Engine }
 
-// postgresCorpus stores documents in a generation of a format.
-func postgresCorpus(t *testing.T, format int, section string, bodies ...string) corpus {
+// postgresCorpus stores documents in a generation.
+func postgresCorpus(t *testing.T, section string, bodies ...string) corpus {
 	t.Helper()
 	s := testClient(t, nil).Store(storetest.Shop(t, section))
-	s.layout.Format = format
 	return newCorpus(t, storetest.Engine{Store: s, Searcher: s.Searcher()}, bodies)
 }
 
@@ -120,12 +119,12 @@ func TestEnginesAgreeOnText(t *testing.T) {
 		"AB-10*": "5", "司机*": "5", `nig\*`: "", `night\~`: "6 7", "night~0": "6 7",
 		"yz": "8", "it's": "8", `\'\\`: "", "a\x00\xff": "", "(\x00*)": "",
 	}
-	t.Run("postgres", func(t *testing.T) { postgresCorpus(t, recordFormat, "", bodies...).expect(t, cases) })
+	t.Run("postgres", func(t *testing.T) { postgresCorpus(t, "", bodies...).expect(t, cases) })
 	t.Run("elasticsearch", func(t *testing.T) { elasticsearchCorpus(t, bodies...).expect(t, cases) })
 }
 
 func TestRefusedTexts(t *testing.T) {
-	c := postgresCorpus(t, recordFormat, "", withNotes("pizza")...)
+	c := postgresCorpus(t, "", withNotes("pizza")...)
 	for text, want := range map[string]string{
 		"piza~1":                       "remove the ~",
 		"-(a piza~)":                   "remove the ~",
@@ -166,13 +165,11 @@ func TestEveryWordFindsItsDocument(t *testing.T) {
 			texts[i] += " "
 		}
 	}
-	for _, format := range []int{firstFormat, recordFormat} {
-		c := postgresCorpus(t, format, "", withNotes(texts...)...)
-		for i, text := range texts {
-			for _, q := range append(strings.Fields(text), `"`+text+`"`, string([]rune(text)[0])+"*") {
-				if !slices.Contains(c.ids(t, q), strconv.Itoa(i+1)) {
-					t.Errorf("format %d, %s: %+q does not find %+q", format, scripts[i], q, text)
-				}
+	c := postgresCorpus(t, "", withNotes(texts...)...)
+	for i, text := range texts {
+		for _, q := range append(strings.Fields(text), `"`+text+`"`, string([]rune(text)[0])+"*") {
+			if !slices.Contains(c.ids(t, q), strconv.Itoa(i+1)) {
+				t.Errorf("%s: %+q does not find %+q", scripts[i], q, text)
 			}
 		}
 	}
@@ -200,25 +197,23 @@ func TestPhrasesInLargeDocuments(t *testing.T) {
 	items := strings.Repeat(`{"sku":"red shoe"},`, 200) + strings.Repeat(`{"sku":"one"},`, 300)
 	bodies := append([]string{`{"items":[` + items + `{"sku":"last"}],"note":"gift wrap"}`},
 		withNotes(numbered(40_000), strings.Repeat("again ", 257)+"finally", numbered(70_000))...)
-	for _, format := range []int{firstFormat, recordFormat} {
-		c := postgresCorpus(t, format, "", bodies...)
-		c.expect(t, map[string]string{
-			`"gift wrap"`: "1", `"shoe red"`: "", `"last gift"`: "",
-			"numberedword39999": "2 4", "finally": "3",
-			`"numberedword16381 numberedword16382"`: "2 4", `"numberedword16381 numberedword20000"`: "",
-		})
-		for _, hit := range c.search(t, "*").Hits {
-			marked := slices.Contains(hit.Ignored, "note") || slices.Contains(hit.Ignored, "items.sku")
-			if marked != (hit.ID != "1") {
-				t.Errorf("format %d: document %s is marked with %q", format, hit.ID, hit.Ignored)
-			}
+	c := postgresCorpus(t, "", bodies...)
+	c.expect(t, map[string]string{
+		`"gift wrap"`: "1", `"shoe red"`: "", `"last gift"`: "",
+		"numberedword39999": "2 4", "finally": "3",
+		`"numberedword16381 numberedword16382"`: "2 4", `"numberedword16381 numberedword20000"`: "",
+	})
+	for _, hit := range c.search(t, "*").Hits {
+		marked := slices.Contains(hit.Ignored, "note") || slices.Contains(hit.Ignored, "items.sku")
+		if marked != (hit.ID != "1") {
+			t.Errorf("document %s is marked with %q", hit.ID, hit.Ignored)
 		}
 	}
 }
 
 func TestPartsOfUnspacedScripts(t *testing.T) {
 	beforeCut := strings.Repeat("ก", 253)
-	c := postgresCorpus(t, recordFormat, "", withNotes("ภาษาไทยง่าย ๆ", "ยทไ", beforeCut+"ขคงจ", "ພາສາລາວ ភាសាខ្មែរ မြန်မာစာ")...)
+	c := postgresCorpus(t, "", withNotes("ภาษาไทยง่าย ๆ", "ยทไ", beforeCut+"ขคงจ", "ພາສາລາວ ភាសាខ្មែរ မြန်မာစာ")...)
 	c.expect(t, map[string]string{
 		"ไทย": "1", `"ไทยง่าย ๆ"`: "1", "ไท*": "1", "ภ": "1", "ไ": "1 2", "ขคงจ": "3", `"กขคงจ"`: "3",
 		"ລາວ": "4", "ខ្មែរ": "4", "မြန်မာ": "4",
@@ -241,26 +236,12 @@ func TestApostrophes(t *testing.T) {
 		{"dutch", "auto's", []string{"auto"}},
 		{"turkish", "Ankara'da", []string{"ankara"}},
 	} {
-		docs := postgresCorpus(t, recordFormat, "postgres: {language: "+c.language+"}", withNotes(c.note, "l d s")...)
+		docs := postgresCorpus(t, "postgres: {language: "+c.language+"}", withNotes(c.note, "l d s")...)
 		for _, text := range c.texts {
 			result, err := docs.Searcher.Search(t.Context(), query.Query{Text: text, Highlight: true})
 			if err != nil || len(result.Hits) != 1 || len(result.Hits[0].Highlight["note"]) != 1 {
 				t.Errorf("%s: %s does not find and mark %s: %+v, %v", c.language, text, c.note, result, err)
 			}
 		}
-	}
-}
-
-// TestWordsOfTheFirstFormat checks that a generation is written and searched by the words that it was built with.
-func TestWordsOfTheFirstFormat(t *testing.T) {
-	c := postgresCorpus(t, firstFormat, "postgres: {language: french}", withNotes("l'or 🍕 ไทย", "città")...)
-	s := c.Store.(*Store)
-	stored := ask(t, s.client.pool, "SELECT _words::text FROM "+s.client.table("_orders_1")+" WHERE _id = '1'")
-	if want := "'l''or':1 'ท':3 'ย':4 'ไ':2"; stored != want {
-		t.Errorf("stored %s, want %s", stored, want)
-	}
-	c.expect(t, map[string]string{"l'or": "1", "ไทย": "1", "città": "2", "*": "1 2", "l'or 🍕": "1"})
-	if notes := c.search(t, "l'or 🍕").Notes; !slices.Equal(notes, []string{noteEmoji}) {
-		t.Errorf("notes %q", notes)
 	}
 }

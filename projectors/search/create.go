@@ -56,7 +56,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 }
 
 func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
-	origin, about := s.origin(), meta{Format: s.format(), View: s.view, Enabled: s.index.enabled, Info: info}
+	origin, about := s.origin(), meta{Format: indexFormat, View: s.view, Info: info}
 	about.Ranks = s.keys.extend(nil)
 	if origin != s.hash {
 		about.Origin = origin

@@ -24,11 +24,9 @@ type cursor struct {
 	Kept string `json:"k,omitempty"`
 	// Definition is the hash of the definition by which the first page was searched.
 	Definition string `json:"d,omitempty"`
-	// Format is that of the index. Earlier versions store none.
-	Format int `json:"f,omitempty"`
 	// Orders is plan.orderings of the first page.
 	Orders string `json:"o,omitempty"`
-	// TiesByID is Store.tiesByID of the first page. Earlier versions store none, and their pages continue without it.
+	// TiesByID is Store.tiesByID of the first page.
 	TiesByID bool `json:"ti,omitempty"`
 }
 

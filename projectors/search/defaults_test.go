@@ -3,11 +3,9 @@ package search
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -54,34 +52,17 @@ func TestMappingsIndexStoredFields(t *testing.T) {
 	}
 }
 
-func TestIndexThatIgnoredItsMapping(t *testing.T) {
+// An index of an outdated view is read on only if it has all the mappings of a new one.
+func TestLayoutOfOutdatedView(t *testing.T) {
 	t.Parallel()
 	const mappings = `{"object": {%s"properties": {"level": {"type": "keyword"}}}}`
-	c := client(t)
-	live(t, mappedStore(t, c, fmt.Sprintf(mappings, `"enabled": false, `)), 1) // as earlier versions have built it
-	s := mappedStore(t, c, fmt.Sprintf(mappings, ""))
-	s.known("hash-1")
-	check := func(lacks bool) {
-		t.Helper()
-		if err := s.Maintain(t.Context(), nil); err != nil {
-			t.Fatal(err)
+	for option, want := range map[string]bool{"": true, `"enabled": false, `: false} {
+		c := client(t)
+		live(t, mappedStore(t, c, fmt.Sprintf(mappings, option)), 1)
+		s := mappedStore(t, c, fmt.Sprintf(mappings, ""))
+		s.outdated = true
+		if has, err := s.HasLayout(t.Context(), 1); has != want || err != nil {
+			t.Errorf("built with %q: %t, %v", option, has, err)
 		}
-		warnings := s.Warnings()
-		_, err := s.Search(t.Context(), query.Query{Facets: []string{"object.level"}})
-		for _, said := range []any{warnings, err, found(t, s, query.Query{Text: "x"}).Notes} {
-			if strings.Contains(fmt.Sprint(said), "lanternist rebuild jobs") != lacks {
-				t.Errorf("the index lacks the field: %t; got %v", lacks, said)
-			}
-		}
-	}
-	check(true)
-	if _, err := s.Create(t.Context(), projectors.Info{Number: 2, Hash: "hash-1"}); err != nil {
-		t.Fatal(err)
-	}
-	for _, number := range []int{2, 1} {
-		if err := s.Promote(t.Context(), number); err != nil {
-			t.Fatal(err)
-		}
-		check(number == 1)
 	}
 }

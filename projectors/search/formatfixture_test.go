@@ -32,12 +32,3 @@ func LoadIndex(t *testing.T, s *Store, file string) {
 		}
 	}
 }
-
-// StoredFormat returns the format in the _meta of a generation.
-func StoredFormat(t *testing.T, s *Store, number int) int {
-	state, err := s.state(t.Context(), number)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return state.Mappings.Meta.Lanternist.Format
-}

@@ -54,9 +54,6 @@ func (s *Store) Redefined(view *views.View) *Store {
 // known registers the store under the hash of its definition.
 func (s *Store) known(hash string) {
 	s.hash = hash
-	for _, other := range s.formats {
-		other.hash, other.sharedState = hash, s.sharedState
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if other := s.stores[hash]; other != nil && !views.SameRules(other.binding, s.binding) {
@@ -65,8 +62,7 @@ func (s *Store) known(hash string) {
 	s.stores[hash] = s
 }
 
-// alone reports whether this store can search every index of the view. It can if the view has one known definition, and
-// that has one format.
+// alone reports whether this store can search every index of the view. It can if the view has one known definition.
 func (s *Store) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,7 +70,7 @@ func (s *Store) alone() bool {
 }
 
 // aloneLocked is alone for a caller that holds s.mu.
-func (s *Store) aloneLocked() bool { return len(s.stores)+len(s.displaced) < 2 && s.formats == nil }
+func (s *Store) aloneLocked() bool { return len(s.stores)+len(s.displaced) < 2 }
 
 // of returns the store of a definition; nil if the definition is not known.
 func (h *sharedState) of(hash, binding string) *Store {
@@ -120,15 +116,14 @@ func (h *sharedState) end(s *Store, err error) {
 }
 
 // reader returns the store that searches must use now, and the number of moves for which this is valid. While the alias
-// is being moved to an index with another definition or format, it waits.
+// is being moved to an index with another definition, it waits.
 func (h *sharedState) reader(ctx context.Context, s *Store) (*Store, int, error) {
 	for {
 		h.mu.Lock()
 		moves, settled := h.visible.state()
 		live, alone := h.live, s.aloneLocked()
 		known := live != nil && h.asked == moves
-		if settled != nil && live != nil && live.hash == h.towards.hash && live.format() == h.towards.format() &&
-			views.SameRules(live.binding, h.towards.binding) {
+		if settled != nil && live != nil && live.hash == h.towards.hash && views.SameRules(live.binding, h.towards.binding) {
 			known, settled = true, nil // from one index of the definition to another
 		}
 		h.mu.Unlock()
@@ -163,7 +158,7 @@ func (h *sharedState) ask(ctx context.Context, s *Store, moves int) error {
 			continue
 		}
 		about := state.Mappings.Meta.Lanternist
-		live = cmp.Or(h.of(about.Hash, about.Binding), s).inFormat(about.Format)
+		live = cmp.Or(h.of(about.Hash, about.Binding), s)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -177,10 +172,10 @@ func (h *sharedState) ask(ctx context.Context, s *Store, moves int) error {
 func (h *sharedState) ofCursor(s *Store, text string) (*Store, error) {
 	c, err := readCursor(text)
 	if err != nil || c.Definition == "" || c.Definition == s.hash {
-		return s.inFormat(c.Format), nil //nolint:nilerr // decodeCursor reports the error
+		return s, nil //nolint:nilerr // decodeCursor reports the error
 	}
 	if owner := h.of(c.Definition, s.binding); owner != nil {
-		return owner.inFormat(c.Format), nil
+		return owner, nil
 	}
 	return nil, fmt.Errorf("%w: the view's definition has changed", query.ErrCursorExpired)
 }

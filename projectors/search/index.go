@@ -12,7 +12,6 @@ import (
 // indexDefinition has the mapping and the settings with which an index of the view is created.
 type indexDefinition struct {
 	properties      properties
-	enabled         []string // see mappedProperties
 	dynamic         string
 	settings        map[string]any // flat, "index." before each, without the refresh interval
 	own             map[string]any // the settings that the view names, flat
@@ -29,7 +28,7 @@ func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes t
 		settings: map[string]any{"index.gc_deletes": fmt.Sprintf("%ds", max(int64(gcDeletes.Seconds()), 1))},
 		analysis: options.Analysis,
 	}
-	d.properties, d.enabled = mappedProperties(fields, options.Mappings)
+	d.properties = mappedProperties(fields, options.Mappings)
 	if d.dynamic == "" {
 		d.dynamic = "false" // the mapping is complete; what it leaves out is kept and not indexed
 	}

@@ -1,23 +1,17 @@
 package search_test
 
 import (
-	"errors"
 	"fmt"
-	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/postgres"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -107,64 +101,6 @@ func TestLanguages(t *testing.T) {
 			})
 		}
 	}
-}
-
-// The fixtures are live generations of namesView in Arabic with these names, as 0.5.0 writes them.
-var secondTermsNames = []string{"Salt & Pepper", "Salt and pepper", "کتاب", "شاي", "الحاسوب", "노트북을", "手機殼", "۱۳"}
-
-func TestSecondFormatOfTerms(t *testing.T) {
-	view := namesView(t, "arabic", "")
-	t.Run("postgres", func(t *testing.T) {
-		dump, err := os.ReadFile("../postgres/testdata/format6.sql")
-		db := devstack.Postgres(t)
-		db.Exec(string(dump))
-		client, clientErr := postgres.NewClient(postgres.Config{URL: db.URL()}, slog.New(slog.DiscardHandler))
-		if err = errors.Join(err, clientErr); err != nil {
-			t.Fatal(err)
-		}
-		defer client.Close()
-		store := client.Store(view)
-		(&nameShop{T: t, view: view, Engine: storetest.Engine{Store: store, Searcher: store.Searcher()}}).rebuildForTerms()
-	})
-	t.Run("elasticsearch", func(t *testing.T) {
-		store := open(t, view)
-		search.LoadIndex(t, store, "testdata/secondterms.json")
-		(&nameShop{T: t, view: view, Engine: storetest.Engine{Store: store, Searcher: store}}).rebuildForTerms()
-		if old, rebuilt := search.StoredFormat(t, store, 1), search.StoredFormat(t, store, 2); old != 2 || rebuilt != 3 {
-			t.Errorf("the generations have the formats %d and %d", old, rebuilt)
-		}
-	})
-}
-
-// rebuildForTerms checks that a generation of format 2 is read and written by its rules, also after a rollback.
-func (s *nameShop) rebuildForTerms() {
-	second := map[string]string{
-		"salt and pepper": "2", "کتاب": "3 9", "كتاب": "", "شاي": "4", "شاى": "", "حاس*": "", "노트북을": "6", "노트북": "", "手機殼": "7", "手机": "some 7", "۱۳": "8", "13": "",
-	}
-	infos, err := s.Store.Generations(s.Context())
-	if s.must(err); infos[0].Hash != s.view.Hash() {
-		s.Errorf("the hash of the view has changed from %s to %s", infos[0].Hash, s.view.Hash())
-	}
-	s.must(s.Store.Relabel(s.Context(), s.Store, infos[0]))
-	names := append(slices.Clone(secondTermsNames), "کتاب")
-	g, err := s.Store.Open(s.Context(), 1)
-	s.must(err)
-	s.version = 1
-	s.write(g, names, len(secondTermsNames))
-	s.want(second)
-	q := query.Query{Typed: &typed.Input{Text: "کتاب"}, Sort: []query.Sort{{Field: "id"}}, Size: 1, After: s.version}
-	first, err := s.Searcher.Search(s.Context(), q)
-	s.must(err)
-	s.build(2, names)
-	q.Cursor = first.Cursor // Elasticsearch continues in its snapshot
-	_, inPostgres := s.Store.(*postgres.Store)
-	if _, err := s.Searcher.Search(s.Context(), q); inPostgres != errors.Is(err, query.ErrCursorExpired) {
-		s.Errorf("a cursor of the earlier format: %v", err)
-	}
-	s.want(map[string]string{"salt and pepper": "1 2", "كتاب": "3 9", "شاى": "4", "حاس*": "5", "노트북": "6", "手机": "7", "13": "8"})
-	s.must(s.Store.Promote(s.Context(), 1))
-	s.version--
-	s.want(second)
 }
 
 func namesView(t *testing.T, language, sections string) *views.View {

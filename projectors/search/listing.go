@@ -17,8 +17,6 @@ import (
 type meta struct {
 	Format int    `json:"format"`
 	View   string `json:"view"`
-	// Enabled is indexDefinition.enabled. Earlier versions store none, and ignore it.
-	Enabled []string `json:"enabled,omitempty"`
 	// Origin is the hash in the name of idField, if Relabel has made it differ from Hash.
 	Origin string `json:"origin,omitempty"`
 	projectors.Info
@@ -108,17 +106,16 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 			continue
 		}
 		about := state.Mappings.Meta.Lanternist
-		if about == nil || about.View != s.view || about.Format < metaFormat {
+		if about == nil || about.View != s.view || about.Format < 1 {
 			return nil, projectors.Fatalf(s.client.otherPrefix(),
 				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
 		}
-		if err := jsonrecord.Check(about.Format, companionsFormat); err != nil { // only here, because views share a listing
+		if err := jsonrecord.Check(about.Format, indexFormat); err != nil { // only here, because views share a listing
 			return nil, projectors.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", projectors.ErrNameTaken, name, s.view, err)
 		}
 		s.saw(name, about.Hash)
 		if _, live := state.Aliases[s.names.alias]; live {
 			s.client.origins.Store(about.Hash, about.origin())
-			s.sawLiveFormat(about.Format)
 		}
 		states[name] = state
 	}

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -19,9 +17,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/postgres"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -357,69 +352,4 @@ func findParts(t *testing.T, open func(*testing.T, *views.View) storetest.Engine
 func TestPartsInText(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { findParts(t, inPostgres) })
 	t.Run("elasticsearch", func(t *testing.T) { findParts(t, engineOf(open)) })
-}
-
-// The fixtures are live generations of contactsView without sections, as 0.5.0 writes them. They have the documents 1 and 2
-// with the scores 9 and 10.
-func TestNumbersInEarlierGeneration(t *testing.T) {
-	view := contactsView(t, "")
-	t.Run("postgres", func(t *testing.T) {
-		dump, err := os.ReadFile("../postgres/testdata/textnumbers.sql")
-		db := devstack.Postgres(t)
-		db.Exec(string(dump))
-		client, clientErr := postgres.NewClient(postgres.Config{URL: db.URL()}, slog.New(slog.DiscardHandler))
-		if err = errors.Join(err, clientErr); err != nil {
-			t.Fatal(err)
-		}
-		defer client.Close()
-		store := client.Store(view)
-		(&contacts{T: t, view: view, engine: storetest.Engine{Store: store, Searcher: store.Searcher()}}).rebuildForNumbers()
-	})
-	t.Run("elasticsearch", func(t *testing.T) {
-		store := open(t, view)
-		search.LoadIndex(t, store, "testdata/textnumbers.json")
-		c := &contacts{T: t, view: view, engine: storetest.Engine{Store: store, Searcher: store}}
-		c.rebuildForNumbers()
-		c.want("formats", []int{search.StoredFormat(t, store, 1), search.StoredFormat(t, store, 2)}, "[1 3]")
-	})
-}
-
-func (c *contacts) rebuildForNumbers() {
-	must := func(err error) {
-		if c.Helper(); err != nil {
-			c.Fatal(err)
-		}
-	}
-	write := func(g projectors.Generation, err error) {
-		must(err)
-		var docs []views.Document
-		for i, score := range []string{"9", "10", "100"} {
-			docs = append(docs, views.Document{ID: fmt.Sprint(i + 1), Body: fmt.Appendf(nil, `{"id":%d,"data":{"score":%s,"day":"2026-0%[1]d"}}`, i+1, score)})
-		}
-		if failures, err := g.Write(c.Context(), 9, docs); err != nil || len(failures) > 0 {
-			c.Fatal(err, failures)
-		}
-	}
-	// answers returns the hits of a comparison and of a sort, and how many answers name the rebuild.
-	answers := func() string {
-		byID := []query.Sort{{Field: "id"}}
-		compared, a := c.find(query.Query{Filters: c.parse("data.score>=9"), Sort: byID, After: 9})
-		sorted, b := c.find(query.Query{Sort: []query.Sort{{Field: "data.score"}}, Size: 2})
-		dates, d := c.find(query.Query{Filters: c.parse("data.day>2026-01"), Sort: byID})
-		_, err := c.engine.Searcher.Search(c.Context(), query.Query{Stats: []string{"data.score"}})
-		return fmt.Sprint(compared, sorted, dates, strings.Count(fmt.Sprint(a.Notes, b.Notes, d.Notes, err), "run lanternist rebuild"))
-	}
-	const asText, byValue = "[1] [2 3 1] [2 3] 3", "[1 2 3] [1 2 3] [2 3] 0"
-	store := c.engine.Store
-	infos, err := store.Generations(c.Context())
-	must(err)
-	c.want("the hash of the view", c.view.Hash(), infos[0].Hash)
-	write(store.Open(c.Context(), 1))
-	c.want("before the rebuild", answers(), asText)
-	write(store.Create(c.Context(), projectors.Info{Number: 2, Hash: c.view.Hash(), Epoch: "7-1"}))
-	c.want("during the rebuild", answers(), asText)
-	must(store.Promote(c.Context(), 2))
-	c.want("after the rebuild", answers(), byValue)
-	must(store.Promote(c.Context(), 1))
-	c.want("after a rollback", answers(), asText)
 }

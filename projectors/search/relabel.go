@@ -29,7 +29,7 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	}
 	about := *state.Mappings.Meta.Lanternist
 	about.Origin = about.origin()
-	about.Hash, about.Binding, about.Definition, about.Epoch = info.Hash, info.Binding, info.Definition, info.Epoch
+	about.Hash, about.Binding, about.Definition, about.Epoch, about.Behavior = info.Hash, info.Binding, info.Definition, info.Epoch, info.Behavior
 	s.client.origins.Store(s.hash, about.Origin)
 	about.Ranks = s.keys.extend(about.Ranks)
 	g := s.generation(info.Number)
@@ -38,7 +38,7 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	}
 	s.saw(g.names.index, s.hash)
 	if other, ok := earlier.(*Store); ok {
-		s.succeed(other, about.Format)
+		s.succeed(other)
 	}
 	return nil
 }
@@ -60,9 +60,8 @@ func (s *Store) storeMeta(ctx context.Context, g *Generation, about meta) error 
 	return nil
 }
 
-// succeed makes the store answer the searches and cursors of an earlier one with the same mapping. format is that of the
-// live index.
-func (s *Store) succeed(earlier *Store, format int) {
+// succeed makes the store answer the searches and cursors of an earlier one with the same mapping.
+func (s *Store) succeed(earlier *Store) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for hash, other := range s.stores {
@@ -70,7 +69,7 @@ func (s *Store) succeed(earlier *Store, format int) {
 			s.stores[hash] = s
 		}
 	}
-	s.live, s.asked = s.inFormat(format), s.visible.moves()
+	s.live, s.asked = s, s.visible.moves()
 }
 
 // origin returns the hash in the name of the index's idField.

@@ -82,10 +82,9 @@ func (r *repeats) putBack(d deletions) {
 }
 
 // Maintain repeats the deletions of the first minute after a take-over, a minute later. They have their original
-// versions, so a document that was written again stays. It also finds the Warnings.
+// versions, so a document that was written again stays.
 func (s *Store) Maintain(ctx context.Context, _ func(live projectors.Info) error) error {
-	_, err := s.unindexedPaths(ctx)
-	return errors.Join(err, s.repeatDeletions(ctx, time.Now()), s.findLiveFormat(ctx))
+	return s.repeatDeletions(ctx, time.Now())
 }
 
 func (s *Store) repeatDeletions(ctx context.Context, now time.Time) error {

@@ -23,7 +23,6 @@ type restrictedCursor struct {
 	Query      []byte `json:"q"` // fingerprint of what was asked
 	Total      total  `json:"n"`
 	Definition string `json:"d"`
-	Format     int    `json:"f,omitempty"` // of the index; earlier versions store none
 	Orders     string `json:"o,omitempty"` // plan.orderings
 }
 
@@ -34,7 +33,7 @@ func hashOfSort(values json.RawMessage) []byte {
 
 // cursorAfter returns the cursor of a page that ends with a hit.
 func (s *Store) cursorAfter(p *plan, last *answerHit, matches total) (string, error) {
-	c := restrictedCursor{After: last.Sort, Query: p.fingerprint(), Total: matches, Definition: s.origin(), Format: s.format(), Orders: p.orderings()}
+	c := restrictedCursor{After: last.Sort, Query: p.fingerprint(), Total: matches, Definition: s.origin(), Orders: p.orderings()}
 	if len(c.After) > afterBytesMax {
 		c.After, c.ID, c.Hash = nil, last.ID, hashOfSort(last.Sort)
 	}
@@ -58,8 +57,6 @@ func (s *Store) continueFrom(ctx context.Context, p *plan) (c restrictedCursor, 
 		return c, errOtherQuery
 	case c.Definition != s.origin():
 		return c, fmt.Errorf("%w: the view's definition has changed", query.ErrCursorExpired)
-	case max(c.Format, metaFormat) != s.format():
-		return c, fmt.Errorf("%w: the view was rebuilt", query.ErrCursorExpired)
 	case c.Orders != p.orderings():
 		return c, errOtherOrder
 	case c.ID != "":

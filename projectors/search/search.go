@@ -74,15 +74,10 @@ func (s *Store) find(ctx context.Context, q query.Query) (*query.Result, error) 
 
 // answer searches the live generation.
 func (s *Store) answer(ctx context.Context, p *plan) (*query.Result, error) {
-	if err := s.refuseUnindexed(ctx, p); err != nil {
-		return nil, err
-	}
 	inexact := func(f query.PlannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
 	switch q := &p.Query; {
 	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(query.PlannedLeaves(p.Granted...), inexact)):
 		return nil, fmt.Errorf("search %s: %w", s.view, query.ErrNotPrepared)
-	case p.Words != nil && !p.Scope.IsWhole() && !s.terms.perField:
-		return nil, query.ErrInNeedsRebuild
 	case q.Nearest != nil:
 		return s.nearest(ctx, p)
 	case q.Step() == typed.Correct:
@@ -113,7 +108,7 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*query.Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
-	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Format: s.format(), Orders: p.orderings(), TiesByID: s.tiesByID(p)})
+	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Orders: p.orderings(), TiesByID: s.tiesByID(p)})
 }
 
 // nextPage continues from the query's cursor.

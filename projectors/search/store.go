@@ -34,15 +34,13 @@ type Store struct {
 	keys      *keysWriter  // nil if no field has keys
 
 	companions *companionWriter // nil if no field has one
-	// formats has the stores of the definition's indices in each format, the newest first. It is nil if there is only one.
-	formats []*Store
 
-	hash    string // of the definition; "" if it is unknown
-	binding string // of the definition
+	hash     string // of the definition; "" if it is unknown
+	binding  string // of the definition
+	outdated bool   // see views.View.Outdated
 	*sharedState
 
-	prepared  atomic.Int64              // number of the generation that has the settings of a live one; 0 is none
-	unindexed atomic.Pointer[unindexed] // nil until it is known
+	prepared atomic.Int64 // number of the generation that has the settings of a live one; 0 is none
 }
 
 var (
@@ -108,7 +106,7 @@ func (s *Store) Check(ctx context.Context) error {
 	if s.nameFail != nil {
 		return s.nameFail
 	}
-	definition := s.index.request(s.names.generation(1).writer, meta{Format: metaFormat, View: s.view})
+	definition := s.index.request(s.names.generation(1).writer, meta{Format: indexFormat, View: s.view})
 	template := object{"settings": definition["settings"], "mappings": definition["mappings"]}
 	err := negotiate(template, s.index.own, func(index object) error {
 		body := object{
@@ -133,7 +131,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 	if err != nil {
 		return nil, err
 	}
-	g := s.inFormat(state.Mappings.Meta.Lanternist.Format).generation(number)
+	g := s.generation(number)
 	if _, ok := state.Aliases[g.names.writer]; !ok { // a cluster has replaced it, or a snapshot came without
 		if err := s.change(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
 			return nil, fmt.Errorf("open %s: %w", g.names.index, classify(err))
@@ -229,13 +227,12 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	s.promoting.Lock()
 	defer s.promoting.Unlock()
 	about := state.Mappings.Meta.Lanternist
-	reader := s.inFormat(about.Format)
-	s.begin(reader, g.names.index)
+	s.begin(s, g.names.index)
 	err = s.moveAliases(ctx, states, g.names.index)
 	if err == nil {
 		s.client.origins.Store(about.Hash, about.origin())
 	}
-	s.end(reader, err)
+	s.end(s, err)
 	if isKind(err, "invalid_alias_name_exception") { // an index of that name was created after the view's indices were listed
 		if listed, listErr := s.list(ctx); listErr == nil {
 			err = cmp.Or(s.aliasIsOurs(listed), err)

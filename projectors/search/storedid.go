@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -24,23 +23,18 @@ const (
 
 // defined returns the store of a compiled view. Its caller registers it with known.
 func defined(c *Client, view *views.View) *Store {
-	s := definedWith(c, view, view.Text())
+	s := newStore(c, view.Name(), view.Fields(), view.Search())
+	s.binding, s.outdated = view.Binding(), view.Outdated()
+	s.addMembers(view)
 	s.addCompanions(view)
-	if s.format() == companionsFormat {
-		s.addEarlier(definedWith(c, view, view.Text().InSecondFormat()))
-	}
-	if view.Text() != nil {
-		s.addEarlier(definedWith(c, view, view.Text().InFirstFormat()))
-	}
 	return s
 }
 
-// definedWith returns the store of a view whose indices have the terms of text, which may be nil.
-func definedWith(c *Client, view *views.View, text *terms.Settings) *Store {
-	s := newStore(c, view.Name(), view.Fields(), view.Search())
-	s.binding = view.Binding()
+// addMembers gives the store's indices the members with id, terms and keys that its view needs.
+func (s *Store) addMembers(view *views.View) {
+	text := view.Text()
 	if s.keys = newKeysWriter(s.fields); !view.Prepared() && text == nil && s.keys == nil {
-		return s
+		return
 	}
 	own := properties{"id": idMapping(view.Hash())}
 	s.storesIDs, s.index.properties[idObject] = true, object{"properties": own}
@@ -58,7 +52,6 @@ func definedWith(c *Client, view *views.View, text *terms.Settings) *Store {
 	if view.Embedding() != nil {
 		s.index.settings[sourceVectorsSetting] = false
 	}
-	return s
 }
 
 // idField returns the field that orders documents by their ids. Its name has the hash of the definition, or of one that

@@ -112,7 +112,7 @@ func (p *plan) orderings() string {
 		all.WriteString(s.Ordering)
 	}
 	for _, f := range query.PlannedLeaves(p.Filters...) {
-		if f.Keys != nil && f.On.SQL.Strcoll { // an index that an earlier release has built has other keys
+		if f.Keys != nil && f.On.SQL.Strcoll { // another version of the C library gives other keys
 			all.WriteString(f.Keys.Ordering())
 		}
 	}

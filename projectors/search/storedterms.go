@@ -19,7 +19,7 @@ const (
 
 	termsField     = termsMember + ".terms"     // each value of each field, as often as the field weighs
 	spellingsField = termsMember + ".spellings" // with their marks
-	perFieldField  = termsMember + ".fields"    // all tokens with terms.FieldMark; in format 1 only in a prepared view
+	perFieldField  = termsMember + ".fields"    // all tokens with terms.FieldMark
 	vectorField    = termsMember + ".vector"
 	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
 )
@@ -34,12 +34,11 @@ const (
 type termsWriter struct {
 	settings  *terms.Settings
 	embedding *embedding.Settings // may be nil
-	perField  bool
 	readers   sync.Pool
 }
 
 func newTermsWriter(view *views.View, settings *terms.Settings) *termsWriter {
-	w := &termsWriter{settings: settings, embedding: view.Embedding(), perField: view.Prepared() || !settings.IsFirstFormat()}
+	w := &termsWriter{settings: settings, embedding: view.Embedding()}
 	w.readers.New = func() any { return &termsReader{Reader: terms.NewReader(w.settings), seen: map[*terms.Forms]bool{}} }
 	return w
 }
@@ -57,9 +56,7 @@ func (w *termsWriter) mapping() object {
 		"terms":     object{"type": "text", "analyzer": "whitespace", "similarity": "BM25"},
 		"spellings": object{"type": "text", "analyzer": "whitespace", "norms": false, "index_options": "docs"},
 		"format":    object{"type": "byte", "index": false, "doc_values": false},
-	}
-	if w.perField {
-		props["fields"] = object{"type": "text", "analyzer": "whitespace", "norms": false}
+		"fields":    object{"type": "text", "analyzer": "whitespace", "norms": false},
 	}
 	if w.embedding != nil {
 		props["state"] = object{"type": "keyword"}
@@ -91,18 +88,16 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 			dst = r.appendElement(dst)
 		}
 	}
-	dst = row.AppendJSONString(append(dst, `],"spellings":`...), w.spellings(r, values))
-	if w.perField {
-		dst = append(dst, `,"fields":[`...)
-		for _, v := range values {
-			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Term })
-			dst = r.appendElement(dst)
-			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
-			dst = r.appendElement(dst)
-		}
-		dst = r.appendTokens(r.appendTokens(dst, w.settings.NameTokens(values)), w.settings.PartTokens(values))
-		dst = append(dst, ']')
+	dst = row.AppendJSONString(append(dst, `],"spellings":`...), r.spellings(values))
+	dst = append(dst, `,"fields":[`...)
+	for _, v := range values {
+		r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Term })
+		dst = r.appendElement(dst)
+		r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
+		dst = r.appendElement(dst)
 	}
+	dst = r.appendTokens(r.appendTokens(dst, w.settings.NameTokens(values)), w.settings.PartTokens(values))
+	dst = append(dst, ']')
 	switch {
 	case w.embedding == nil:
 	case d.Vector.Values != nil:
@@ -114,7 +109,7 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 }
 
 // spellings returns the distinct spellings with their marks. The fields with higher weights come first in values.
-func (w *termsWriter) spellings(r *termsReader, values []terms.Value) []byte {
+func (r *termsReader) spellings(values []terms.Value) []byte {
 	r.text = r.text[:0]
 	for _, v := range values {
 		for _, forms := range v.Words {
@@ -122,9 +117,7 @@ func (w *termsWriter) spellings(r *termsReader, values []terms.Value) []byte {
 				continue
 			}
 			r.seen[forms] = true
-			if r.text = append(append(r.text, forms.Spelled...), ' '); w.settings.IsFirstFormat() && w.settings.IsWeighted(v.Field) {
-				r.text = append(append(r.text, forms.Weighted...), ' ')
-			}
+			r.text = append(append(r.text, forms.Spelled...), ' ')
 		}
 	}
 	clear(r.seen)

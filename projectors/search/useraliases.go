@@ -85,8 +85,8 @@ func (s *Store) noteLeftAliases(states map[string]indexState) {
 	s.leftAliases.Store(&warnings)
 }
 
-// aliasWarnings returns the warnings about the aliases of users.
-func (s *Store) aliasWarnings() []string {
+// Warnings returns the warnings about the aliases of users.
+func (s *Store) Warnings() []string {
 	none := new([]string)
 	return slices.Concat(*cmp.Or(s.refusedAliases.Load(), none), *cmp.Or(s.leftAliases.Load(), none))
 }

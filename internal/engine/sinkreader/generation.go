@@ -95,9 +95,9 @@ func (g *generation) Status() projectors.Status {
 	}
 }
 
-// Owned implements sinks.Projector. The Postgres sink calls it in each read, and so never reads a later generation by
+// Admit implements sinks.Projector. The Postgres sink calls it in each read, and so never reads a later generation by
 // this one's definition.
-func (g *generation) Owned(live projectors.Info) error {
+func (g *generation) Admit(live projectors.Info) error {
 	p := g.placement
 	if live.Number != 0 && live.Hash != g.info.Hash && !g.is(live) {
 		return fmt.Errorf("generation %d has another definition: %w", live.Number, query.ErrUnavailable)

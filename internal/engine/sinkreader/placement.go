@@ -1,6 +1,7 @@
 package sinkreader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,7 @@ const (
 	errForeign       reason = "its documents belong to another deployment"
 	errLost          reason = "its sink has lost data"
 	errEvicts        reason = "the maxmemory-policy of its Redis may evict any key"
+	errUpgrading     reason = "its documents are being upgraded"
 	errNotCompilable reason = "this node cannot compile the definition of its documents"
 )
 
@@ -130,6 +132,11 @@ func (p *placement) switchTo(ctx context.Context, info projectors.Info, record *
 		return fmt.Errorf("%w: %w", errNotCompilable, err)
 	}
 	g := &generation{placement: p, info: info, Definition: projectors.Definition{View: compiled, Store: p.sink.Store(compiled)}}
+	if info.IsEarlier() {
+		if has, err := g.Store.HasLayout(ctx, info.Number); !has {
+			return cmp.Or[error](err, errUpgrading)
+		}
+	}
 	if err := g.readCheckpoint(ctx, record); err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ func (v *view) needsHolder() (needs bool) {
 	for _, p := range v.placements {
 		switch reason(p.unreadable()) {
 		case "":
-		case errNotCompilable:
+		case errNotCompilable, errUpgrading:
 			needs = true
 		default:
 			return false

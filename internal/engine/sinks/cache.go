@@ -47,7 +47,7 @@ func (s *cacheSink) Held(store projectors.Store, v *views.View) func(context.Con
 
 func (s *cacheSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, compose cache.Compose) {
 	view.Definition = def.View
-	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Owned}
+	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Admit}
 	view.Cache = &httpapi.CacheSink{Documents: guardedDocuments{cache.NewReader(def.Store.(*cache.Store), compose), guard}, Projector: p}
 }
 

@@ -29,8 +29,8 @@ const (
 	ownerAskLimit = time.Second
 )
 
-// ownerGuard keeps readers from the documents of another deployment, in a sink whose answers do not name their owner.
-// It is safe for concurrent use.
+// ownerGuard keeps readers from the generations that Projector.Admit refuses, in a sink whose answers do not name
+// theirs. It is safe for concurrent use.
 type ownerGuard struct {
 	store   projectors.Store
 	circuit *projectors.Circuit
@@ -55,8 +55,8 @@ func (g *ownerGuard) admit(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, ownerAskLimit)
 	defer cancel()
-	if err := g.ask(limited); errors.Is(err, projectors.ErrForeign) || ctx.Err() != nil { // a reader that left learned nothing
-		return err
+	if err := g.ask(limited); errors.Is(err, projectors.ErrForeign) || errors.Is(err, query.ErrUpgrading) || ctx.Err() != nil {
+		return err // a reader that left learned nothing
 	}
 	// A sink that cannot list generations may still answer reads, and nothing can be promoted in it.
 	g.confirmed.CompareAndSwap(at, new(time.Now()))

@@ -66,7 +66,7 @@ func (s *postgresSink) Held(store projectors.Store, _ *views.View) func(context.
 // Serve makes the API read a view from Postgres where the view's own sinks are missing.
 func (s *postgresSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
 	store := def.Store.(*postgres.Store)
-	store.Guard(p.Owned)
+	store.Guard(p.Admit)
 	view.Postgres = p
 	if view.Cache == nil && def.View.Cache() != nil {
 		view.Definition = def.View

@@ -45,7 +45,7 @@ func (s *searchSink) Held(store projectors.Store, _ *views.View) func(context.Co
 }
 
 func (s *searchSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
-	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Owned}
+	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Admit}
 	view.Search = &httpapi.SearchSink{Documents: guardedSearcher{def.Store.(*search.Store), guard}, Projector: p}
 }
 

@@ -29,8 +29,8 @@ var Titles = map[string]string{Search: "Elasticsearch", Cache: "Redis", Postgres
 // Projector is the projector of a view that the API reads.
 type Projector interface {
 	httpapi.Projector
-	// Owned refuses a generation of another deployment.
-	Owned(projectors.Info) error
+	// Admit refuses a generation of another deployment, and one that this version cannot read.
+	Admit(projectors.Info) error
 }
 
 // Sink is a service that holds documents of views.

@@ -53,11 +53,6 @@ func Count(text string) int {
 	return n
 }
 
-// HasEmoji reports whether a text has a pictograph, a skin tone or a part of a flag.
-func HasEmoji(text string) bool {
-	return strings.ContainsFunc(text, func(r rune) bool { return classOf(r)&(pictograph|skinTone|flagHalf) != 0 })
-}
-
 // IsUnspaced reports whether a word is a run of Thai or of another script that has no spaces between its words.
 func IsUnspaced(word string) bool {
 	first, _ := classAt(word, 0)

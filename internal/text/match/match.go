@@ -36,7 +36,6 @@ type Node struct {
 	Words    []string
 	Distance int
 	Share    float64 // of its score that each term of Words adds; 0 stands for 1
-	Weighted bool    // a Prefix or Similar looks for terms.WeightMark; only scores of format 1 have it
 	Fields   []int   // that have the tokens of a Part
 	Operands []*Node // one of Not, two or more of And and Or
 }
@@ -104,8 +103,6 @@ func (n *Node) Length() int {
 // Mark returns what precedes the word of a leaf in its token.
 func (n *Node) Mark() string {
 	switch {
-	case n.Weighted:
-		return terms.WeightMark
 	case n.Kind == Prefix || n.Kind == Similar:
 		return terms.SpellingMark
 	case n.Kind == Part:

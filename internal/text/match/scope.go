@@ -34,7 +34,7 @@ func (s Scope) IsWhole() bool { return len(s.Fields) == len(s.Settings.Fields) }
 
 // Visible returns the settings with only the fields of the scope.
 func (s Scope) Visible() *terms.Settings {
-	visible := &terms.Settings{Format: s.Settings.Format, Language: s.Settings.Language}
+	visible := &terms.Settings{Language: s.Settings.Language}
 	for _, field := range s.Fields {
 		visible.Fields = append(visible.Fields, s.Settings.Fields[field])
 	}

@@ -98,14 +98,8 @@ func (q *Query) inexactChoices(scope Scope) (choices []Choice) {
 				continue
 			}
 			c = append(c, Bonus{leaf, scope.Chosen(), InexactScore * leaf.worth()})
-			switch points := weightedScore * leaf.worth(); {
-			case len(weighted) == 0:
-			case !scope.Settings.IsFirstFormat() || !scope.IsWhole():
-				c = append(c, Bonus{leaf, weighted, points})
-			default:
-				marked := *leaf
-				marked.Weighted = true
-				c = append(c, Bonus{&marked, nil, points})
+			if len(weighted) > 0 {
+				c = append(c, Bonus{leaf, weighted, weightedScore * leaf.worth()})
 			}
 		}
 		if c != nil {

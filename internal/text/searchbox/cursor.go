@@ -20,8 +20,6 @@ type cursor struct {
 	Checksum uint8         `json:"s,omitempty"` // of Reading
 	Inner    string        `json:"i,omitempty"` // of the engine
 	Offset   int           `json:"o,omitempty"` // in the list of Hybrid
-	// Corrected is set only by older versions, whose cursors have no reading.
-	Corrected bool `json:"c,omitempty"`
 }
 
 var errOtherReading = fmt.Errorf("%w: the text is corrected in another way now", query.ErrCursorExpired)
@@ -47,7 +45,7 @@ func (s *steps) decode() (c cursor, err error) {
 	case err != nil || json.Unmarshal(raw, &c) != nil || !slices.Equal(c.Query, s.fingerprint()):
 		return c, fmt.Errorf("%w: cursor belongs to another query: repeat text, prefix, meaning, filter, near and sort of the first page; "+
 			"if your rights have changed, begin with the first page", query.ErrBadQuery)
-	case c.Corrected, c.Matched == Some && !c.Reading.IsPartial():
+	case c.Matched == Some && !c.Reading.IsPartial():
 		return c, errOtherReading
 	case (c.Matched == All || c.Matched == Some) && c.Inner != "", c.Matched == Hybrid && s.Share > 0:
 		return c, nil

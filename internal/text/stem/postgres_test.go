@@ -113,7 +113,7 @@ func agreement(t *testing.T, settings *terms.Settings, groups [][]string) (writt
 	return written / words, plain / words, missed
 }
 
-// Words to which Postgres gives one stem find each other. -v prints the figures of the first and the current format.
+// Words to which Postgres gives one stem find each other. -v prints the figures.
 func TestStemsAgreeWithPostgres(t *testing.T) {
 	conn := devstack.Postgres(t, devstack.Version("14")).Conn(t.Context()) // releases differ in their stemmers
 	for _, language := range stem.Languages() {
@@ -125,10 +125,9 @@ func TestStemsAgreeWithPostgres(t *testing.T) {
 				t.Fatal(err)
 			}
 			settings := &terms.Settings{Format: terms.Format, Language: language}
-			firstWritten, firstPlain, _ := agreement(t, settings.InFirstFormat(), groups)
 			written, plain, missed := agreement(t, settings, groups)
-			t.Logf("%s: as written %.1f%% (format 1: %.1f%%), without accents %.1f%% (%.1f%%)", language, written, firstWritten, plain, firstPlain)
-			if written < 99.9 || plain < firstPlain {
+			t.Logf("%s: as written %.1f%%, without accents %.1f%%", language, written, plain)
+			if written < 99.9 || plain < 85 {
 				t.Errorf("words miss too many of their forms, such as %s", missed)
 			}
 		})

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
-// Since format 3, an ampersand is also stored as the words that people type for it. A token of its own would be rare,
+// An ampersand is also stored as the words that people type for it. A token of its own would be rare,
 // and so count far more than "and".
 
 // isAmpersand reports whether a text is that sign, with or without spaces.
@@ -26,9 +26,6 @@ var conjunctions = map[string]string{
 
 // conjunctions returns the words that stand for an ampersand. Brands have the English one in every language.
 func (a Analyzer) conjunctions() []string {
-	if a.format < scriptsFormat {
-		return nil
-	}
 	return strings.Fields("and " + conjunctions[a.language])
 }
 

@@ -14,7 +14,7 @@ import (
 // bases returns the bases of a word, which is given with its accents.
 func (a Analyzer) bases(accented, spelling string) (words []Word) {
 	if a.language == "arabic" { // a last ه may be a pronoun, although its spelling is stemmed as ة
-		words = append(words, Word{Spelling: spelling, Term: shorten(a.fold(a.stem(fold(accented))))})
+		words = append(words, Word{Spelling: spelling, Term: shorten(foldAll(a.stem(fold(accented))))})
 	}
 	bases := koreanBases(spelling)
 	if a.language == "turkish" { // the stemmer reduces "çantada" to "çanta", but "çanta" further

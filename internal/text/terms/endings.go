@@ -28,5 +28,5 @@ func (a Analyzer) withAccents(spelling string) string {
 
 // restoresTehMarbuta reports whether a last ه of a spelling is stemmed as ة, which it is more often.
 func (a Analyzer) restoresTehMarbuta() bool {
-	return a.language == "arabic" && a.format >= scriptsFormat
+	return a.language == "arabic"
 }

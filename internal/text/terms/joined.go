@@ -62,7 +62,7 @@ func isJoinable(r rune) bool {
 	return unicode.IsDigit(r) || unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic, unicode.Inherited)
 }
 
-// joiner finds the joined forms of a text. Format 1 has only those of compounds.
+// joiner finds the joined forms of a text.
 type joiner struct {
 	analyzer Analyzer
 	text     string
@@ -74,9 +74,7 @@ type joiner struct {
 
 // add enters the next word of the text.
 func (j *joiner) add(word analysis.Word) {
-	if j.keep(j.compound.add(j.text, word)); j.analyzer.first {
-		return
-	}
+	j.keep(j.compound.add(j.text, word))
 	j.keep(j.serial.add(j.text, word))
 	j.keep(withSigns(j.text, word))
 	form := word

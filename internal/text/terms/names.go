@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Since format 2, some fields also have tokens for the order and the number of their words. Only scores use them. They
+// Some fields also have tokens for the order and the number of their words. Only scores use them. They
 // need no positions, so an index answers them alone, also for an incomplete word.
 
 // Limits of names.
@@ -23,7 +23,7 @@ const (
 // HasNames reports whether the field with index i has the tokens of names. If all weights are equal, any field may be the
 // one that names a document.
 func (s *Settings) HasNames(i int) bool {
-	return !s.IsFirstFormat() && i < nameFieldsMax && (s.IsWeighted(i) || !s.IsWeighted(0))
+	return i < nameFieldsMax && (s.IsWeighted(i) || !s.IsWeighted(0))
 }
 
 // LongToken is the only token of a field that has too many words or values to be a name.

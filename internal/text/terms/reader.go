@@ -10,9 +10,8 @@ import (
 
 // Forms has the tokens of a word.
 type Forms struct {
-	Term     string
-	Spelled  string // SpellingMark and the spelling
-	Weighted string // WeightMark and the spelling
+	Term    string
+	Spelled string // SpellingMark and the spelling
 
 	pieces   []*Forms // see Analyzer.Pieces
 	variants []*Forms // see Analyzer.Variants
@@ -20,7 +19,7 @@ type Forms struct {
 }
 
 func formsOf(w Word) *Forms {
-	return &Forms{Term: w.Term, Spelled: SpellingMark + w.Spelling, Weighted: WeightMark + w.Spelling}
+	return &Forms{Term: w.Term, Spelled: SpellingMark + w.Spelling}
 }
 
 // Value has the words of one value of a field. No phrase continues from one value to the next.
@@ -84,7 +83,7 @@ func (r *Reader) add(field int, text string) {
 		}
 		now := Word{Spelling: forms.Spelled[len(SpellingMark):], From: word.From, To: word.To}
 		if pair := r.analyzer.Pair(before, now); pair != "" { // it adds no spelling
-			pairs = append(pairs, &Forms{Term: pair, Spelled: forms.Spelled, Weighted: forms.Weighted})
+			pairs = append(pairs, &Forms{Term: pair, Spelled: forms.Spelled})
 		}
 		before = now
 	}
@@ -93,7 +92,7 @@ func (r *Reader) add(field int, text string) {
 		r.values = append(r.values, Value{Field: field, Words: own, spelledOut: r.withConjunctions(own, afterAmpersand)})
 		// Once is enough, and Postgres has few positions. Without a spelling, no prefix and no typo finds the sign.
 		for _, conjunction := range r.analyzer.spelledOut(text, 1) {
-			r.derive(field, []*Forms{{Term: r.formsOf(conjunction.Text).Term, Spelled: own[0].Spelled, Weighted: own[0].Weighted}})
+			r.derive(field, []*Forms{{Term: r.formsOf(conjunction.Text).Term, Spelled: own[0].Spelled}})
 		}
 	}
 	r.texts++

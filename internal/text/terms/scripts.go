@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// Since format 3, a spelling also ignores the keyboard on which an Arabic letter or a digit was typed, and whether a
+// A spelling also ignores the keyboard on which an Arabic letter or a digit was typed, and whether a
 // Chinese character is simplified.
 
 // sameLetters has the letters and separators that keyboards encode differently. -1 removes a character.
@@ -58,7 +58,7 @@ var plainCharacters = sync.OnceValue(func() map[rune]rune {
 	return plain
 })
 
-// foldScripts applies the rules of format 3 to a result of plainForm.
+// foldScripts unifies the letters and characters in a result of plainForm.
 func foldScripts(text string) string {
 	if isASCII(text) {
 		return text
@@ -78,10 +78,5 @@ func isSharedCharacter(word string) bool {
 	return len(characters) == 1 && plainCharacters()[characters[0]] == characters[0]
 }
 
-// fold is the function fold by the rules of the analyzer's format.
-func (a Analyzer) fold(word string) string {
-	if a.format < scriptsFormat {
-		return fold(word)
-	}
-	return foldScripts(fold(unify(word)))
-}
+// foldAll is fold with the rules of this file.
+func foldAll(word string) string { return foldScripts(fold(unify(word))) }

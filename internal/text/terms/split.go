@@ -12,9 +12,7 @@ import (
 func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
 	return func(visit func(analysis.Word) bool) {
 		yield := func(word analysis.Word) bool {
-			if a.format >= scriptsFormat { // here, so that all digits are joined and grouped alike
-				word.Text = unify(word.Text)
-			}
+			word.Text = unify(word.Text) // here, so that all digits are joined and grouped alike
 			return word.Text == "" || visit(word)
 		}
 		for word := range analysis.Paired(text) {
@@ -31,7 +29,7 @@ func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
 			if from > word.From {
 				word.Text, word.From = strings.ToLower(text[from:word.To]), from
 			}
-			if signed, ok := withSigns(text, word); ok && !a.first && isSignedLetter(signed.Text) {
+			if signed, ok := withSigns(text, word); ok && isSignedLetter(signed.Text) {
 				word = signed
 			}
 			if !yield(word) {

@@ -26,36 +26,8 @@ type Settings struct {
 	Fields []Field `json:"fields"`
 }
 
-// Format is Settings.Format of new generations.
-const Format = scriptsFormat
-
-// scriptsFormat adds the rules in scripts.go, bases.go and ampersands.go.
-const scriptsFormat = 3
-
-// IsFirstFormat reports whether the generation has the tokens of format 1.
-func (s *Settings) IsFirstFormat() bool { return s.Format < 2 }
-
-// InFirstFormat returns the settings as a generation of format 1 has them.
-func (s *Settings) InFirstFormat() *Settings {
-	first := *s
-	first.Format = 0
-	return &first
-}
-
-// InSecondFormat returns the settings as a generation of format 2 has them. s may be nil.
-func (s *Settings) InSecondFormat() *Settings {
-	if s == nil {
-		return nil
-	}
-	second := *s
-	second.Format = 2
-	return &second
-}
-
-// FirstFormatWarning returns the warning about a view whose live generation has format 1.
-func FirstFormatWarning(view string) string {
-	return "an earlier version has indexed the words; for better search results, run: lanternist rebuild " + view
-}
+// Format is the number of the rules of this package. A generation with another one is rebuilt.
+const Format = 3
 
 // Field is a searched field.
 type Field struct {
@@ -81,7 +53,7 @@ func (s *Settings) Paths() []string {
 const (
 	// SpellingMark precedes each spelling of a document.
 	SpellingMark = "="
-	// WeightMark precedes each spelling of a field that weighs more than another field.
+	// WeightMark precedes the copies of tokens that only some fields have.
 	WeightMark = "+"
 )
 
@@ -89,7 +61,7 @@ const (
 // all fields.
 func FieldMark(i int) string { return strconv.Itoa(i) + ":" }
 
-// IsWeighted reports whether the spellings of the field with index i are also stored with WeightMark.
+// IsWeighted reports whether the field with index i weighs more than another field.
 func (s *Settings) IsWeighted(i int) bool {
 	return s.Fields[i].Weight > s.Fields[len(s.Fields)-1].Weight
 }
@@ -102,8 +74,6 @@ type Word struct {
 
 // Analyzer finds the words of texts in one language. It is safe for concurrent use.
 type Analyzer struct {
-	format   int
-	first    bool // Settings.IsFirstFormat
 	language string
 	stem     func(word string) string // nil without a language
 
@@ -113,7 +83,7 @@ type Analyzer struct {
 // Analyzer returns the analyzer of the settings' language.
 func (s *Settings) Analyzer() Analyzer {
 	stemmer, _ := stem.For(s.Language) // views and sinks refuse an unknown language
-	a := Analyzer{format: s.Format, first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
+	a := Analyzer{language: s.Language, stem: stemmer}
 	for i, f := range s.Fields {
 		if f.Parts {
 			a.partFields = append(a.partFields, i)
@@ -124,9 +94,6 @@ func (s *Settings) Analyzer() Analyzer {
 
 // Language returns Settings.Language.
 func (a Analyzer) Language() string { return a.language }
-
-// Format returns Settings.Format.
-func (a Analyzer) Format() int { return a.format }
 
 // Words returns the words of a text, from left to right.
 func (a Analyzer) Words(text string) iter.Seq[Word] {
@@ -158,7 +125,7 @@ func (a Analyzer) Term(spelling string) string {
 	if a.stem == nil {
 		return spelling
 	}
-	return cmp.Or(a.fold(a.stem(a.withAccents(spelling))), spelling)
+	return cmp.Or(foldAll(a.stem(a.withAccents(spelling))), spelling)
 }
 
 // spelling returns the spelling of a word in lower case. It is "" if the word has only invisible characters.
@@ -166,8 +133,6 @@ func (a Analyzer) spelling(word string) string {
 	if analysis.IsUnspaced(word) {
 		return word
 	}
-	if word = a.fold(word); !a.first {
-		word = strings.ReplaceAll(word, ",", ".") // only a number has a comma
-	}
+	word = strings.ReplaceAll(foldAll(word), ",", ".") // only a number has a comma
 	return shorten(stem.TrimApostrophes(a.language, word))
 }

@@ -20,7 +20,7 @@ func TestWords(t *testing.T) {
 		{"", "don’t l'été", "don't l'ete"},
 		{"", "ไทย", "ไท ทย"},
 		{"", "Dr.Martens® 3.14 AB_1042 _x_ İ.İ team:a Hawaiʻi™", "dr martens 3.14 ab 1042 x i i team a hawaii"},
-		{"", "قَهْوَة שָׁלוֹם", "قهوة שלום"},
+		{"", "قَهْوَة שָׁלוֹם", "قهوه שלום"},
 		{"english", "Running women’s shoes", "running/run women shoes/shoe"},
 		{"french", "L’été qu'il", "ete il"},
 		{"italian", "dell'università", "universita/univers"},
@@ -40,9 +40,9 @@ func TestWords(t *testing.T) {
 func TestJoined(t *testing.T) {
 	for text, want := range map[string]string{
 		"Wi-Fi and T-Shirts, U.S.A.":           "wifi tshirts usa",
-		"Sony WH-1000XM5 3.5-inch 120×170 H&M": "wh1000xm5 3.5inch 120x170 hm",
+		"Sony WH-1000XM5 3.5-inch 120×170 H&M": "wh1000xm5 3.5inch 120x170 hm and",
 		"Cafe\u0301-Bar O´Reilly Hi–Fi":        "cafebar o'reilly hifi",
-		"3-4 1/2 2026-01-15 a - b a--b ไท-ย":   "",
+		"3-4 1/2 2026-01-15 a - b a--b ไท-ย":   "20260115",
 		"a/b/c/d/e f-g AB-10-42":               "fg ab1042",
 	} {
 		var got []string
@@ -81,58 +81,53 @@ func TestReaderOrdersValuesByField(t *testing.T) {
 			}
 			got = append(got, text)
 		}
-		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=ab 1=7 1=2.5kg 1=2.5=kg"; strings.Join(got, " ") != want {
+		if want := "0=lamp=e=ไท=ทย 0=e 0=ไ=ท=ย 1=a=b 1=ab 1=7 1=2.5kg 1=2.5=kg"; strings.Join(got, " ") != want {
 			t.Errorf("got %q, want %s", got, want)
 		}
 	}
 }
 
-// Each row has a text, and its terms in format 1 and in format 2. A bar precedes each derived value.
+// Each row has a text, and its terms. A bar precedes each derived value.
 func TestStoredTerms(t *testing.T) {
-	for _, c := range [][4]string{
-		{"", "0-8044-2957-X 3-4", "0 8044 2957 x 3 4|2957x", "0 8044 2957 x 3 4|2957x|080442957x"},
-		{"", "1,5 10,000 0,750", "1,5 10,000 0,750", "1.5 10.000 0.750|10000"},
-		{"", "C++11 F# S9+ a+b", "c 11 f s9 a b|s 9", "c++ 11 f# s9 a b|c|f|s 9|s9+"},
-		{"", "Levi’s we'll", "levi's we'll", "levi's we'll|levis"},
-		{"", "手机壳 ねこ", "手 机 壳 ね こ", "手 机 壳 ね こ|手机 机壳 ねこ"},
-		{"", "닭과", "닭과", "닭과|ㄷㅏㄹㄱㄱㅗㅏ"},
-		{"english", "Women's", "women", "women"},
-		{"french", "L'Oreal d'une", "oreal une", "oreal une|loreal"},
-		{"french", "pâté", "pat", "pat|pât|pâté"},
-		{"german", "Türen Türen", "tur tur", "tur tur|tuer|türen"},
-		{"german", "\u200d®", "®", "®|®"},
-		{"hungarian", "házból", "hazbol", "hazbol|haz|ház|házból"},
-		{"swedish", "Sa\u030angen", "sang", "sang|sång"},
+	for _, c := range [][3]string{
+		{"", "0-8044-2957-X 3-4", "0 8044 2957 x 3 4|2957x|080442957x"},
+		{"", "1,5 10,000 0,750", "1.5 10.000 0.750|10000"},
+		{"", "C++11 F# S9+ a+b", "c++ 11 f# s9 a b|c|f|s 9|s9+"},
+		{"", "Levi’s we'll", "levi's we'll|levis"},
+		{"", "手机壳 ねこ", "手 机 壳 ね こ|机'|手机 机壳 ねこ"},
+		{"", "닭과", "닭과|ㄷㅏㄹㄱㄱㅗㅏ"},
+		{"english", "Women's", "women"},
+		{"french", "L'Oreal d'une", "oreal une|loreal"},
+		{"french", "pâté", "pat|pât|pâté"},
+		{"german", "Türen Türen", "tur tur|tuer|türen"},
+		{"german", "\u200d®", "®|®"},
+		{"hungarian", "házból", "hazbol|haz|ház|házból"},
+		{"swedish", "Sa\u030angen", "sang|sång"},
 	} {
-		for i, want := range c[2:] {
-			wantStored(t, i+1, c[0], c[1], want)
-		}
-		wantStored(t, 3, c[0], c[1], strings.Replace(c[3], "手 机 壳 ね こ|", "手 机 壳 ね こ|机'|", 1))
+		wantStored(t, c[0], c[1], c[2])
 	}
 }
 
-// Each row has a text, and its terms in format 2 and in format 3.
 func TestStoredTermsOfScripts(t *testing.T) {
-	for _, c := range [][4]string{
-		{"", "A & B＆C", "a b c", "a b c|and"},
-		{"german", "H&M", "h m|hm", "h m|and|und|hm"},
-		{"", "a&nbsp;b ?c=1&d=2", "a nbsp b c 1 d 2|anbsp|1d", "a nbsp b c 1 d 2|anbsp|1d"},
-		{"", "کتابی ـ قـهوة", "کتابی ـ قـهوة", "كتابي قهوه|قهوة"},
-		{"", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 𝟗", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 9", "10.000 2.5 12 9|10000"},
-		{"", "گل\u200cها", "گلها", "گلها|گل|ها"},
-		{"", "手機", "手 機|手機", "手 机|機|手机"},
-		{"", "책을", "책을|ㅊㅐㄱㅇㅡㄹ", "책을|책|ㅊㅐㄱㅇㅡㄹ"},
-		{"turkish", "CANTASI canta", "cantasi ca", "cantasi ca|ca|cantas"},
+	for _, c := range [][3]string{
+		{"", "A & B＆C", "a b c|and"},
+		{"german", "H&M", "h m|and|und|hm"},
+		{"", "a&nbsp;b ?c=1&d=2", "a nbsp b c 1 d 2|anbsp|1d"},
+		{"", "کتابی ـ قـهوة", "كتابي قهوه|قهوة"},
+		{"", "۱۰٬۰۰۰ ٢٫٥ ๑๒ 𝟗", "10.000 2.5 12 9|10000"},
+		{"", "گل\u200cها", "گلها|گل|ها"},
+		{"", "手機", "手 机|機|手机"},
+		{"", "책을", "책을|책|ㅊㅐㄱㅇㅡㄹ"},
+		{"turkish", "CANTASI canta", "cantasi ca|ca|cantas"},
 	} {
-		wantStored(t, 2, c[0], c[1], c[2])
-		wantStored(t, 3, c[0], c[1], c[3])
+		wantStored(t, c[0], c[1], c[2])
 	}
 }
 
-func wantStored(t *testing.T, format int, language, text, want string) {
+func wantStored(t *testing.T, language, text, want string) {
 	t.Helper()
 	var values []string
-	for n, value := range NewReader(&Settings{Format: format, Language: language, Fields: []Field{{Path: "a", Weight: 1}}}).Read([]byte(`{"a":"` + text + `"}`)) {
+	for n, value := range NewReader(&Settings{Language: language, Fields: []Field{{Path: "a", Weight: 1}}}).Read([]byte(`{"a":"` + text + `"}`)) {
 		var list []string
 		for _, forms := range value.Words {
 			list = append(list, forms.Term)
@@ -142,7 +137,7 @@ func wantStored(t *testing.T, format int, language, text, want string) {
 		}
 	}
 	if got := strings.Join(values, "|"); got != want {
-		t.Errorf("%q in format %d: got %q, want %q", text, format, got, want)
+		t.Errorf("%q: got %q, want %q", text, got, want)
 	}
 }
 

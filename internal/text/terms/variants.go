@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
-// Variants has the tokens that keep what the spelling of a word loses. Format 1 has none.
+// Variants has the tokens that keep what the spelling of a word loses.
 type Variants struct {
 	// Same has the words that stand for the word: with the stem that its accents lead to, and with "ue" for "ü".
 	Same []Word
@@ -33,23 +33,16 @@ var digraphs = map[string]*strings.Replacer{
 
 // Variants returns the variants of a word, which is given as it is written.
 func (a Analyzer) Variants(written string) (v Variants) {
-	scripts := a.format >= scriptsFormat
-	if a.first || isASCII(written) && (!scripts || a.language != "turkish") || analysis.IsUnspaced(written) {
+	if isASCII(written) && a.language != "turkish" || analysis.IsUnspaced(written) {
 		return v
 	}
 	written = strings.ToLower(written)
-	spelling, accented := a.spelling(written), shorten(stem.TrimApostrophes(a.language, keepAccents(written)))
-	if scripts {
-		accented = unify(accented)
-	}
+	spelling, accented := a.spelling(written), unify(shorten(stem.TrimApostrophes(a.language, keepAccents(written))))
 	if v.Keys = keystrokes(spelling); spelling == "" || accented == "" {
 		return v
 	}
 	if a.hasAccents(accented) || a.restoresTehMarbuta() {
 		a.addAccents(&v, accented, spelling)
-	}
-	if !scripts {
-		return v
 	}
 	if isSharedCharacter(accented) {
 		v.Accented = append(v.Accented, accented+"'") // the character alone is also the term of its traditional forms
@@ -67,7 +60,7 @@ func (a Analyzer) Variants(written string) (v Variants) {
 // addAccents adds the variants that follow from the accents of a word.
 func (a Analyzer) addAccents(v *Variants, accented, spelling string) {
 	root := a.stemOf(accented)
-	if term := shorten(a.fold(root)); term != a.Term(spelling) && term != "" {
+	if term := shorten(foldAll(root)); term != a.Term(spelling) && term != "" {
 		v.Same = append(v.Same, Word{Spelling: spelling, Term: term})
 	}
 	if letters := digraphs[a.language]; letters != nil {
@@ -131,4 +124,4 @@ func keepAccents(word string) string {
 	}, strings.ToLower(norm.NFKC.String(word))), SpellingMark+WeightMark)
 }
 
-func (a Analyzer) hasAccents(word string) bool { return a.fold(word) != word }
+func (a Analyzer) hasAccents(word string) bool { return foldAll(word) != word }

@@ -13,13 +13,7 @@ import (
 // Synonyms has groups of words and phrases that mean the same. It is safe for concurrent use.
 type Synonyms struct {
 	groups [][]string
-	tables sync.Map // of *synonymTable, by tableKey
-}
-
-// tableKey identifies the rules of an analyzer.
-type tableKey struct {
-	language string
-	format   int
+	tables sync.Map // of *synonymTable, by language
 }
 
 // NewSynonyms returns the synonyms of a view.
@@ -37,7 +31,7 @@ func (s *Synonyms) in(analyzer terms.Analyzer) *synonymTable {
 	if s == nil {
 		return &synonymTable{}
 	}
-	key := tableKey{analyzer.Language(), analyzer.Format()}
+	key := analyzer.Language()
 	table, known := s.tables.Load(key)
 	if !known {
 		table, _ = s.tables.LoadOrStore(key, newSynonymTable(s.groups, analyzer))

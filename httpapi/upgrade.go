@@ -1,0 +1,44 @@
+package httpapi
+
+import (
+	"errors"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// upgradedProjector is a Projector whose live generation may be from an earlier version. A *projectors.Runner is one.
+type upgradedProjector interface {
+	Standing() projectors.Standing
+}
+
+// isUnreadable reports whether the live generation of a projector cannot be read until an upgrade has replaced it.
+func isUnreadable(p Projector) bool {
+	upgraded := traitsOf(p).upgraded
+	return upgraded != nil && upgraded.Standing() == projectors.Unreadable
+}
+
+// upgradeProblem answers a read that must wait for the upgrade of a view. Every caller may see its text.
+func upgradeProblem(p Projector) *Problem {
+	upgrading := problem(codeViewBuilding, "view %s is being rebuilt for an upgrade of Lanternist", p.Status().View).retryAfter(time.Second)
+	if upgrading.public = upgrading.Detail; isUnreadable(p) {
+		return upgrading
+	}
+	return upgrading.passesWithin(reopenPatience) // the projector may be about to find the generation current
+}
+
+// checkSearchable returns a Problem if the sink of a view as of a moment answers only reads by id.
+func checkSearchable(p Projector) error {
+	f := traitsOf(p).frozen
+	if f == nil {
+		return nil
+	}
+	switch err := f.view.Unsearchable(); {
+	case errors.Is(err, query.ErrUpgrading):
+		return upgradeProblem(p)
+	case err != nil:
+		return f.refusal("searched since the upgrade (" + err.Error() + "), but only read by id")
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package projectors
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// Behavior numbers the rules by which definitions become hashes, documents and layouts. Increase it when one of these
+// changes. Each generation with a lower number is then examined once, and is rebuilt if it is outdated.
+const Behavior = 1
+
+// IsEarlier reports whether an earlier version has built the generation, and it is not known to be current.
+func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
+
+// Standing is what an upgrade means for a generation.
+type Standing int
+
+// The standings.
+const (
+	// Current is a generation that this version would build in the same way.
+	Current Standing = iota
+	// Outdated is one with the present layout, whose definition now gives another hash or binding. It is followed and
+	// read until its successor is live. The runner's caller requests that with Redefine.
+	Outdated
+	// Unreadable is any other one. It is neither written nor searched, and the runner replaces it by itself.
+	Unreadable
+)
+
+var errEarlierVersion = errBuild{"was built by an earlier version of Lanternist"}
+
+// Standing returns that of the live generation. It is Current until the sink was asked.
+func (r *Runner) Standing() Standing { return r.generations.liveStanding() }
+
+func (gs *generationSet) liveStanding() Standing {
+	standing, _ := gs.standing(int(gs.status.live.Load()))
+	return standing
+}
+
+// standing returns the result of examine, and reports whether there is one.
+func (gs *generationSet) standing(number int) (Standing, bool) {
+	stored, _ := gs.standings.Load(number)
+	standing, examined := stored.(Standing)
+	return standing, examined
+}
+
+// examine finds and records the standing of a generation. def is the result of definitionOf, which may be nil.
+func (gs *generationSet) examine(ctx context.Context, info Info, def *definition) (Standing, error) {
+	if !info.IsEarlier() {
+		gs.standings.Delete(info.Number)
+		return Current, nil
+	}
+	standing := Unreadable
+	if def != nil {
+		switch has, err := def.Store.HasLayout(ctx, info.Number); {
+		case err != nil && !isMissing(err):
+			return standing, err
+		case has && def.View.Outdated():
+			standing = Outdated
+		case has:
+			standing = Current
+		}
+	}
+	gs.standings.Store(info.Number, standing)
+	return standing, context.Cause(ctx)
+}
+
+// examineKept records the definition and the standing of a generation that is kept for a rollback. A failure only
+// prevents that rollback, which then reports it.
+func (gs *generationSet) examineKept(ctx context.Context, info Info) {
+	if def, err := gs.definitionOf(ctx, info); err == nil {
+		_, _ = gs.examine(ctx, info, def)
+	}
+}
+
+// confirmCurrent stores that an earlier generation is current. A later migration is then not taken for an upgrade.
+func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, live Info) (Info, error) {
+	if !live.IsEarlier() || def.View.Outdated() {
+		return live, nil
+	}
+	live.Behavior = Behavior
+	err := gs.relabel(ctx, def, def, live)
+	if err == nil {
+		gs.inventory.relabel(live)
+	}
+	return live, err
+}
+
+// Admit returns an error unless readers may use a live generation: that of Owned, or query.ErrUpgrading. It does no I/O.
+func (r *Runner) Admit(live Info) error { return r.generations.admit(live) }
+
+func (gs *generationSet) admit(live Info) error {
+	if err := gs.owned(live); err != nil || !live.IsEarlier() {
+		return err
+	}
+	if standing, examined := gs.standing(live.Number); !examined || standing == Unreadable {
+		return fmt.Errorf("generation %d: %w", live.Number, query.ErrUpgrading)
+	}
+	return nil
+}
+
+// pending returns Status.Pending for the standing of a live generation.
+func (s Standing) pending() string {
+	const text = "upgrade: an earlier version has built the live generation, and it is rebuilt once"
+	if s == Unreadable {
+		return text + "; until then reads by id come from the mirror, and searches and lookups get 503"
+	}
+	return text
+}
