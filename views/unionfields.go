@@ -168,8 +168,7 @@ func commonType(a, b *row.Type) (*row.Type, bool) {
 	return a, bareName(a) == bareName(b) && (a.Mod == b.Mod || a.Class != row.Vector && a.Class != row.Geometry)
 }
 
-// commonText is commonType for texts of one collation. Releases did not know the base of a domain, and so accepted every
-// domain beside a text.
+// commonText is commonType for texts of one collation. It accepts every domain beside a text.
 func commonText(a, b *row.Type) (*row.Type, bool) {
 	if sqlvalue.IsCaseless(a) && sqlvalue.IsCaseless(b) || sqlvalue.IsPadded(a) && sqlvalue.IsPadded(b) && a.Mod == b.Mod {
 		return a, true

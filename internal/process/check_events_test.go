@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -48,10 +49,19 @@ func TestCheckEvents(t *testing.T) {
 		{changed, "data.after.email != data.before.email && data.after.email != null", ""},
 		{"when: state.gift", "when: state.note < 'b'", "p.yaml:9: steps.charge.when: state.note (text) is compared by its bytes"},
 	} {
-		got := parsed(t, strings.ReplaceAll(ordering, c.from, c.to)).CheckEvents(tables)
+		p := parsed(t, strings.ReplaceAll(ordering, c.from, c.to))
+		got := append(p.CheckEvents(tables), p.RefusedKeys(tables)...)
 		if c.want == "" && got != nil || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", c.to, got, c.want)
 		}
+	}
+}
+
+func TestOnlyThePresentEditionIsAccepted(t *testing.T) {
+	parsed(t, "edition: 2027\nvalues: sql\n"+ordering)
+	_, err := processfile.Parse("p.yaml", []byte("edition: 2026\n"+ordering))
+	if got := fmt.Sprint(err); !strings.HasPrefix(got, `p.yaml:1: edition: "2026" is not supported; remove the line`) || strings.Contains(got, "\n") {
+		t.Error(got)
 	}
 }
 

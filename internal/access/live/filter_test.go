@@ -39,6 +39,7 @@ fields:
   copied: {cel: row.note, as: keyword}
   stored: {cel: row.note, as: keyword}
   rounded: {cel: row.total, as: float}
+  half: {cel: row.total / 2.0}
   whole: {cel: row.total, as: long}
   parsed: {cel: row.note, as: date}
   lines: {many: public.orders, on: {parent: id}, fields: [status]}
@@ -92,7 +93,7 @@ func TestFilterRefusals(t *testing.T) {
 		"whole>1":                             "as long",
 		"parsed:2026":                         "as date",
 		"_ignored:*":                          "use a search",
-		"total<1e999":                         "beyond 1.8e308",
+		"half<1e999":                          "beyond 1.8e308",
 		"id>9007199254740992.5":               "write a whole number",
 		"status>" + strings.Repeat("a", 1001): "at most 1000 bytes",
 		"statsu:a folded:a":                   `"status"?; filter: a live query cannot use "folded"`,

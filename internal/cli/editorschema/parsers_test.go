@@ -156,6 +156,9 @@ func (c *comparison) compareValues(s *jsonschema.Schema, n *yaml.Node) {
 // explainedKeys get a message of their own in some wrong places, which ends the reading of the mapping.
 var explainedKeys = []string{"group_by", "http", "sql"}
 
+// retiredKeys have no effect, so editors do not offer them. See yamlfile.WithoutRetired.
+var retiredKeys = []string{"edition", "values"}
+
 func (c *comparison) compareKeys(s *jsonschema.Schema, n *yaml.Node) {
 	original := *n
 	defer func() { *n = original }()
@@ -165,7 +168,9 @@ func (c *comparison) compareKeys(s *jsonschema.Schema, n *yaml.Node) {
 		}
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(c.words), func(w string) bool { return s.Properties[w] != nil || slices.Contains(explainedKeys, w) })
+	others := slices.DeleteFunc(slices.Clone(c.words), func(w string) bool {
+		return s.Properties[w] != nil || slices.Contains(explainedKeys, w) || slices.Contains(retiredKeys, w)
+	})
 	n.Content = nil
 	for _, key := range others {
 		n.Content = append(n.Content, word(key), word("a"))
