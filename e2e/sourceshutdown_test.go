@@ -38,18 +38,6 @@ views: [views/*.yaml]
 	return in
 }
 
-// awaitAnswer waits until a path has a status, and a text in its body.
-func (in *installation) awaitAnswer(path string, status int, text string) {
-	in.t.Helper()
-	devstack.Eventually(in.t, reachWithin, func() error {
-		a, err := in.ask(http.MethodGet, path, nil)
-		if err == nil && (a.status != status || !strings.Contains(string(a.body), text)) {
-			return fmt.Errorf("%s: status %d, want %d and %q: %s", path, a.status, status, text, a.body)
-		}
-		return err
-	})
-}
-
 // changeMemo changes a row, and waits for its document.
 func (in *installation) changeMemo(title string) {
 	in.t.Helper()

@@ -85,7 +85,10 @@ events: {consumers: {work: {view: consumed, queue: {}}}}
 	in.database.Exec("CREATE VIEW report AS SELECT id, level FROM lanternist_views.in_postgres")
 	for _, view := range []string{"few", "refused"} {
 		devstack.Eventually(t, reachWithin, func() error { // the archive needs its first copy of the mirror
-			return in.succeeds("rebuild", view, "--as-of", in.position(), "--into", view+"_then")
+			if code, _, errs := in.run("rebuild", view, "--as-of", in.position(), "--into", view+"_then"); code != 0 {
+				return errors.New(errs)
+			}
+			return nil
 		})
 		check(t, os.Remove(filepath.Join(in.dir, "views", view+".yaml")))
 	}
@@ -184,9 +187,10 @@ func (in *installation) wantAnswer(path string, status int, text string) {
 	check(in.t, in.checkAnswer(path, status, text))
 }
 
+// awaitAnswer waits until a path has a status, and a text in its body.
 func (in *installation) awaitAnswer(path string, status int, text string) {
 	in.t.Helper()
-	devstack.Eventually(in.t, readyWithin, func() error { return in.checkAnswer(path, status, text) })
+	devstack.Eventually(in.t, reachWithin, func() error { return in.checkAnswer(path, status, text) })
 }
 
 // readThroughout repeats reads from the daemon's first answer until stop is called. Each must get the right answer, or a

@@ -181,7 +181,7 @@ func TestGenerationWithoutTheFieldOfARule(t *testing.T) {
 func (w *ruledWorld) freeze(name, of string) {
 	v := inMemory(w)
 	v.Definition, _ = compileTickets(w.t, strings.Replace(ticketsYAML, "view: tickets", "view: "+name, 1))
-	v.Cache.Projector = &Frozen{record: &asof.Record{Name: name, View: of, Sinks: []string{"cache"}}, sink: "cache"}
+	v.Cache.Projector = &Frozen{view: &asof.View{Record: asof.Record{Name: name, View: of, Sinks: []string{"cache"}}}, sink: "cache"}
 	must(w.t, w.server.PutView(v))
 }
 
