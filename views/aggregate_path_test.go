@@ -16,7 +16,7 @@ func TestValuesAndListsEqualSQL(t *testing.T) {
 	const (
 		items  = "FROM orders o JOIN order_items i ON order_id = o.id"
 		goods  = items + " JOIN goods g ON g.id = product_id WHERE customer_id = c.id"
-		latest = "(SELECT id FROM orders WHERE customer_id = c.id ORDER BY day DESC NULLS LAST, id LIMIT 1)"
+		latest = "(SELECT id FROM orders WHERE customer_id = c.id ORDER BY day DESC, id LIMIT 1)"
 	)
 	sqlCase{
 		tables: []*row.Schema{
@@ -75,8 +75,8 @@ search: {}`,
 		query: `
 SELECT c.id, jsonb_build_object('since', g.since, 'price', g.price, 'tags', g.tags, 'note', g.note, 'twice', l.id * 2,
   'quantities', ARRAY(SELECT qty FROM order_items WHERE order_id = l.id ORDER BY line_no),
-  'all', coalesce((SELECT array_agg(since ORDER BY day DESC NULLS LAST, o.id, qty, line_no) ` + goods + `), '{}'),
-  'prices', ARRAY(SELECT price FROM orders o LEFT JOIN goods g ON g.id = good_id WHERE customer_id = c.id ORDER BY day DESC NULLS LAST, o.id),
+  'all', coalesce((SELECT array_agg(since ORDER BY day DESC, o.id, qty, line_no) ` + goods + `), '{}'),
+  'prices', ARRAY(SELECT price FROM orders o LEFT JOIN goods g ON g.id = good_id WHERE customer_id = c.id ORDER BY day DESC, o.id),
   'days', coalesce((SELECT array_agg(DISTINCT since) ` + goods + `), '{}'),
   'different', coalesce((SELECT array_agg(DISTINCT price) ` + goods + `), '{}'),
   'n', (SELECT count(*) FROM orders WHERE customer_id = c.id),

@@ -229,10 +229,10 @@ SELECT id, jsonb_build_object(
   'lines', (SELECT count(*) ` + items + `),
   'amount', (SELECT sum(trim_scale(qty * price)) ` + items + `),
   'dearest', (SELECT trim_scale(max(qty * price)) ` + items + `),
-  'tops', (SELECT sum((SELECT max(price) FROM order_items WHERE order_id = o.id)) FROM orders o WHERE customer_id = c.id),
+  'tops', (SELECT sum((SELECT price FROM order_items WHERE order_id = o.id ORDER BY price DESC LIMIT 1)) FROM orders o WHERE customer_id = c.id),
   'loudest', (SELECT min(upper(status)) FROM orders WHERE customer_id = c.id),
   'due_dates', (SELECT count(DISTINCT created_at) FROM orders WHERE customer_id = c.id),
-  'large', ARRAY(SELECT jsonb_build_object('id', id, 'qty', qty) FROM large WHERE customer_id = c.id AND c.vip ORDER BY total DESC NULLS LAST, id LIMIT 2),
+  'large', ARRAY(SELECT jsonb_build_object('id', id, 'qty', qty) FROM large WHERE customer_id = c.id AND c.vip ORDER BY total DESC, id LIMIT 2),
   'large_orders', (SELECT count(*) FROM large WHERE customer_id = c.id AND c.vip))
 FROM clients c`,
 	}.check(t)
