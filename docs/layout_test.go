@@ -97,6 +97,6 @@ func visibleSetup(t *testing.T, path, text string) (lines []int) {
 // isOrdinaryConfig reports whether the block is a configuration with only the settings that every example needs.
 func isOrdinaryConfig(b pagetest.Block) bool {
 	return b.Title == "lanternist.yaml" && !slices.ContainsFunc(yamlKey.FindAllString(b.Text, -1), func(key string) bool {
-		return !slices.Contains([]string{"edition:", "source:", "url:", "tables:", "postgres:", "views:"}, key)
+		return !slices.Contains([]string{"source:", "url:", "tables:", "postgres:", "views:"}, key)
 	})
 }
