@@ -374,12 +374,13 @@ var (
 
 func (l leaf) element() string { return strings.TrimSuffix(l.sql, "[]") }
 
-// isOrdered reports whether the evaluator knows the order of the field's values.
+// isOrdered reports whether the evaluator knows the order of the field's values. It cannot tell the numbers in a
+// flattened object from texts.
 func (l leaf) isOrdered() bool {
-	return l.index != "string" && !l.isKeyword() || slices.Contains(orderedAsText, l.element())
+	return l.index != "string" && !l.isKeyword() || !l.flattened && slices.Contains(orderedAsText, l.element())
 }
 
 // hasEquality reports whether the evaluator knows which of the field's values are equal.
 func (l leaf) hasEquality() bool {
-	return l.isOrdered() || slices.Contains(parsedTypes, l.element()) || slices.Contains([]string{"character(7)", "tsvector", "mood"}, l.element())
+	return l.isOrdered() || l.flattened || slices.Contains(parsedTypes, l.element()) || slices.Contains([]string{"character(7)", "tsvector", "mood"}, l.element())
 }
