@@ -1,7 +1,7 @@
 package config
 
-// Waits reports whether the daemon keeps running while it cannot continue with the source.
-func (s *Source) Waits() bool { return s.OnGap == "wait" || s.Recovers() }
+// Exits reports whether the daemon ends where it would otherwise wait for a person.
+func (s *Source) Exits() bool { return s.OnGap == "exit" }
 
 // Recovers reports whether the daemon accepts gaps by itself.
 func (s *Source) Recovers() bool { return s.OnGap == "recover" }

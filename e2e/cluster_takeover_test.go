@@ -98,7 +98,7 @@ func TestNodeWithOutdatedProcessDoesNotLead(t *testing.T) {
 func TestFollowerLoadsRewrittenTable(t *testing.T) {
 	testplan.Subject(t, "faults-cluster-changes")
 	t.Parallel()
-	c := installBooks(t, clusterOptions{settings: []string{evolve, exitAtGap}}) // with these, a load rebuilds
+	c := installBooks(t, clusterOptions{settings: []string{evolve}}) // a change of the key then rebuilds
 	c.start()
 	first := c.reach()
 	c.database.Exec("ALTER TABLE books REPLICA IDENTITY FULL, DROP CONSTRAINT books_pkey, ALTER id TYPE int USING id + 1000")

@@ -92,20 +92,6 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-hangs-on-gap-exit", Area: "Sinks",
-				Fault: "Elasticsearch accepts connections and does not answer (SIGSTOP), with on_gap: exit", Answer: nothingToDo,
-				Promise: allWritten + ". Reads do not pile up: they are refused at once",
-			},
-			settings: []string{exitAtGap},
-			cause:    func(x *sinkTrial) { check(x.t, stack.PauseElasticsearch()) },
-			during: func(x *sinkTrial) {
-				x.open("search", "")
-				x.readsFail(search)
-			},
-			heal: func(x *sinkTrial) { check(x.t, stack.ResumeElasticsearch()) },
-		},
-		{
-			Fault: faults.Fault{
 				ID: "elasticsearch-429", Area: "Sinks",
 				Fault: "Elasticsearch answers 429 to all writes for a while (its circuit breaker)", Answer: nothingToDo,
 				Promise: allWritten + ". Requests shrink, and the circuit opens",
@@ -295,20 +281,6 @@ func TestFaultRedis(t *testing.T) {
 			during: func(x *sinkTrial) {
 				x.open("cache", "")
 				x.otherReadsFail(order)
-			},
-			heal: func(x *sinkTrial) { check(x.t, stack.ResumeRedis()) },
-		},
-		{
-			Fault: faults.Fault{
-				ID: "redis-hangs-on-gap-exit", Area: "Sinks",
-				Fault: "Redis accepts connections and does not answer (SIGSTOP), with on_gap: exit", Answer: nothingToDo,
-				Promise: allWritten + ". Reads do not pile up: they are refused at once with 503 and Retry-After",
-			},
-			settings: []string{exitAtGap},
-			cause:    func(x *sinkTrial) { check(x.t, stack.PauseRedis()) },
-			during: func(x *sinkTrial) {
-				x.open("cache", "")
-				x.readsFail(order)
 			},
 			heal: func(x *sinkTrial) { check(x.t, stack.ResumeRedis()) },
 		},

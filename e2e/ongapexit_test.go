@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -22,6 +24,44 @@ func TestAcceptedGapKeepsTheJournalWithExit(t *testing.T) {
 				t.Errorf("the queue has delivered %q", got)
 			}
 			c.moveBooks()
+		})
+	}
+}
+
+// wantExit waits until each node has ended for a reason that needs a person.
+func (c gapCluster) wantExit(why string) {
+	c.t.Helper()
+	for _, n := range c.nodes {
+		if code := n.last.exit(readyWithin); code != 2 || !strings.Contains(n.last.Tail(10), why) {
+			c.t.Errorf("node %s has ended with %d, want 2 and %q:\n%s", n.name, code, why, n.last.Tail(10))
+		}
+	}
+}
+
+func TestExitOutlastsTheSourceButNotAGap(t *testing.T) {
+	testplan.Subject(t, "recovery")
+	t.Parallel()
+	c := startGapCluster(t, clusterOptions{alone: true, ownState: true, settings: []string{exitAtGap}})
+	c.withoutSource(func() {
+		c.nodes[0].stop()
+		c.nodes[0].start()
+		c.awaitOutage("source-unavailable", "nothing")
+	})
+	c.nodes[0].last.ready()
+	c.moveBooks()
+	c.withoutSource(func() { c.onIdleSlot("pg_drop_replication_slot($1)") })
+	c.wantExit("slot-missing")
+}
+
+func TestExitAtACopyOfTheState(t *testing.T) {
+	testplan.Subject(t, "recovery")
+	t.Parallel()
+	for name, alone := range map[string]bool{"alone": true, "cluster": false} {
+		t.Run(name, func(t *testing.T) {
+			server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+			c := startGapCluster(t, clusterOptions{alone: alone, database: server.Database(), settings: []string{exitAtGap}})
+			c.restoreOwnDump(server)
+			c.wantExit("copy of the state")
 		})
 	}
 }

@@ -115,6 +115,16 @@ func TestJournalContinuesInARestoredDump(t *testing.T) {
 	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	c := startGapCluster(t, clusterOptions{database: server.Database()})
+	c.restoreOwnDump(server)
+	c.awaitOutage("state-copied", "accept-gap")
+	c.want(t, 0, "Accepted", "source", "accept-gap")
+	c.wantSurvivors()
+}
+
+// restoreOwnDump replaces the database of the source and the state by its dump, while the nodes run.
+func (c gapCluster) restoreOwnDump(server *devstack.Server) {
+	t := c.t
+	t.Helper()
 	dump, err := exec.CommandContext(t.Context(), "pg_dump", "--create", "--clean", c.database.URL()).Output()
 	check(t, err)
 	drop := "DROP DATABASE " + c.database.Name()
@@ -128,9 +138,6 @@ func TestJournalContinuesInARestoredDump(t *testing.T) {
 		c.database.Exec("DELETE FROM books WHERE id = 5")
 		c.send("missed")
 	})
-	c.awaitOutage("state-copied", "accept-gap")
-	c.want(t, 0, "Accepted", "source", "accept-gap")
-	c.wantSurvivors()
 }
 
 func TestEmptyDatabaseGetsNoState(t *testing.T) {

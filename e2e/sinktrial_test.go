@@ -26,7 +26,6 @@ type sinkFault struct {
 	heal   func(*sinkTrial)
 	quiet  bool // no traffic, because the fault is in the rows
 
-	settings []string // of the section source, only for this fault
 }
 
 // sinkTrial is the run of one fault.
@@ -46,7 +45,6 @@ func tryFaults(t *testing.T, in *installation, stack *devstack.Stack, list []sin
 			own := *in
 			own.t = t
 			defer own.write("lanternist.yaml", []byte(own.configuration()))
-			own.setInSource(f.settings...)
 			x := &sinkTrial{t: t, in: &own, stack: stack, result: result}
 			x.run(&f)
 		})

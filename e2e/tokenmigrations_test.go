@@ -99,7 +99,7 @@ func TestTokensAfterMigrations(t *testing.T) {
 	check(t, in.answersWith(504, in.credential, "GET /v1/live/"+paths[0]))
 }
 
-// Only with on_gap: exit does a token without its @ part pass while the source is away.
+// A token passes while the source is away only if it has its @ part, and was covered before.
 func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	testplan.Subject(t, "migrations")
 	t.Parallel()
@@ -110,7 +110,7 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	check(t, err)
 	t.Cleanup(func() { proxy.Close() })
 	source.Host = proxy.Address()
-	in.edit(`source: {url: "${DATABASE_URL}"`, `source: {`+exitAtGap+`, schema_check: 1h, url: "${PROXY_URL}"`)
+	in.edit(`source: {url: "${DATABASE_URL}"`, `source: {schema_check: 1h, url: "${PROXY_URL}"`)
 	in.environment = append(in.environment, "PROXY_URL="+source.String())
 	in.start().ready()
 	_, open := in.session()
@@ -118,12 +118,15 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	in.database.Exec("UPDATE stock SET items = 11")
 	covered := in.position()
 	in.firstAnswers(covered, 200, "", "stock/1")
+	a, err := in.ask(http.MethodGet, "/v1/views/stock/1", nil)
+	check(t, err)
+	_, epoch, _ := strings.Cut(a.header.Get("Lanternist-Position"), "@")
 	open("COMMIT")
 	check(t, proxy.Refuse())
 	proxy.Cut()
 	in.database.Exec("ALTER TABLE stock ALTER id TYPE int USING id + 10")
 	newer := in.position()
-	in.firstAnswers(covered, 200, "", "stock/1")
+	in.firstAnswers(covered+"@"+epoch, 200, "", "stock/1")
 	check(t, in.viewAnswers("", 504, "the source has not answered", withToken(newer, "300ms", "stock/1")...))
 	check(t, proxy.Heal())
 	in.firstAnswers(newer, 404, "", "stock/1")

@@ -51,7 +51,7 @@ func TestLobbyRepeatsAReadThatAServerLeaves(t *testing.T) {
 		stopped, stop := context.WithCancel(t.Context())
 		stop()
 		begin(func(w http.ResponseWriter, r *http.Request) {
-			reader := &viewReader{view: &View{Patient: true}, views: &servedViews{cfg: &Config{ReadTimeout: time.Minute}, ending: stopped}, began: time.Now()}
+			reader := &viewReader{view: &View{}, views: &servedViews{cfg: &Config{ReadTimeout: time.Minute}, ending: stopped}, began: time.Now()}
 			if reader.awaitRepeat(r.Context(), problem(codeUnavailable, "lost").passesWithin(reopenPatience), time.Now()) {
 				t.Error("a server that stops repeats the read itself")
 			}

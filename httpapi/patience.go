@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// How long a read of a View.Patient is repeated, from its first failure. That can be late: a frozen server is left
+// How long a failed read is repeated, from its first failure. That can be late: a frozen server is left
 // only after seconds.
 const (
 	// reconnectPatience covers dead connections to a sink that answers again.
@@ -27,10 +27,10 @@ func (p *Problem) passesWithin(d time.Duration) *Problem {
 }
 
 // awaitRepeat reports whether a failed read is repeated, and pauses before that. The projectors of a server that stops
-// open nothing more, so it leaves the read to its successor.
+// open nothing more, so it leaves the read to its successor. Nothing repairs a frozen view.
 func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Time) bool {
 	spent := time.Since(failed)
-	if !r.view.Patient || spent >= p.patience || time.Since(r.began) >= r.views.cfg.ReadTimeout {
+	if r.view.frozen() != nil || spent >= p.patience || time.Since(r.began) >= r.views.cfg.ReadTimeout {
 		return false
 	}
 	if r.views.isEnding() {
@@ -44,7 +44,7 @@ func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Ti
 // Call it before the wait for that.
 func (r *viewReader) demand(p Projector, exact bool) query.Demand {
 	switch {
-	case !r.view.Patient:
+	case r.view.frozen() != nil:
 		return query.Demand{}
 	case exact:
 		return query.Demand{Generation: p.Status().Generation}

@@ -23,9 +23,6 @@ type View struct {
 	// Added is set if the view was added while the server runs. Such a view does not keep the server from being ready
 	// before it has documents.
 	Added bool
-	// Patient repeats a failed read for a short time if its cause may pass, as after a failover. Reads without a token
-	// also accept the older documents of a sink that has gone back.
-	Patient bool
 }
 
 // CacheSink is a view's documents in the cache and the projector that writes them.

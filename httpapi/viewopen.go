@@ -21,7 +21,7 @@ const regrantsMax = 8
 
 // readViewAfter calls read with the caller's reader of a view, and conceals the error from a restricted caller. The
 // caller's claims reflect a token, an offset, and all that read has seen. It calls read again if the grant has changed
-// meanwhile, if the view was replaced while a token was confirmed, and for View.Patient.
+// meanwhile, if the view was replaced while a token was confirmed, and if its failure may pass.
 func readViewAfter[T any](ctx context.Context, views *servedViews, name string, f Freshness, least event.Offset, read func(*viewReader) (*T, error)) (*T, error) {
 	began := time.Now()
 	return asOneVersion(ctx, views, f.Wait, func(ctx context.Context) (*T, error) {

@@ -121,19 +121,19 @@ func TestLoadDuringARedefine(t *testing.T) {
 	}
 }
 
-// A table is loaded again, and its view is paused only after the repair has begun. Readers keep the old generation
+// The live generation cannot be followed, and its view is paused after the build has begun. Readers keep the old one
 // until the pause ends, whether the build succeeds or fails.
 func TestPauseDuringARepair(t *testing.T) {
 	for _, failure := range []error{nil, Fatalf("", "the documents are wrong")} {
 		view := compile(t, orderView)
 		s, sink := newSource(t, view), newMemory()
 		r := s.runner(view, sink)
-		s.run(r)
+		stop := s.run(r)
 		s.reach(r, s.commit(insert(orders, "1", "1", "new")))
-		following(t, r)
-		check(t, s.mirror.DropTable(orders.OID))
-		check(t, s.mirror.StartLoad(orders, nil))
-		eventually(t, "the runner waits for the load", func() bool { return r.Status().State == StateWaiting })
+		_ = stop()
+		old, _ := sink.held()
+		old.checkpoint.JournalID = "other"
+		r = s.runner(view, sink)
 		sink.script(func(operation string) error {
 			if operation != "create" {
 				return nil
@@ -141,7 +141,7 @@ func TestPauseDuringARepair(t *testing.T) {
 			r.Pause([]string{"the key has changed"}, "")
 			return failure
 		}, nil)
-		check(t, s.mirror.FinishLoad(t.Context(), orders.OID))
+		s.run(r)
 		eventually(t, "paused", func() bool { return r.Status().State == StatePaused })
 		if live, numbers := sink.held(); live.info.Number != 1 || len(numbers) != 1 {
 			t.Errorf("generation %d of %v is live", live.info.Number, numbers)

@@ -62,13 +62,9 @@ type Config struct {
 	// Replaces returns the runners in other sinks whose documents readers see until this one has a live generation. Its
 	// first generation is compared with theirs; see MissingError. Default none.
 	Replaces func() []*Runner
-	// InPlace keeps the live generation when a table is loaded again. The documents of the tenants that use the table,
-	// or else all, are then compared with the sink; see Stale. PauseBranches needs it. Default: another
-	// generation is built.
+	// InPlace keeps the live generation for another compilation of its definition; see Runner.Redefine. PauseBranches
+	// needs it. Default: another generation is built.
 	InPlace bool
-	// Repair keeps the live generation after a load, as InPlace does, and also after a gap, in another epoch, and when
-	// the journal has dropped its events. See also JournalDistance. Default: another generation is built.
-	Repair bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
 	// Vectors gives documents their vectors, if the view has an embedding section and the generation is a VectorHolder.

@@ -101,14 +101,14 @@ func TestRestingUpdaterSavesCheckpoints(t *testing.T) {
 }
 
 func TestViewMakesRoomInAFullJournal(t *testing.T) {
-	for _, state := range []string{"idle", "paused", "paused with repairs"} {
+	for _, state := range []string{"idle", "paused"} {
 		t.Run(state, func(t *testing.T) {
 			view, sink := compile(t, orderView), newMemory()
 			s := newEmptySource(t, journal.Config{Retention: journal.Retention{Size: 1 << 20}, CacheBytes: 1}, view)
 			for _, schema := range catalog {
 				s.load(schema)
 			}
-			r := s.runner(view, sink, func(c *Config) { c.CheckpointIdle, c.Repair = time.Hour, state == "paused with repairs" })
+			r := s.runner(view, sink, func(c *Config) { c.CheckpointIdle = time.Hour })
 			s.run(r)
 			s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 			if following(t, r); state != "idle" {
@@ -166,7 +166,7 @@ func TestRestingUpdaterPassesWhatPrecedesAPause(t *testing.T) {
 }
 
 func TestGapWakesARestingUpdater(t *testing.T) {
-	s, _, r, _ := restingOrders(t)
+	s, sink, r, _ := restingOrders(t)
 	gap, err := event.NewGap(event.GapInfo{})
 	check(t, err)
 	end := pglsn(s.lsn.Add(16))
@@ -176,7 +176,10 @@ func TestGapWakesARestingUpdater(t *testing.T) {
 	offset, err := s.journal.Append(t.Context(), parts)
 	check(t, err)
 	check(t, s.mirror.Begin().Commit(offset, end, true))
-	eventually(t, "another generation is live", func() bool { return r.Status().Generation == 2 })
+	s.reach(r, end)
+	if live, _ := sink.held(); live.info.Number != 1 || live.checkpoint.Repaired != offset {
+		t.Errorf("generation %d has the checkpoint %+v, want a repair at %s", live.info.Number, live.checkpoint, offset)
+	}
 }
 
 func TestObserverOfARestingUpdaterGetsItsWatermark(t *testing.T) {

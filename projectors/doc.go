@@ -27,9 +27,9 @@
 // promotes it in one step when its switch is open. Usually that is at once; see Prepare and Config.Switch.
 //
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
-// last. With Config.InPlace, neither does a load or another compilation of the same definition (Redefine). The affected
+// last. Neither does a load or, with Config.InPlace, another compilation of the definition (Redefine). The affected
 // tenants are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the
-// others. Config.Repair uses the same comparison for a generation that cannot follow the journal.
+// others. A repair uses the same comparison for a generation that cannot follow the journal.
 //
 // Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.

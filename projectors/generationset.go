@@ -15,7 +15,7 @@ type generationSet struct {
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest
-	// interrupted is why the live updater has ended, until Config.Repair or a promotion has dealt with it.
+	// interrupted is why the live updater has ended, until a repair or a promotion has dealt with it.
 	interrupted error
 	surveyed    atomic.Bool           // see Runner.Surveyed
 	fenced      atomic.Bool           // the sink was fenced since open began

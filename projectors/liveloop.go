@@ -34,7 +34,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 		err = l.turn()
 	}
 	gs.observers.close(err)
-	if gs.cfg.Repair && (errors.Is(err, ErrLost) || errors.Is(err, errNotLive)) {
+	if errors.Is(err, ErrLost) || errors.Is(err, errNotLive) {
 		gs.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
 	}
 	l.u.stop(ctx, ctx.Err() != nil)

@@ -86,7 +86,9 @@ func TestRefusedRepairIsNotRepeated(t *testing.T) {
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
 	_ = stop()
 	refuseIDs(sink, "2")
-	r = s.runner(view, sink, func(c *Config) { c.Epoch = "2" })
+	live, _ := sink.held()
+	live.checkpoint.JournalID = "other"
+	r = s.runner(view, sink)
 	s.run(r)
 	eventually(t, "pending", func() bool { return r.Status().State == StatePending })
 	if r.ForgetRefusal(); r.Status().Refused == nil || r.Outdated() {

@@ -285,13 +285,13 @@ func TestObservationEndsWithAPause(t *testing.T) {
 	o.wantSink(9)
 }
 
-func TestObservationEndsWithAReloadedTable(t *testing.T) {
+func TestObservationFollowsAReloadedTable(t *testing.T) {
 	s := newRefusingSource(t, orderView)
 	o := observe(t, s.r, s.sink)
 	s.lsn.Add(16)
-	s.load(customers, textRow("1", "Bea"))
+	s.load(orders, textRow("1", "1", "loaded"))
 	s.r.Recheck()
-	o.wantEnd(errReloaded)
+	o.wantSink(1)
 }
 
 func TestObservationEndsWhenTheSinkLosesData(t *testing.T) {

@@ -106,8 +106,6 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	}
 	gs.watermark.reset(gs.inherited(live, cp))
 	switch {
-	case cp.Stale != nil && !gs.cfg.compares():
-		return nil, errStale
 	case repairs:
 		gs.log.Warn("repairing the live generation", "generation", live.Number, "reason", broken)
 		if err := r.begin(ctx); err != nil {

@@ -33,10 +33,10 @@ func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
 		one.Declared = defs[0]
 	}
 	gs.reachable.Store(&[]Reachable{one})
-	gs.surveyed.Store(gs.cfg.Repair)
+	gs.surveyed.Store(true)
 }
 
-// Surveyed reports whether the result of Reachable is from the present Run. Without Config.Repair, it reports false.
+// Surveyed reports whether the result of Reachable is from the present Run.
 func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 
 // preview lets readers use a live generation of the wanted definition before it is opened. In Postgres, opening needs
@@ -44,7 +44,7 @@ func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 func (gs *generationSet) preview(ctx context.Context, live Info) {
 	def := gs.wanted.Load()
 	// Redis takes a peek for a sign that another process writes the view.
-	if gs.cfg.Sink != "postgres" || !gs.cfg.Repair || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
+	if gs.cfg.Sink != "postgres" || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
 		return
 	}
 	cp, found, err := def.Store.PeekCheckpoint(ctx, live.Number)

@@ -187,7 +187,7 @@ func TestOpenDecidesWhatToGoOnWith(t *testing.T) {
 	}{
 		{"nothing changed", orderView, func(*source, *memoryGeneration, *Config) {}, false},
 		{"another definition", changedOrderView, func(*source, *memoryGeneration, *Config) {}, true},
-		{"another epoch", orderView, func(_ *source, _ *memoryGeneration, c *Config) { c.Epoch = "2" }, true},
+		{"another epoch", orderView, func(_ *source, _ *memoryGeneration, c *Config) { c.Epoch = "2" }, false},
 		{"another journal", orderView, func(_ *source, g *memoryGeneration, _ *Config) { g.checkpoint.JournalID = "x" }, true},
 		{"no checkpoint", orderView, func(_ *source, g *memoryGeneration, _ *Config) { g.checkpoint = nil }, true},
 		{"checkpoint beyond the journal", orderView, func(_ *source, g *memoryGeneration, _ *Config) { g.checkpoint.Offset += 1 << 20 }, true},
@@ -210,8 +210,8 @@ func TestOpenDecidesWhatToGoOnWith(t *testing.T) {
 	}
 }
 
-// The journal may drop events that a stopped runner needs. Then the view is built again.
-func TestTrimmedJournalMeansRebuild(t *testing.T) {
+// The journal may drop events that a stopped runner needs. Then the generation is repaired.
+func TestTrimmedJournalMeansRepair(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newEmptySource(t, journal.Config{Retention: journal.Retention{Size: 1 << 20}}, view), newMemory()
 	for _, schema := range catalog {
@@ -221,6 +221,7 @@ func TestTrimmedJournalMeansRebuild(t *testing.T) {
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	_ = stop()
+	s.commit(update(orders, "1", "1", "missed"))
 	big := strings.Repeat("x", 64<<10)
 	for i := 0; s.journal.First() <= s.mirror.Position().Sequence()-60; i++ {
 		s.commit(insert(unrelated, fmt.Sprint(i, big)))
@@ -231,8 +232,8 @@ func TestTrimmedJournalMeansRebuild(t *testing.T) {
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
 	wantDocuments(t, sink, s.documents(view))
-	if got := r.Status().Generation; got != 2 {
-		t.Errorf("generation %d, want 2", got)
+	if got := r.Status().Generation; got != 1 {
+		t.Errorf("generation %d, want 1", got)
 	}
 }
 

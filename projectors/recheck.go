@@ -43,7 +43,7 @@ func (p *projector) watchSink(ctx context.Context) {
 }
 
 func (l *liveLoop) recheck() error {
-	if err := l.u.recheck(l.at); err != nil || !l.u.set.cfg.Repair {
+	if err := l.u.recheck(l.at); err != nil {
 		return err
 	}
 	return l.stillLive() // the sink may have lost only the promotion

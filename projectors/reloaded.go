@@ -17,7 +17,7 @@ var errLoading = fmt.Errorf("a table is being loaded again: %w", errReloaded)
 
 // stillLoaded returns an error if a table of the generation is being loaded again, or was loaded again after the
 // updater's last whole round. A load sends no events, and can be over before it is noticed. For a
-// live generation, it also returns errPaused during a pause. With Config.InPlace, a load suspends tenants instead.
+// live generation, it also returns errPaused during a pause. A load then suspends tenants instead.
 //
 // Call it after reading the mirror's progress and before moving the watermark there. Then no checkpoint claims changes
 // that only the load brought.
@@ -25,7 +25,7 @@ func (u *updater) stillLoaded() error {
 	if u.live && len(u.set.paused()) > 0 {
 		return errPaused
 	}
-	if u.inPlace() {
+	if u.live {
 		u.suspendUnready()
 		return nil
 	}

@@ -14,18 +14,15 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// JournalDistance is how many batches a new journal must begin after a checkpoint of an earlier one, for Config.Repair
+// JournalDistance is how many batches a new journal must begin after a checkpoint of an earlier one, for a repair
 // to keep that generation. Documents can be newer than their checkpoint, and would refuse a lower version.
 const JournalDistance = 1 << 24
 
-// compares reports whether a load makes the live generation compare its documents.
-func (c *Config) compares() bool { return c.InPlace || c.Repair }
-
-// mayRepair reports whether Config.Repair is set, and the journal's next offsets are above all versions of a generation.
+// mayRepair reports whether the journal's next offsets are above all versions of a generation.
 // It does not compare the checkpoint with the journal's end.
 func (p *projector) mayRepair(cp Checkpoint) bool {
 	distant := p.cfg.Gap.Sequence() > cp.Offset.Sequence()+JournalDistance
-	return p.cfg.Repair && (cp.JournalID == p.journalID || distant)
+	return cp.JournalID == p.journalID || distant
 }
 
 // rebinds reports whether a generation has the wanted definition, but tables from before a gap. A restored dump gives

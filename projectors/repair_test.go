@@ -10,9 +10,9 @@ import (
 
 const notesView = "view: notes\nfrom: t_b.notes\nfields: {text: }\nsearch: {}"
 
-// startRepairing starts a runner with only Config.Repair.
+// startRepairing starts a runner without Config.InPlace.
 func (w *inPlace) startRepairing(v *views.View, epoch string, gap event.Offset) {
-	w.r = w.runner(v, w.sink, func(cfg *Config) { cfg.Repair, cfg.Epoch, cfg.Gap = true, epoch, gap })
+	w.r = w.runner(v, w.sink, func(cfg *Config) { cfg.Epoch, cfg.Gap = epoch, gap })
 	w.stop, w.written = w.run(w.r), 0
 }
 

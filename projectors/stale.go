@@ -73,7 +73,7 @@ type staleTenant struct {
 	empty   bool // it is new, so the sink has none of its documents
 }
 
-// staleTenants is the part of an updater that Config.InPlace needs. Workers only read suspended.
+// staleTenants is the part of a live updater that suspends and compares tenants. Workers only read suspended.
 type staleTenants struct {
 	tenants   map[string]*staleTenant
 	suspended atomic.Pointer[map[string]bool]
@@ -124,12 +124,9 @@ func (u *updater) skips(key []byte) bool {
 	return suspended != nil && len(*suspended) > 0 && (*suspended)[u.def.View.TenantOf(u.def.View.ID(key))]
 }
 
-// inPlace reports whether a load suspends tenants, instead of ending the updater.
-func (u *updater) inPlace() bool { return u.live && u.set.cfg.compares() }
-
 // suspendUnready suspends the tenants that are paused, or have a table that is or was loaded again.
 func (u *updater) suspendUnready() {
-	if !u.inPlace() {
+	if !u.live {
 		return
 	}
 	var loaded []uint32

@@ -64,9 +64,9 @@ type Checkpoint struct {
 	// without it are half built. Those with it are kept, because readers were sent back from them.
 	Served bool      `json:"served,omitempty"`
 	Time   time.Time `json:"time"` // when it was saved
-	// Stale has the tenants that the checkpoint does not cover; nil if it covers all. See Config.InPlace.
+	// Stale has the tenants that the checkpoint does not cover; nil if it covers all.
 	Stale *Stale `json:"stale,omitempty"`
-	// Repaired is the offset at which Config.Repair has last continued the generation, or 0. Older versions ignore it.
+	// Repaired is the offset at which a repair has last continued the generation, or 0. Older versions ignore it.
 	Repaired event.Offset `json:"repaired,omitempty"`
 }
 

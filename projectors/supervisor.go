@@ -140,7 +140,7 @@ func (s *supervisor) classify(ctx context.Context, err error) input {
 		return inUncertain
 	case !errors.Is(err, errCannotFollow):
 		return inFatal
-	case s.set.cfg.Repair && !s.phase.exclusive():
+	case !s.phase.exclusive():
 		return inUncertain // opening the generation repairs it
 	}
 	return inGap

@@ -31,7 +31,7 @@ type vectorPass struct {
 	set     *generationSet
 	def     *definition
 	letters letterbox
-	inPlace bool // see updater.inPlace
+	live    bool // a load suspends tenants, instead of ending the updater
 	// write runs a round of the updater with the request.
 	write func(context.Context, writeRequest) writeResult
 	// wait blocks before a failed step is repeated.
@@ -40,7 +40,7 @@ type vectorPass struct {
 }
 
 func (u *updater) newPass(write func(context.Context, writeRequest) writeResult) *vectorPass {
-	return &vectorPass{updaterVectors: u.vectors, set: u.set, def: u.def, letters: u.letters, inPlace: u.inPlace(), write: write, wait: delay.For}
+	return &vectorPass{updaterVectors: u.vectors, set: u.set, def: u.def, letters: u.letters, live: u.live, write: write, wait: delay.For}
 }
 
 // startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
@@ -250,7 +250,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	if err := p.set.stillLoaded(p.def); err != nil && !p.inPlace {
+	if err := p.set.stillLoaded(p.def); err != nil && !p.live {
 		return nil, nil, err
 	}
 	// After a crash, the sink can have later versions than the mirror, and would ignore the writes.
@@ -264,7 +264,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 		if err != nil {
 			return nil, nil, err
 		}
-		if parked || p.inPlace && p.set.stale.Load().has(p.def.View.TenantOf(id)) {
+		if parked || p.live && p.set.stale.Load().has(p.def.View.TenantOf(id)) {
 			continue
 		}
 		text := "" // the updater deletes a document without a key, and parks one that cannot be composed

@@ -106,7 +106,7 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 // compileWithSource compiles views with the tables that the source has now, and with those of folds.
 func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.Definition) ([]*views.View, error) {
 	var memory follow.Memory
-	if healing.Of(cfg).FollowsNames {
+	if healing.Of(cfg).Follows {
 		memory = check.Memory(ctx, cfg)
 	}
 	tables, err := sourceTables(ctx, cfg, memory.Tables)
@@ -126,7 +126,7 @@ func compileWithTables(ctx context.Context, cfg *config.Config, memory follow.Me
 	if err != nil {
 		return nil, badInput(err)
 	}
-	compiled, err := views.CompileContext(ctx, memory.Apply(defs, healing.Of(cfg).FollowsNames), slices.Concat(tables, folds.Definitions(declared)))
+	compiled, err := views.CompileContext(ctx, memory.Apply(defs, healing.Of(cfg).Follows), slices.Concat(tables, folds.Definitions(declared)))
 	if err != nil {
 		return nil, badInput(err)
 	}

@@ -11,12 +11,11 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 type sourceCmd struct {
 	Show      sourceShowCmd      `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), what has changed, and the command to run next. The daemon must not run."`
-	AcceptGap sourceAcceptGapCmd `cmd:"" name:"accept-gap" help:"Accept that changes are missing in the journal. This creates a new slot, records the gap, and reads all tables again. With source.on_gap: exit, the daemon must not run."`
+	AcceptGap sourceAcceptGapCmd `cmd:"" name:"accept-gap" help:"Accept that changes are missing in the journal. This creates a new slot, records the gap, and reads all tables again."`
 
 	PrepareUpgrade sourcePrepareUpgradeCmd `cmd:"" name:"prepare-upgrade" help:"Move the slot to the end of the WAL, so that pg_upgrade from Postgres 17 or later keeps it. It refuses if the journal lacks a change. The daemon must not run."`
 }
@@ -91,10 +90,8 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	if healing.Of(cfg).OutlastsSource {
-		if err := acceptInDaemon(a, cfg); !errors.Is(err, remote.ErrNoDaemon) {
-			return err
-		}
+	if err := acceptInDaemon(a, cfg); !errors.Is(err, remote.ErrNoDaemon) {
+		return err
 	}
 	gap, err := engine.AcceptMissing(a.ctx, cfg, a.logger(config.Log{Level: "warn"}))
 	if err != nil {
@@ -113,11 +110,7 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 		fmt.Fprintln(a.stdout, ".\nAll tables are compared with the source at the next start.\nNext: lanternist run")
 		return nil
 	}
-	views := "built from them"
-	if healing.Of(cfg).RepairsSinks {
-		views = "repaired"
-	}
-	fmt.Fprintf(a.stdout, ".\nAll tables are loaded at the next start, and the views are %s; until then readers see the old documents.\nNext: lanternist run\n", views)
+	fmt.Fprintln(a.stdout, ".\nAll tables are loaded at the next start, and the views are repaired; until then readers see the old documents.\nNext: lanternist run")
 	return nil
 }
 

@@ -151,7 +151,7 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 // a migration has no wanted definition.
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
-	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).FollowsNames, c.stores.Registry)
+	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).Follows, c.stores.Registry)
 	v = deployedView{name: def.Name, accepted: was, atStart: earlier, startNames: p.Names}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
@@ -164,7 +164,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 			return v, nil
 		}
 	}
-	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).FollowsNames || len(was.Aliases) > 0) {
+	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).Follows || len(was.Aliases) > 0) {
 		v.wanted = earlier // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
@@ -172,7 +172,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		v.unfit = v.wanted.Unfit()
 		return v, nil
 	}
-	if was.Source == "" && healing.Of(c.cfg).AwaitsMigrations && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
+	if was.Source == "" && healing.Of(c.cfg).Follows && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
 		v.ahead = &follow.Ahead{File: def, Problem: err.Error()}
 		return v, nil
 	}

@@ -20,7 +20,7 @@ type adopter struct {
 
 // Select also adds the present names of renamed tables to the state.
 func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string) {
-	if !healing.Of(a.cfg).AdoptsTables {
+	if !healing.Of(a.cfg).Follows {
 		return nil, nil
 	}
 	former := follow.TablesOf(a.registry)

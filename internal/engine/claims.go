@@ -140,7 +140,7 @@ func readLast(ctx context.Context, p *runner, id string) ([]byte, error) {
 // compose its documents from their last rows.
 func hasLastRows(p *runner, now *state) bool {
 	v := p.view()
-	return healing.Of(p.owner.cfg).KeepsClaims && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
+	return healing.Of(p.owner.cfg).Follows && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.

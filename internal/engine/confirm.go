@@ -15,7 +15,7 @@ import (
 func newConfirmer(n *Daemon) *confirm.Confirmer {
 	return confirm.New(confirm.Config{
 		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: confirmedState{n.state, n.cfg},
-		AddsTenants: healing.Of(n.cfg).AdoptsTables, Outage: n.capture.Outage, Stream: n.capture, MayGoBack: healing.Of(n.cfg).OutlastsSource,
+		AddsTenants: healing.Of(n.cfg).Follows, Outage: n.capture.Outage, Stream: n.capture,
 	}, n.log)
 }
 

@@ -140,7 +140,7 @@ func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition)
 // setUpSource compares the source with the stores, and creates the publication and the slot.
 func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) (err error) {
 	d.state.update(func(next *state) {
-		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, healing.Of(d.cfg).FollowsNames
+		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, healing.Of(d.cfg).Follows
 	})
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err

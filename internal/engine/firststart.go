@@ -26,7 +26,7 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	usable := slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, healing.Of(cfg).FollowsNames), usable)
+	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, healing.Of(cfg).Follows), usable)
 	if err != nil {
 		return err
 	}

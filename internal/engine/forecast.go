@@ -68,7 +68,7 @@ func (f *Forecast) start(ctx context.Context) (err error) {
 	if f.stores.Registry, err = schemas.Open(ctx, f.stores.Control); err != nil {
 		return err
 	}
-	f.state.update(func(next *state) { next.tables.follows = healing.Of(f.cfg).FollowsNames })
+	f.state.update(func(next *state) { next.tables.follows = healing.Of(f.cfg).Follows })
 	tables, err := f.capture(ctx, f.baseline.Names, f.baseline.Tables)
 	if err != nil {
 		return err

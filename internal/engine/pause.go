@@ -167,7 +167,7 @@ func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, h
 	switch deployed := now.view(v.Name()); {
 	case len(reasons) > 0 && deployed.leaves(v):
 		return follow.Pauses{{Kind: diag.Passing, Text: "its migration has run; the view continues when its new generation is built"}}, ""
-	case deployed.lacksCorrection(v) && healing.Of(ps.cfg).PausesUncorrected:
+	case deployed.lacksCorrection(v) && healing.Of(ps.cfg).Follows:
 		return follow.Pauses{{Kind: diag.NeedsApply, Text: "its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}}, ""
 	}

@@ -121,7 +121,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments, MayBeBackup: rs.lineage.MayBeBackup,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
-		InPlace: healing.Of(rs.cfg).ContinuesInPlace, Repair: healing.Of(rs.cfg).RepairsSinks,
+		InPlace: healing.Of(rs.cfg).Follows,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
 		Lease:        p.duty,
 		Switch:       func(v *views.View) (bool, <-chan struct{}) { return mayPromote(p, v) },

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
@@ -119,7 +118,7 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entran
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
 			return nil, nil
 		}
-		if o.again && healing.Of(cfg).OutlastsState && errors.Is(err, journal.ErrUnreachable) {
+		if o.again && errors.Is(err, journal.ErrUnreachable) {
 			entrance.Report("it waits for the server of its journal")
 			return nil, capture.Resume(ctx, err)
 		}

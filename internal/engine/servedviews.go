@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
@@ -61,7 +60,7 @@ func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 		}
 		now := p.Definition()
 		if served == nil {
-			served = &httpapi.View{Definition: now.View, Added: p.added, Patient: healing.Of(p.owner.cfg).RepairsSinks}
+			served = &httpapi.View{Definition: now.View, Added: p.added}
 		}
 		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeFor(s.stores.Mirror, now.View))
 	}

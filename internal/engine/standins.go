@@ -93,7 +93,7 @@ func (d *Deployment) restoreStandIns(ctx context.Context, defs []*views.Definiti
 	var all []replacement
 	for _, def := range defs {
 		if v := now.view(def.Name); v.atStart != nil && v.atStart.Source() != def.Source() && v.rejected.Source == "" {
-			r := replacement{def, v.wanted, v.atStart, v.ahead != nil && healing.Of(d.cfg).AwaitsMigrations}
+			r := replacement{def, v.wanted, v.atStart, v.ahead != nil && healing.Of(d.cfg).Follows}
 			if v.ahead != nil {
 				r.compiled = nil
 			}

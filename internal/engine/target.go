@@ -169,7 +169,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 
 // awaits is Policy.AwaitsMigrations for an apply. `lanternist dev` shows mistakes at once instead.
 func (n *Daemon) awaits(t *target) bool {
-	return healing.Of(t.sinks).AwaitsMigrations && n.options.slot == nil
+	return healing.Of(t.sinks).Follows && n.options.slot == nil
 }
 
 // readTables sets the names and the tables of a target, and returns their problems.

@@ -10,13 +10,12 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // gapNotes recommends recover to a deployment that exits at a gap.
 func gapNotes(cfg *config.Config) []kind.Problem {
-	if healing.Of(cfg).OutlastsSource {
+	if !cfg.Source.Exits() {
 		return nil
 	}
 	return []kind.Problem{{Where: "source", Code: "on-gap",

@@ -64,7 +64,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	}
 	memory := daemon.memory(ctx, cfg)
 	f.usable = slices.Concat(catalog, folds.Definitions(declared))
-	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).FollowsNames), f.usable)
+	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).Follows), f.usable)
 	f.problems = slices.Concat(f.problems,
 		problemsOf("privacy", engine.CheckPrivacy(cfg, f.usable, memory.Personal)),
 		engine.SensitiveColumns(cfg, used.Mark(cfg, catalog, f.compiled), memory.Personal),

@@ -52,7 +52,7 @@ func (q *daemonQuery) readMemory(ctx context.Context, cfg *config.Config) (m fol
 
 // currentTables returns the names of the tables that the daemon captures, and where source.tables differs from them.
 func currentTables(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config) (names []string, warnings []kind.Problem) {
-	if !healing.Of(cfg).FollowsNames || len(daemon.memory(ctx, cfg).Tables) == 0 {
+	if !healing.Of(cfg).Follows || len(daemon.memory(ctx, cfg).Tables) == 0 {
 		return source.Tables, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)

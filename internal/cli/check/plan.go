@@ -99,7 +99,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 		return nil, "", err
 	}
 	memory, usable := daemon.memory(ctx, cfg), slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).FollowsNames), usable)
+	compiled, err := engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).Follows), usable)
 	if err != nil {
 		return nil, "", err
 	}

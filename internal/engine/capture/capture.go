@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -51,7 +52,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
 	c.Pump = ingest.NewPump(ingest.PumpConfig{
 		Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch(),
-		SendTenants: healing.Of(s.cfg).AdoptsTables,
+		SendTenants: healing.Of(s.cfg).Follows,
 	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
@@ -66,7 +67,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 func (s *Source) roleOf(table *row.Schema) ingest.Role {
 	name := table.QualifiedName()
 	isNamed := func(o config.Outbox) bool {
-		return o.Table == name || healing.Of(s.cfg).FollowsNames && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
+		return o.Table == name || healing.Of(s.cfg).Follows && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
 	}
 	switch {
 	case domain.IsEventStore(table):
@@ -119,6 +120,7 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 	})
 	g.Go(func() error { return s.maintain(ctx) })
 	g.Go(func() error { return s.stores.Mirror.Watch(ctx) })
+	g.Go(func() error { return stores.ExitAtStateCopy(ctx, s.cfg, s.stores.Backend) })
 	for _, job := range hooks.Jobs {
 		g.Go(func() error { return s.explain(job(ctx)) }) // a job can return the stream's error before read does
 	}

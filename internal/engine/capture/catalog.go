@@ -59,12 +59,12 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 	if len(s.stores.Registry.Tables()) == 0 {
 		return configured, nil
 	}
-	if healing.Of(s.cfg).FollowsNames {
+	if healing.Of(s.cfg).Follows {
 		names, differences, err := follow.TablesOf(s.stores.Registry, lost...).Read(ctx, s.Config(), configured)
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
-		if err != nil || !healing.Of(s.cfg).AwaitsMigrations {
+		if err != nil || !healing.Of(s.cfg).Follows {
 			return names, err
 		}
 		names, awaited, err := s.WithoutAwaited(ctx, names)

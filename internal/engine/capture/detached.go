@@ -8,7 +8,6 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
@@ -17,13 +16,11 @@ import (
 // detachAfter is how long a start waits for the source before it continues without it.
 const detachAfter = 10 * time.Second
 
-// AllowOutage puts source.on_gap in force, and is called before SetUp. If the source is away or has a gap, the start is
+// AllowOutage lets a daemon outlast outages, and is called before SetUp. If the source is away or has a gap, the start is
 // detached: it uses what is stored, and reads nothing from the source. again reports that this process has used the
 // right source before, so that another database or a refused login is an outage, too.
 func (s *Source) AllowOutage(ctx context.Context, again bool) error {
-	if s.waits = healing.Of(s.cfg).OutlastsSource; !s.waits {
-		return nil
-	}
+	s.waits = true
 	if err := s.renewForeignMirror(ctx); err != nil {
 		return err
 	}
@@ -55,6 +52,9 @@ func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 		if err != nil || pending.isReady(facts) || !findings.Stops() {
 			s.facts = facts
 			return err
+		}
+		if s.cfg.Source.Exits() {
+			return nil // SetUp returns the findings, unless their gap was accepted
 		}
 	}
 	if slices.ContainsFunc(ofOtherReaders, findings.Has) || !areUsable(*facts) {

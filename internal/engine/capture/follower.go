@@ -21,7 +21,6 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster/feed"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
@@ -132,7 +131,7 @@ func (f *Follower) examineJournal(ctx context.Context) (settled, ahead bool, err
 		return false, false, err
 	}
 	m, err := mirrorFacts(f.cfg, f.stores.Mirror)
-	return !f.rewind.Open, healing.Of(f.cfg).OutlastsState && f.cfg.Journal.InPostgres() && m.Journal == j.ID && m.Offset > j.Head, err
+	return !f.rewind.Open, f.cfg.Journal.InPostgres() && m.Journal == j.ID && m.Offset > j.Head, err
 }
 
 // openJournal opens the journal, and makes sure that the mirror can continue with it.

@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
@@ -26,7 +25,7 @@ const mirrorReader = "mirror"
 func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.Schema, seen func() event.Offset) error {
 	err := s.stores.OpenJournal(ctx, func() uint64 {
 		first := seen().Sequence() + 1
-		if first > 1 && healing.Of(s.cfg).RepairsSinks {
+		if first > 1 {
 			first += projectors.JournalDistance
 		}
 		if s.Gap != nil {

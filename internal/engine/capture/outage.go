@@ -97,20 +97,22 @@ func (w *outageWatch) outlast(ctx context.Context, ended error) error {
 	return w.awaitSource(ctx)
 }
 
-// awaitSource returns ErrResumable when a new start can read the source, or the cause of the end of ctx.
+// awaitSource returns ErrResumable when a new start can read the source, or the cause of the end of ctx. With
+// source.on_gap: exit, it also returns that when a person must act. The new start then ends with the reason.
 func (w *outageWatch) awaitSource(ctx context.Context) error {
 	for {
 		findings, next, err := w.tryToResume(ctx)
+		if errors.As(err, new(unusableError)) {
+			next = remedy{text: "correct these problems; the daemon then continues"}
+		} else if err != nil {
+			next = nextRetry
+		}
 		switch {
 		case ctx.Err() != nil:
-		case errors.As(err, new(unusableError)):
-			w.source.setOutage(findings, err, remedy{text: "correct these problems; the daemon then continues"})
-		case err != nil:
-			w.source.setOutage(findings, err, nextRetry)
-		case next != (remedy{}):
-			w.source.setOutage(findings, nil, next)
-		default:
+		case next == (remedy{}), !next.heals && w.source.cfg.Source.Exits():
 			return ErrResumable
+		default:
+			w.source.setOutage(findings, err, next)
 		}
 		if delay.For(ctx, outageEvery) != nil {
 			return context.Cause(ctx)

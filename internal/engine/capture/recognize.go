@@ -9,7 +9,6 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -52,7 +51,7 @@ func Recognize(ctx context.Context, cfg *config.Config, store control.Store, log
 		older := f.Code == identity.SourceWentBack || f.Code == identity.SourceDiverged
 		return !slices.Contains(ofCopies, f.Code) && !(older && facts.Source.Slot == nil)
 	})
-	if healing.Of(cfg).OutlastsSource && len(findings) > 0 && !slices.ContainsFunc(ofOtherSources, findings.Has) {
+	if len(findings) > 0 && !slices.ContainsFunc(ofOtherSources, findings.Has) {
 		return nil, errSlotPending
 	}
 	return findings, nil

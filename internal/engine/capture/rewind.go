@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -87,7 +86,7 @@ func (r rewinder) skip(ctx context.Context, seen func() event.Offset) error {
 		return err
 	}
 	head := open.Journal.Head().Offset.Sequence()
-	promoted := healing.Of(r.source.cfg).OutlastsState && r.source.cfg.Journal.InPostgres() && r.source.findings.Has(identity.SourcePromoted)
+	promoted := r.source.cfg.Journal.InPostgres() && r.source.findings.Has(identity.SourcePromoted)
 	if head < rewind.To || r.source.Gap != nil && !r.source.Gap.Anew || promoted {
 		if highest := max(seen().Sequence(), r.lastArchived()); highest > max(head, rewind.To) {
 			if err := r.begin(ctx, &rewind, head, highest+marginOfOthers); err != nil {

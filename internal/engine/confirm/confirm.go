@@ -66,9 +66,7 @@ type Config struct {
 	AddsTenants bool
 	// Outage returns why the source is not read, or nil. It may then have gone back, and give out old positions again.
 	Outage func() *httpapi.Outage
-	// MayGoBack reports that the daemon outlasts a failover that loses commits. Stream is needed only then.
-	MayGoBack bool
-	Stream    httpapi.Source
+	Stream httpapi.Source
 }
 
 // Confirmer implements httpapi.Confirmer. It is safe for concurrent use.

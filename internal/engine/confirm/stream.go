@@ -17,7 +17,7 @@ const heardWithin = 500 * time.Millisecond
 // stream that is alive.
 func (c *Confirmer) isOfStream(ctx context.Context, q httpapi.ConfirmRequest) bool {
 	stream := c.cfg.Stream
-	if !c.cfg.MayGoBack || q.HasEpoch {
+	if q.HasEpoch {
 		return true
 	}
 	first := stream.Stats()

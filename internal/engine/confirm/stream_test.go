@@ -30,7 +30,7 @@ func TestBareTokenNeedsALiveStream(t *testing.T) {
 		if c.answers {
 			s.asked = func() { s.stats.Keepalive.Time = time.Now() }
 		}
-		confirmer := &Confirmer{cfg: Config{MayGoBack: true, Stream: s}}
+		confirmer := &Confirmer{cfg: Config{Stream: s}}
 		if got := confirmer.isOfStream(ctx, httpapi.ConfirmRequest{LSN: 5, HasEpoch: c.hasEpoch}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

@@ -58,7 +58,7 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 		}
 		return nil
 	})
-	return Remember(deployed, healing.Of(cfg).FollowsNames, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+	return Remember(deployed, healing.Of(cfg).Follows, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
 }
 
 // WithOutboxes adds what commands need to read events.outbox.

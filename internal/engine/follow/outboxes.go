@@ -30,7 +30,7 @@ func OutboxesOf(cfg *config.Config, registry *schemas.Registry) Outboxes {
 
 // Versions returns domain.Config.Versions, which is nil unless names follow migrations.
 func Versions(cfg *config.Config, registry *schemas.Registry) func(uint32) []*row.Schema {
-	if !healing.Of(cfg).FollowsNames {
+	if !healing.Of(cfg).Follows {
 		return nil
 	}
 	return registry.Lineage
@@ -48,9 +48,9 @@ func (all Outboxes) Current(cfg *config.Config, tables []*row.Schema) (_ *config
 			}
 			now := o.Renamed(s, all[s.OID])
 			if now.Table == o.Table || !o.Names(tables) { // no edit is due for a table that was replaced
-				differences = slices.Concat(differences, renames(o, now, healing.Of(cfg).FollowsNames), all.lostPayload(o, now, s))
+				differences = slices.Concat(differences, renames(o, now, healing.Of(cfg).Follows), all.lostPayload(o, now, s))
 			}
-			if healing.Of(cfg).FollowsNames {
+			if healing.Of(cfg).Follows {
 				next.Events.Outbox = append(next.Events.Outbox, config.Outbox{Table: now.Table, Columns: now.Columns})
 			}
 		}

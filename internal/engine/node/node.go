@@ -98,7 +98,8 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o engine.O
 	roles, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	defer context.AfterFunc(roles, n.front.Drain)()
-	for _, run := range []func(context.Context) error{n.member.Run, n.reach.run, n.maintain, n.watchFront, n.awaitSource} {
+	exitAtCopy := func(ctx context.Context) error { return stores.ExitAtStateCopy(ctx, cfg, n.backend) }
+	for _, run := range []func(context.Context) error{n.member.Run, n.reach.run, n.maintain, n.watchFront, n.awaitSource, exitAtCopy} {
 		parts.Go(func() {
 			if err := run(life); life.Err() == nil {
 				fail(err)

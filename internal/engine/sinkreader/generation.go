@@ -29,14 +29,14 @@ func (g *generation) is(info projectors.Info) bool {
 	return g.info.Number == info.Number && g.info.Created.Equal(info.Created)
 }
 
-// readCheckpoint reads the checkpoint. Only a lenient reader accepts one from before a gap, or one that is older than
-// the last.
+// readCheckpoint reads the checkpoint. It accepts one from before a gap, and one that is older than the last, so a
+// generation is also read while it is repaired.
 func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record) error {
 	cp, ok, err := g.Store.PeekCheckpoint(ctx, g.info.Number)
 	left, earlier := record.Epochs[g.info.Epoch]
 	current := g.info.Epoch == record.Source.Epoch()
 	outdated := record.Journal.ID != "" && cp.JournalID != record.Journal.ID || cp.Offset < record.Gap || !current && !earlier
-	switch before := g.checkpoint.Load(); {
+	switch {
 	case errors.Is(err, cache.ErrEvicts):
 		return fmt.Errorf("%w: %w", errEvicts, err)
 	case errors.Is(err, projectors.ErrLost):
@@ -45,11 +45,6 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 		return err
 	case !ok:
 		return errNotBuilt
-	case g.placement.view.reader.lenient:
-	case outdated:
-		return errOutdated
-	case before != nil && cp.Offset < before.Offset:
-		return errLost
 	}
 	if !current {
 		cp.LSN = min(cp.LSN, left) // later positions of that epoch are not part of the source's history

@@ -42,7 +42,6 @@ const (
 	errNoTables      reason = "the definitions of its tables have not been read"
 	errNoAnswer      reason = "its sink does not answer"
 	errNotBuilt      reason = "it has no documents"
-	errOutdated      reason = "its documents belong to another journal or another history of the source"
 	errForeign       reason = "its documents belong to another deployment"
 	errLost          reason = "its sink has lost data"
 	errEvicts        reason = "the maxmemory-policy of its Redis may evict any key"

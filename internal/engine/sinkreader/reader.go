@@ -2,8 +2,7 @@
 //
 // Invariants:
 //   - It writes neither to a sink nor to the control store, and needs no mirror.
-//   - The position of an answer is a checkpoint that the sink had before the read. With source.on_gap: exit, it never
-//     decreases in a generation.
+//   - The position of an answer is a checkpoint that the sink had before the read. It decreases if the sink goes back.
 //   - A generation is read by the definition that it was built with, and only if it belongs to this deployment.
 //   - What it has learned from the control store stays valid while that is unreachable.
 //
@@ -25,7 +24,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
@@ -53,7 +51,6 @@ type Reader struct {
 	log     *slog.Logger
 	sinks   sinks.Set
 	tables  tableCache
-	lenient bool // generations are also read while they are repaired, or after their sink has gone back
 
 	catalog   atomic.Pointer[catalog] // nil until a leader has stored its views
 	positions atomic.Pointer[map[string]httpapi.Position]
@@ -66,7 +63,7 @@ func Open(cfg *config.Config, o Options, log *slog.Logger) (*Reader, error) {
 	if o.Interval == 0 {
 		o.Interval = time.Second
 	}
-	r := &Reader{options: o, log: log, lenient: healing.Of(cfg).RepairsSinks, tables: tableCache{store: o.Control, maxAge: o.Interval}}
+	r := &Reader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
 	r.positions.Store(&map[string]httpapi.Position{})
 	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.
 	unnamed := *cfg

@@ -93,7 +93,7 @@ func (v *view) serveLocked() {
 			return
 		}
 		if served == nil {
-			served = &httpapi.View{Definition: g.View, Patient: v.reader.lenient}
+			served = &httpapi.View{Definition: g.View}
 		}
 		p.sink.Serve(served, g.Definition, g, composeNothing)
 	}

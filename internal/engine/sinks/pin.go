@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/engine/sourceguard"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
@@ -26,9 +25,9 @@ func (p sourcePin) Refusal(ctx context.Context, conn *pgx.Conn) (string, error) 
 	return "", err
 }
 
-// pinFor returns a pin if the views are in the source, and the daemon outlasts a wrong source. store may be nil.
+// pinFor returns a pin if the views are in the source. store may be nil.
 func pinFor(c *config.Config, store control.Store) postgres.Pin {
-	if store == nil || !healing.Of(c).OutlastsSource || !sameDatabase(c.Source.URL, c.Postgres.URL) {
+	if store == nil || !sameDatabase(c.Source.URL, c.Postgres.URL) {
 		return nil
 	}
 	return sourcePin{sourceguard.New(store)}

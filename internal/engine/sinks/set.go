@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -82,11 +81,9 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 const readProbePause = 200 * time.Millisecond
 
 func newCircuit(c *config.Config) *projectors.Circuit {
-	cfg := projectors.CircuitConfig{Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}}
-	if healing.Of(c).RepairsSinks {
-		cfg.ReadPauses = backoff.Config{Min: readProbePause / 2, Max: readProbePause}
-	}
-	return projectors.NewCircuit(cfg)
+	return projectors.NewCircuit(projectors.CircuitConfig{
+		Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}, ReadPauses: backoff.Config{Min: readProbePause / 2, Max: readProbePause},
+	})
 }
 
 // Find returns a sink, or nil when it is not open.

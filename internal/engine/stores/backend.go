@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/natsstate"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -47,7 +46,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 	switch j := cfg.Journal; {
 	case j.InPostgres():
 		c := StateConfig(cfg)
-		c.Existing, c.Outlast = !create, create && healing.Of(cfg).OutlastsState
+		c.Existing, c.Outlast = !create, create
 		state, err := openState(ctx, c, log)
 		if errors.Is(err, pgstate.ErrNoState) {
 			return nil, nothingStored(cfg, "schema "+j.Schema+" has no tables")

@@ -11,13 +11,13 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 )
 
 // CheckStateExists keeps a daemon that has a mirror from creating a second state in the wrong database.
 func CheckStateExists(cfg *config.Config) error {
-	if !healing.Of(cfg).OutlastsState || !cfg.Journal.InPostgres() || folderExists(cfg, cfg.Control.Dir) {
+	if !cfg.Journal.InPostgres() || folderExists(cfg, cfg.Control.Dir) {
 		return nil
 	}
 	dir := cfg.Path(cfg.Mirror.Dir)
@@ -42,6 +42,19 @@ func (s *Stores) RefusesStateCopy() *time.Time {
 		return state.RefusesCopy()
 	}
 	return nil
+}
+
+// ExitAtStateCopy blocks until ctx ends. With source.on_gap: exit, it returns earlier if journal.url begins to lead to a
+// copy of the open state, because only a person can accept that.
+func ExitAtStateCopy(ctx context.Context, cfg *config.Config, backend cluster.Backend) error {
+	state, inPostgres := backend.(*pgstate.State)
+	for inPostgres && cfg.Source.Exits() && delay.For(ctx, time.Second) == nil {
+		if state.RefusesCopy() != nil {
+			return badinput.Mark(fmt.Errorf("%w; correct journal.url or, if that database replaces the old one, run: %s", pgstate.ErrCopy, identity.AcceptCommand))
+		}
+	}
+	<-ctx.Done()
+	return context.Cause(ctx)
 }
 
 // AcceptStateCopy lets running daemons continue with the state in Postgres to which journal.url leads now.
