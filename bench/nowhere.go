@@ -118,9 +118,7 @@ func (p *path) runners(ctx context.Context, what subject, count int) ([]*project
 		}
 		cfg := shared
 		cfg.Name = fmt.Sprintf("%s%d.nowhere", what.Name, i+1)
-		if runners[i], err = projectors.NewRunner(cfg, view, &discardStore{}, p.mirror, p.journal, letters, p.log); err != nil {
-			return nil, err
-		}
+		runners[i] = projectors.NewRunner(cfg, view, &discardStore{}, p.mirror, p.journal, letters, p.log)
 	}
 	return runners, nil
 }

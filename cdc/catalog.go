@@ -20,7 +20,7 @@ import (
 // returned once, in the order of the names; the tables of a pattern are sorted by name. Every name without a table is
 // an error, with the nearest name that exists; all such errors are returned together.
 //
-// A publication may leave out columns; LoadPublished takes that into account. A pattern includes tables that cannot be
+// A publication may leave out columns; LoadCaptured takes that into account. A pattern includes tables that cannot be
 // captured, such as those without a key; see Uncapturable.
 func LoadCatalog(ctx context.Context, conn *pgx.Conn, tables []string) ([]*row.Schema, error) {
 	return loadTables(ctx, conn, Config{}, tables, func(_ context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {
@@ -28,14 +28,8 @@ func LoadCatalog(ctx context.Context, conn *pgx.Conn, tables []string) ([]*row.S
 	})
 }
 
-// LoadPublished is like LoadCatalog, but returns only the columns that the publication sends. If the publication does
-// not exist, or does not have the table, all columns are returned. A pattern leaves out the tables that cannot be
-// captured.
-func LoadPublished(ctx context.Context, conn *pgx.Conn, publication string, tables []string) ([]*row.Schema, error) {
-	return LoadCaptured(ctx, conn, Config{Publication: publication, CreatePublication: true}, tables)
-}
-
-// LoadCaptured is like LoadPublished for the publication of cfg, and leaves out the withheld columns. Without
+// LoadCaptured is like LoadCatalog, but returns only the columns that the publication of cfg sends, or all of a table
+// that it lacks. It leaves out the withheld columns, and the tables of a pattern that cannot be captured. Without
 // Config.CreatePublication a pattern also leaves out the tables that the publication does not have.
 func LoadCaptured(ctx context.Context, conn *pgx.Conn, cfg Config, tables []string) ([]*row.Schema, error) {
 	return loadTables(ctx, conn, cfg, tables, func(ctx context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {

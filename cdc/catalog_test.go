@@ -109,7 +109,7 @@ func TestCatalogTypesOfDomains(t *testing.T) {
 	}
 }
 
-func TestLoadPublishedTakesTheColumnList(t *testing.T) {
+func TestLoadCapturedTakesTheColumnList(t *testing.T) {
 	s := newSource(t, devstack.Postgres(t), `CREATE TABLE t (id int PRIMARY KEY, public text, secret text)`)
 	if s.setup().ServerVersion < 150000 {
 		t.Skip("column lists came with Postgres 15")
@@ -118,7 +118,7 @@ func TestLoadPublishedTakesTheColumnList(t *testing.T) {
 	st := s.follow(cdc.Start{})
 	s.Exec(`INSERT INTO t VALUES (1, 'p', 's')`)
 	expect(t, st.transactions(1), "[I t {1,p}]")
-	schemas, err := cdc.LoadPublished(t.Context(), s.conn, "lanternist", []string{"t"})
+	schemas, err := cdc.LoadCaptured(t.Context(), s.conn, cdc.Config{Publication: "lanternist", CreatePublication: true}, []string{"t"})
 	if err != nil {
 		t.Fatal(err)
 	}

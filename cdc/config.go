@@ -145,21 +145,5 @@ func (c Config) Validate() error {
 	if c.SpoolBytes > 0 && c.SpoolDir == "" {
 		errs = append(errs, errors.New("spool_dir: missing"))
 	}
-	if c.Gather < 0 || c.Gather > gatherMax {
-		errs = append(errs, fmt.Errorf("gather: %v is not between 0s and %v", c.Gather, gatherMax))
-	}
-	for _, number := range []struct {
-		name  string
-		value int64
-	}{
-		{"batch_bytes", int64(c.BatchBytes)}, {"batch_changes", int64(c.BatchChanges)}, {"queue_bytes", int64(c.QueueBytes)},
-		{"connect_timeout", int64(c.ConnectTimeout)}, {"receive_timeout", int64(c.ReceiveTimeout)},
-		{"reconnect_delay_min", int64(c.ReconnectDelayMin)}, {"reconnect_delay_max", int64(c.ReconnectDelayMax)},
-		{"slot_timeout", int64(c.SlotTimeout)}, {"create_timeout", int64(c.CreateTimeout)}, {"spool_bytes", c.SpoolBytes},
-	} {
-		if number.value < 0 {
-			errs = append(errs, fmt.Errorf("%s: negative", number.name))
-		}
-	}
 	return errors.Join(errs...)
 }

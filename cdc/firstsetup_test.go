@@ -35,7 +35,7 @@ lines" (a int); CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
 		CREATE TABLE part PARTITION OF parts DEFAULT; ALTER TABLE part REPLICA IDENTITY NOTHING`)
 	s.cfg.Tables, s.cfg.CreatePublication = []string{"t", "nopk", "two\nlines", "parts"}, false
 	report := preflight(t, s.cfg)
-	for _, sql := range []string{problemOf(t, report, "publication-missing").Fix, report.PrivilegeSQL(s.cfg), cdc.LeastPrivilegeSQL(s.cfg, report.Tables[:3])} {
+	for _, sql := range []string{problemOf(t, report, "publication-missing").Fix, report.PrivilegeSQL(s.cfg)} {
 		s.Exec(sql, `UPDATE nopk SET a = 1`, `DELETE FROM parts`)
 		if got := s.value(publishedNames); got != "t" || !strings.Contains(sql, "\n-- public.nopk is left out: it has no usable replica identity") {
 			t.Errorf("%s are published by:\n%s", got, sql)

@@ -361,12 +361,7 @@ func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []by
 	if err != nil {
 		return nil, nil, err
 	}
-	var known []*row.Schema
-	if registrar, ok := r.schemas.(interface {
-		Versions(oid uint32) []*row.Schema
-	}); ok {
-		known = registrar.Versions(rel.oid)
-	}
+	known := r.schemas.Versions(rel.oid)
 	asking, cancel := context.WithTimeout(ctx, r.cfg.ReceiveTimeout) // the stream waits for it
 	defer cancel()
 	if tx := r.assembler.open; tx != nil {

@@ -6,12 +6,8 @@ import (
 	"time"
 )
 
-const (
-	// gatherMax limits Config.Gather. A backlog passes at least with Config.QueueBytes in each interval.
-	gatherMax = 100 * time.Millisecond
-	// gatherSuspension is how long nothing is gathered after a caller has asked for a position.
-	gatherSuspension = time.Second
-)
+// gatherSuspension is how long nothing is gathered after a caller has asked for a position.
+const gatherSuspension = time.Second
 
 // gatherer spaces the deliveries of steady traffic, so that several transactions share the fixed cost of one. The first
 // transaction after a quiet interval is not delayed, and none is while a caller waits for a position.

@@ -32,7 +32,4 @@ func TestReaderGathersTransactions(t *testing.T) {
 	if most := 1 + int(time.Since(began)/s.cfg.Gather); deliveries > most {
 		t.Errorf("%d deliveries, want at most %d", deliveries, most)
 	}
-	if s.cfg.Gather++; s.cfg.Validate() == nil {
-		t.Errorf("gather %v is accepted", s.cfg.Gather)
-	}
 }

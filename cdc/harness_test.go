@@ -37,6 +37,8 @@ func (r *registrar) Register(_ context.Context, s *row.Schema) (*row.Schema, err
 	return &with, nil
 }
 
+func (*registrar) Versions(uint32) []*row.Schema { return nil }
+
 // source is a database with its configuration, set up for one test.
 type source struct {
 	*devstack.Database

@@ -156,7 +156,7 @@ func TestPreflightOfAServersSettings(t *testing.T) {
 	s.Exec(fix)
 }
 
-// A role that has only what LeastPrivilegeSQL grants can do everything. Without these grants, every missing right is
+// A role that has only what PrivilegeSQL grants can do everything. Without these grants, every missing right is
 // named.
 func TestPreflightOfAnOrdinaryRole(t *testing.T) {
 	db := devstack.Postgres(t)
@@ -188,7 +188,7 @@ func TestPreflightOfAnOrdinaryRole(t *testing.T) {
 		`row-security BYPASSRLS`,
 		`publication-missing CREATE PUBLICATION "lanternist" FOR TABLE ONLY "sales"."orders", ONLY "public"."t"`,
 	)
-	script := cdc.LeastPrivilegeSQL(s.cfg, catalog)
+	script := report.PrivilegeSQL(s.cfg)
 	s.Exec(script, script, `ALTER ROLE `+role+` BYPASSRLS`) // what exists is no error
 	if !strings.Contains(script, `CREATE ROLE "`+role+`" LOGIN`) {
 		t.Errorf("script:\n%s", script)

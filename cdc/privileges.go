@@ -8,27 +8,10 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// LeastPrivilegeSQL returns a script that lets a role without other rights capture the tables of the catalog. A
-// superuser, or the administrator of a managed service, runs it. It creates the role of cfg.URL and grants it the
-// rights that it needs. It also creates the publication, which otherwise only the owner of the tables could do. What
-// exists already stays. The role creates its slot itself.
-//
-// The publication leaves out tables whose definitions have no replica identity. Report.PrivilegeSQL also knows the
-// partitions of tables, and extends an existing publication.
-func LeastPrivilegeSQL(cfg Config, catalog []*row.Schema) string {
-	var p publishing
-	for _, s := range catalog {
-		r := catalogRelation{oid: s.OID, name: tableName{s.Namespace, s.Name}, kind: "r"}
-		if s.Partitioned {
-			r.kind = "p"
-		}
-		p.add(r, s.Identity == 'n' || s.Identity != 'f' && len(s.Key) == 0)
-	}
-	return grantSQL(cfg, catalog) + p.script(cfg.withDefaults().Publication)
-}
-
-// PrivilegeSQL is LeastPrivilegeSQL for the source that Preflight has examined with cfg. If the publication exists, the
-// script adds the tables that it lacks. The script can be run again.
+// PrivilegeSQL returns a script that lets a role without other rights capture the tables that Preflight has examined
+// with cfg. A superuser, or the administrator of a managed service, runs it. It creates the role of cfg.URL and grants
+// it the rights that it needs. It also creates or extends the publication, which otherwise only the owner of the tables
+// could do. What exists already stays. The role creates its slot itself.
 func (r *Report) PrivilegeSQL(cfg Config) string {
 	return grantSQL(cfg, r.Tables) + r.publishing.script(cfg.withDefaults().Publication)
 }

@@ -44,7 +44,8 @@ func TestTypeChangedWithoutARewrite(t *testing.T) {
 			c.From, cmp.Or(samples[c.From], "96"))) // the OID of an operator
 		was := readState(t, conn)
 		now := after(fmt.Sprintf("ALTER TABLE t ALTER v TYPE %[1]s USING v::%[1]s", c.To))
-		why, err := cdc.Rewritten(t.Context(), conn, was, readState(t, conn))
+		found, err := cdc.FindRewrite(t.Context(), conn, was, readState(t, conn))
+		why := found.Why
 		if err != nil || old != now && why == "" || isText[c.From] && why != "" {
 			t.Errorf("%s to %s: %q becomes %q, and the reason is %q, %v", c.From, c.To, old, now, why, err)
 		}

@@ -14,13 +14,6 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Rewritten returns the reason why rows of a table may have changed without an event in the stream since the table had
-// the shape was. It returns "" if they have not.
-func Rewritten(ctx context.Context, conn *pgx.Conn, was, now *Shape) (why string, err error) {
-	found, err := FindRewrite(ctx, conn, was, now)
-	return found.Why, err
-}
-
 // Rewrite describes the rows of a table that may have changed without an event.
 type Rewrite struct {
 	Why     string  // "" if there are none
@@ -28,7 +21,8 @@ type Rewrite struct {
 	Scope   *Scope  // the only rows that may differ; nil for all
 }
 
-// FindRewrite is like Rewritten, and also returns which rows and columns are affected.
+// FindRewrite returns why rows of a table may have changed without an event in the stream since the table had the shape
+// was, and which rows and columns are affected. The reason is "" if they have not.
 func FindRewrite(ctx context.Context, conn *pgx.Conn, was, now *Shape) (Rewrite, error) {
 	return now.rewritten(was, probe{
 		attached: func(partition uint32) (bool, error) { return Attached(ctx, conn, partition) },
@@ -40,13 +34,6 @@ func FindRewrite(ctx context.Context, conn *pgx.Conn, was, now *Shape) (Rewrite,
 type probe struct {
 	attached func(partition uint32) (bool, error) // whether a new partition had rows when it was attached
 	kept     func(table uint32) (bool, error)     // whether a table with a new file certainly has the rows of the old file
-}
-
-// Rewritten is like the function Rewritten, for a caller that can only report whether a new partition had rows when it
-// was attached.
-func (s *Shape) Rewritten(was *Shape, attached func(partition uint32) (bool, error)) (string, error) {
-	found, err := s.rewritten(was, probe{attached: attached, kept: func(uint32) (bool, error) { return false, nil }})
-	return found.Why, err
 }
 
 // scopeBounds is the most bounds that a Scope gets. Each row is tested against all, and they are read as one range.

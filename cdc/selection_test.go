@@ -38,7 +38,7 @@ func TestPatternLeavesOutWhatCannotBeCaptured(t *testing.T) {
 	if got := s.tablesOf("lanternist"); !slices.Equal(got, []string{"t"}) || len(plan.SQL) != 0 {
 		t.Errorf("published %v, plan %+v", got, plan)
 	}
-	tables, err := cdc.LoadPublished(t.Context(), s.conn, "lanternist", s.cfg.Tables)
+	tables, err := cdc.LoadCaptured(t.Context(), s.conn, cdc.Config{Publication: "lanternist", CreatePublication: true}, s.cfg.Tables)
 	if err != nil || len(tables) != 1 {
 		t.Errorf("%d tables, %v", len(tables), err)
 	}

@@ -121,9 +121,9 @@ func TestSetupNamesTheTransactionThatHoldsItUp(t *testing.T) {
 
 func TestConfigValidateNamesEveryError(t *testing.T) {
 	cfg := cdc.DefaultConfig()
-	cfg.Slot, cfg.Tables, cfg.BatchBytes = "Not-A-Slot", []string{`a."b".c`, `"open`, "ok"}, -1
+	cfg.Slot, cfg.Tables = "Not-A-Slot", []string{`a."b".c`, `"open`, "ok"}
 	err := cfg.Validate()
-	for _, want := range []string{"url: missing", "slot:", `table "a.\"b\".c"`, `table "\"open"`, "batch_bytes: negative"} {
+	for _, want := range []string{"url: missing", "slot:", `table "a.\"b\".c"`, `table "\"open"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Validate = %v, want %q in it", err, want)
 		}

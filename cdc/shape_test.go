@@ -10,9 +10,9 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// TestRewritten changes a table between two looks at the catalog. Rewritten must report each change of rows that the
+// TestFindRewrite changes a table between two looks at the catalog. FindRewrite must report each change of rows that the
 // stream does not send, and must not report a table whose rows are the same.
-func TestRewritten(t *testing.T) {
+func TestFindRewrite(t *testing.T) {
 	const (
 		plain = "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT i, i FROM generate_series(1, 10) i"
 		parts = "CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id); CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (6); " +
@@ -66,7 +66,8 @@ func TestRewritten(t *testing.T) {
 				t.Fatal("the catalog does not report that the table is partitioned")
 			}
 			db.Exec(test.after...)
-			why, err := cdc.Rewritten(t.Context(), conn, was, readState(t, conn))
+			found, err := cdc.FindRewrite(t.Context(), conn, was, readState(t, conn))
+			why := found.Why
 			if err != nil {
 				t.Fatal(err)
 			}

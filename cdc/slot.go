@@ -36,14 +36,6 @@ type Slot struct {
 // Lost reports whether the slot can never be read again.
 func (s *Slot) Lost() bool { return s.WALStatus == "lost" || s.Invalidation != "" }
 
-// Lag returns how many bytes of the server's log the slot has not acknowledged.
-func (s Slot) Lag() uint64 {
-	if s.ServerFlush < s.ConfirmedFlush {
-		return 0
-	}
-	return uint64(s.ServerFlush - s.ConfirmedFlush)
-}
-
 // ReadSlot reads the state of a slot. It returns ErrSlotMissing if no slot has this name.
 func ReadSlot(ctx context.Context, conn *pgx.Conn, name string) (*Slot, error) {
 	s := Slot{Name: name}

@@ -99,4 +99,6 @@ func (s *Start) is(tx *event.Transaction) bool {
 // modify s.
 type SchemaRegistrar interface {
 	Register(ctx context.Context, s *row.Schema) (*row.Schema, error)
+	// Versions returns the registered definitions of a table.
+	Versions(oid uint32) []*row.Schema
 }

@@ -40,7 +40,7 @@ func TestEveryVersionOfPostgres(t *testing.T) {
 				`INSERT INTO generated VALUES (4)`, `INSERT INTO every (id) VALUES (1)`)
 			all := st.transactions(6)
 			expect(t, all[:5], "[I t {1,a}]", "[U t {1,NULL}-> {2,a}]", "[T t]", "[M p:c]", inserted)
-			catalog, err := cdc.LoadPublished(t.Context(), s.conn, s.cfg.Publication, s.cfg.Tables)
+			catalog, err := cdc.LoadCaptured(t.Context(), s.conn, cdc.Config{Publication: s.cfg.Publication, CreatePublication: true}, s.cfg.Tables)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,13 +11,11 @@ import (
 func TestRelativeFileReference(t *testing.T) {
 	for _, c := range []struct {
 		name, beside, working, want string
-		warns                       bool
 	}{
-		{"beside the configuration", "a", "", "a", false},
-		{"in the working directory", "", "b", "b", false},
-		{"in both", "a", "b", "b", true},
-		{"the same in both", "a", "a", "a", false},
-		{"in neither", "", "", "", false},
+		{"beside the configuration", "a", "", "a"},
+		{"in the working directory", "", "b", ""},
+		{"in both", "a", "b", "a"},
+		{"in neither", "", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -44,9 +42,6 @@ func TestRelativeFileReference(t *testing.T) {
 			}
 			if err != nil || cfg.HTTP.Token.Reveal() != c.want {
 				t.Fatalf("token %q, %v; want %q", cfg.HTTP.Token.Reveal(), err, c.want)
-			}
-			if got := cfg.Overlooked(); strings.Contains(got.Error(), beside+" is not read") != c.warns {
-				t.Errorf("warnings: %v", got)
 			}
 		})
 	}

@@ -65,8 +65,8 @@ func (c *Config) glob(pattern string) ([]string, error) {
 
 // Overlooked returns a problem for each file that no pattern matches only because it ends in .yml and not in .yaml, or
 // the other way round. What such a file declares does not exist for the daemon, which would delete the documents of its
-// views. It also returns one for each file of a ${file:PATH} reference that a file in the working directory hides,
-// or that has a byte-order mark, and for each setting that is accepted only because earlier releases did.
+// views. It also returns one for each file of a ${file:PATH} reference that has a byte-order mark, and for each
+// setting that is accepted only because earlier releases did.
 func (c *Config) Overlooked() Problems {
 	problems := slices.Clone(c.warnings)
 	for _, s := range []struct {

@@ -133,7 +133,7 @@ func (p *parser) fileValue(file string, line int, path string) string {
 	var data []byte
 	var err error
 	if p.needs != needsNothing {
-		data, err = p.readReferenced(file, line, path)
+		data, err = os.ReadFile(p.referencedPath(file))
 	}
 	if name, _, hasDefault := strings.Cut(file, ":-"); err != nil && hasDefault {
 		p.addFor(path, line, "%s: a file cannot have a default; write ${file:%s}, or ${NAME:-${file:%s}}", path, name, name)
@@ -163,29 +163,10 @@ func (p *parser) refuseByteOrderMark(data []byte, file string, line int, path st
 	return false
 }
 
-// referencedPath returns the file of a reference. A relative path starts at the configuration's directory. However, a
-// file at that path in the working directory wins: earlier releases looked only there, and an upgrade must not change
-// a secret.
+// referencedPath returns the file of a reference. A relative path starts at the configuration's directory.
 func (p *parser) referencedPath(file string) string {
 	if file == "" || filepath.IsAbs(file) {
 		return file
 	}
-	if _, err := os.ReadFile(file); err == nil {
-		return file
-	}
 	return filepath.Join(filepath.Dir(p.file), file)
-}
-
-// readReferenced reads the file of a reference, and records if it hides another one beside the configuration.
-func (p *parser) readReferenced(file string, line int, path string) ([]byte, error) {
-	data, err := os.ReadFile(p.referencedPath(file))
-	if err != nil || filepath.IsAbs(file) {
-		return data, err
-	}
-	beside := filepath.Join(filepath.Dir(p.file), file)
-	if hidden, err := os.ReadFile(beside); err == nil && !bytes.Equal(data, hidden) {
-		p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
-			"%s: %s is not read, because the working directory has another %s; write an absolute path, or remove one of the files", path, beside, file)})
-	}
-	return data, nil
 }

@@ -61,7 +61,7 @@ var homes = map[string]func(t *testing.T) (open func() control.Store){
 	"jetstream": func(t *testing.T) func() control.Store {
 		server := natstest.Start(t, 0)
 		return func() control.Store {
-			s, err := control.OpenJetStream(t.Context(), server.URL(), "control", 1, slog.New(slog.DiscardHandler))
+			s, err := control.OpenJetStream(t.Context(), server.URL(), control.JetStreamConfig{Bucket: "control", Replicas: 1}, slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -290,7 +290,7 @@ func TestPebbleLocked(t *testing.T) {
 
 func TestJetStreamValueOverMaxPayload(t *testing.T) {
 	server := natstest.Start(t, 0)
-	s, err := control.OpenJetStream(t.Context(), server.URL(), "control", 1, slog.New(slog.DiscardHandler))
+	s, err := control.OpenJetStream(t.Context(), server.URL(), control.JetStreamConfig{Bucket: "control", Replicas: 1}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

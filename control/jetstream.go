@@ -27,15 +27,6 @@ type jetStreamStore struct {
 	away    atomic.Bool // the last request was not answered
 }
 
-// OpenJetStream opens the key-value bucket of a name on the NATS server at url, creating it on replicas servers
-// (at least one) when it is not there. Any number of processes may have it open; the last Put of a key counts.
-// A value is as durable when Put returns as the server's sync_interval and the replicas make it.
-//
-// While no server answers, changes wait until one does or their context ends, and reads fail after readPatience.
-func OpenJetStream(ctx context.Context, url, bucket string, replicas int, log *slog.Logger) (Store, error) {
-	return OpenJetStreamWith(ctx, url, JetStreamConfig{Bucket: bucket, Replicas: replicas}, log)
-}
-
 // JetStreamConfig configures a store on NATS.
 type JetStreamConfig struct {
 	// Bucket is the name of the key-value bucket. Required.
@@ -49,8 +40,12 @@ type JetStreamConfig struct {
 	RenewableURL *secret.Value
 }
 
-// OpenJetStreamWith is OpenJetStream with all settings.
-func OpenJetStreamWith(ctx context.Context, url string, cfg JetStreamConfig, log *slog.Logger) (Store, error) {
+// OpenJetStream opens the key-value bucket of cfg on the NATS server at url, creating it on cfg.Replicas servers
+// (at least one) when it is not there. Any number of processes may have it open; the last Put of a key counts.
+// A value is as durable when Put returns as the server's sync_interval and the replicas make it.
+//
+// While no server answers, changes wait until one does or their context ends, and reads fail after readPatience.
+func OpenJetStream(ctx context.Context, url string, cfg JetStreamConfig, log *slog.Logger) (Store, error) {
 	bucket := cfg.Bucket
 	conn, err := natsconn.Open(url, cfg.RenewableURL, "lanternist control "+bucket, log)
 	if err != nil {

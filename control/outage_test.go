@@ -34,7 +34,7 @@ func TestChangesWaitForServer(t *testing.T) {
 			failed := make(firstLine)
 			// Disconnecting logs, too: only warnings of the store count.
 			log := slog.New(onlyStore{slog.NewTextHandler(failed, nil)})
-			s, err := control.OpenJetStream(t.Context(), server.URL(), "control", 1, log)
+			s, err := control.OpenJetStream(t.Context(), server.URL(), control.JetStreamConfig{Bucket: "control", Replicas: 1}, log)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 // them, whichever server answers.
 func TestReplicasReadWhatWasWritten(t *testing.T) {
 	cluster := natstest.StartCluster(t, 3)
-	s, err := control.OpenJetStream(t.Context(), cluster.URL(), "control", 3, slog.New(slog.DiscardHandler))
+	s, err := control.OpenJetStream(t.Context(), cluster.URL(), control.JetStreamConfig{Bucket: "control", Replicas: 3}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

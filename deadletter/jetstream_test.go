@@ -11,7 +11,7 @@ import (
 // TestInJetStream uses a store beyond one machine. There a payload is larger than one value may be.
 func TestInJetStream(t *testing.T) {
 	server := natstest.Start(t, 0)
-	home, err := control.OpenJetStream(t.Context(), server.URL(), "control", 1, slog.New(slog.DiscardHandler))
+	home, err := control.OpenJetStream(t.Context(), server.URL(), control.JetStreamConfig{Bucket: "control", Replicas: 1}, slog.New(slog.DiscardHandler))
 	must(t, err)
 	t.Cleanup(func() { must(t, home.Close()) })
 	s := open(t, home)

@@ -49,14 +49,8 @@ func (l *Letter) ReasonWithoutData() string {
 }
 
 // Repeating returns the ids of the letters that repeat data: they have a payload, or a reason that may repeat a value.
-func (s *Store) Repeating(ctx context.Context) (ids []string, err error) {
-	return s.RepeatingIf(ctx, anyLetter)
-}
-
-func anyLetter(*Letter) bool { return true }
-
-// RepeatingIf is Repeating for the letters for which chosen returns true. chosen gets neither payload nor event.
-func (s *Store) RepeatingIf(ctx context.Context, chosen func(*Letter) bool) (ids []string, err error) {
+// It asks chosen about each letter first, which gets neither payload nor event.
+func (s *Store) Repeating(ctx context.Context, chosen func(*Letter) bool) (ids []string, err error) {
 	err = s.List(ctx, Filter{}, func(l Letter) error {
 		if chosen(&l) && (l.Pieces.Payload > 0 || l.ReasonWithoutData() != l.Reason) {
 			ids = append(ids, l.ID)
@@ -69,12 +63,11 @@ func (s *Store) RepeatingIf(ctx context.Context, chosen func(*Letter) bool) (ids
 // Strip removes what letters repeat of data: payloads, and values in reasons. The letters stay, and can be
 // redriven: a document is composed again, and streams keep the event itself. Strip returns how many letters it has
 // changed. It may be called again.
-func (s *Store) Strip(ctx context.Context) (int, error) { return s.StripIf(ctx, anyLetter) }
-
-// StripIf is Strip for the letters for which chosen returns true. chosen gets neither payload nor event, and must not
-// call the store.
-func (s *Store) StripIf(ctx context.Context, chosen func(*Letter) bool) (int, error) {
-	ids, err := s.RepeatingIf(ctx, chosen)
+//
+// It leaves the letters for which chosen returns false. chosen gets neither payload nor event, and must not call the
+// store.
+func (s *Store) Strip(ctx context.Context, chosen func(*Letter) bool) (int, error) {
+	ids, err := s.Repeating(ctx, chosen)
 	if err != nil {
 		return 0, fmt.Errorf("strip dead letters: %w", err)
 	}

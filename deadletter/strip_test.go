@@ -16,7 +16,7 @@ func TestStrip(t *testing.T) {
 	}))
 	park(t, s, "orders.search", "8", 4)
 	for _, want := range []int{2, 0} {
-		if n, err := s.Strip(t.Context()); n != want || err != nil {
+		if n, err := s.Strip(t.Context(), func(*Letter) bool { return true }); n != want || err != nil {
 			t.Errorf("%d letters were stripped, %v; want %d", n, err, want)
 		}
 	}

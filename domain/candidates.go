@@ -12,12 +12,8 @@ const rememberedTypes = 4096
 
 // Candidates returns a function that reports whether an event may have an envelope of a wanted type. It costs much less
 // than Append. The function is not safe for concurrent use.
-func (t *Translator) Candidates(wants func(eventType string) bool) func(*event.Event) bool {
-	return t.CandidatesWith(wants, false)
-}
-
-// CandidatesWith is like Candidates. If recovered is set, it also selects recovered changes, for AppendWithRecovered.
-func (t *Translator) CandidatesWith(wants func(eventType string) bool, recovered bool) func(*event.Event) bool {
+// If recovered is set, it also selects recovered changes, for AppendWithRecovered.
+func (t *Translator) Candidates(wants func(eventType string) bool, recovered bool) func(*event.Event) bool {
 	c := &candidates{translator: t, wants: wants, recovered: recovered, changes: map[changeKind]candidacy{}, types: map[string]bool{}}
 	return c.has
 }

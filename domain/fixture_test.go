@@ -135,7 +135,7 @@ func translated(t *testing.T, translator *domain.Translator, j *journal.Journal)
 					t.Fatal(err)
 				}
 				for _, e := range envelopes[before:] {
-					if !translator.Candidates(func(name string) bool { return name == e.Type })(ev) {
+					if !translator.Candidates(func(name string) bool { return name == e.Type }, false)(ev) {
 						t.Errorf("Candidates skips %s", short(&e))
 					}
 				}

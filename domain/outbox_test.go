@@ -107,7 +107,7 @@ func TestCandidates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	has := translator.Candidates(func(name string) bool { return name == "order.placed" })
+	has := translator.Candidates(func(name string) bool { return name == "order.placed" }, false)
 	placed, paid := insert(debezium, uuid, "order", "1", "order.placed"), insert(debezium, uuid, "order", "1", "order.paid")
 	if other := insert(orders, 1); !has(&placed) || has(&paid) || has(&other) || !has(&placed) {
 		t.Errorf("placed %t, paid %t, another table %t", has(&placed), has(&paid), has(&other))

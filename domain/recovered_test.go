@@ -57,7 +57,7 @@ func TestRecoveredEvents(t *testing.T) {
 			t.Errorf("%s: %q and %q, want %q and %q", c.ev.Type(), always, onRequest, c.always, c.onRequest)
 		}
 		all := func(string) bool { return true }
-		if translator.Candidates(all)(&c.ev) != (always != "") || !translator.CandidatesWith(all, true)(&c.ev) {
+		if translator.Candidates(all, false)(&c.ev) != (always != "") || !translator.Candidates(all, true)(&c.ev) {
 			t.Errorf("%s: the candidates differ from the envelopes", c.ev.Type())
 		}
 	}
@@ -84,7 +84,7 @@ func TestGapOfTableGoesToItsReaders(t *testing.T) {
 		}
 		gap.Transaction = &event.Transaction{}
 		wants, e := func(name string) bool { return name == c.reads }, gap.Envelope(source)
-		if sent, read := translator.Candidates(wants)(&gap), translator.Gives(&e, wants); sent != c.want || read != c.want {
+		if sent, read := translator.Candidates(wants, false)(&gap), translator.Gives(&e, wants); sent != c.want || read != c.want {
 			t.Errorf("gap of %q for a reader of %s: sent %t, read %t", c.table, c.reads, sent, read)
 		}
 	}

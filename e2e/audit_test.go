@@ -198,7 +198,7 @@ func (in *installation) stored(quiet *slog.Logger) (store control.Store, engine 
 	}
 	var err error
 	if in.nats != "" {
-		store, err = control.OpenJetStream(ctx, in.nats, natsStream, 1, quiet)
+		store, err = control.OpenJetStream(ctx, in.nats, control.JetStreamConfig{Bucket: natsStream, Replicas: 1}, quiet)
 	} else {
 		store, err = control.OpenPebble(filepath.Join(in.dir, "data", "control"), quiet)
 	}

@@ -11,29 +11,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Letters removes from dead letters what they repeat of documents. It does so for all of them, because a document does
-// not show whether it is about the subject. The data is not needed to redrive a letter.
+// Letters removes from dead letters what they repeat of documents. It does so for all that can have personal data,
+// because a document does not show whether it is about the subject. The data is not needed to redrive a letter.
 type Letters struct {
-	Letters *deadletter.Store
-	Control control.Store // that they are in
-}
-
-func (l Letters) all() ChosenLetters {
-	return ChosenLetters{Letters: l.Letters, Control: l.Control, Chosen: func(*deadletter.Letter) bool { return true }}
-}
-
-// Find implements Eraser.
-func (l Letters) Find(ctx context.Context, who privacy.Subject) (f Found, err error) {
-	return l.all().Find(ctx, who)
-}
-
-// Erase implements Eraser.
-func (l Letters) Erase(ctx context.Context, who privacy.Subject) (f Found, err error) {
-	return l.all().Erase(ctx, who)
-}
-
-// ChosenLetters is like Letters, but leaves alone the letters that cannot have personal data.
-type ChosenLetters struct {
 	Letters *deadletter.Store
 	Control control.Store // that they are in
 	// Chosen reports whether a letter may have personal data; see FromTables.
@@ -43,15 +23,15 @@ type ChosenLetters struct {
 }
 
 // Find implements Eraser.
-func (l ChosenLetters) Find(ctx context.Context, _ privacy.Subject) (f Found, err error) {
-	ids, err := l.Letters.RepeatingIf(ctx, l.Chosen)
+func (l Letters) Find(ctx context.Context, _ privacy.Subject) (f Found, err error) {
+	ids, err := l.Letters.Repeating(ctx, l.Chosen)
 	f.Counts = []Count{{"payloads", int64(len(ids))}}
 	return f, err
 }
 
 // Erase implements Eraser.
-func (l ChosenLetters) Erase(ctx context.Context, _ privacy.Subject) (f Found, err error) {
-	n, err := l.Letters.StripIf(ctx, l.Chosen)
+func (l Letters) Erase(ctx context.Context, _ privacy.Subject) (f Found, err error) {
+	n, err := l.Letters.Strip(ctx, l.Chosen)
 	if err != nil {
 		return f, err
 	}

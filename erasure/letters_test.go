@@ -27,7 +27,7 @@ func TestLettersWithoutPersonalTablesStay(t *testing.T) {
 	withoutAddress.OID = orders.OID
 	tables := history{customers.OID: {customers}, products.OID: {products}, orders.OID: {orders, withoutAddress}}
 	sealer := privacy.NewSealer(rules, nil, tables)
-	eraser := ChosenLetters{Letters: letters, Control: kv, Chosen: FromTables(tables, func(s *row.Schema) bool {
+	eraser := Letters{Letters: letters, Control: kv, Chosen: FromTables(tables, func(s *row.Schema) bool {
 		personal, err := sealer.Personal(s)
 		w.must(err)
 		return personal

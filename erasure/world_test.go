@@ -151,7 +151,7 @@ func open(t *testing.T, dir string) *world {
 		Stores: []Store{
 			{"mirror", Mirror{m, w.sealer, func() []*row.Schema { return catalog }}},
 			{"mirror checkpoints", Checkpoints{w.keeper, rules}},
-			{"dead letters", Letters{w.letters, kv}},
+			{"dead letters", Letters{Letters: w.letters, Control: kv, Chosen: func(*deadletter.Letter) bool { return true }}},
 		},
 	}, quiet)
 	return w

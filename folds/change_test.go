@@ -97,7 +97,7 @@ func TestPutInterruptsABuild(t *testing.T) {
 	if err := w.set.Put(t.Context(), compiled(t, changedOrders)[0], refuse, func(*row.Schema) {}); !errors.Is(err, refusal) {
 		t.Fatalf("Put returns %v", err)
 	}
-	if rows := w.compare(); rows == 0 || !w.set.Are(compiled(t, orders)) {
+	if rows := w.compare(); rows == 0 || !w.set.Has(compiled(t, orders)[0]) {
 		t.Errorf("the earlier fold is gone, or has %d rows", rows)
 	}
 }

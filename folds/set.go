@@ -182,11 +182,6 @@ func Definitions(declared []*domain.Fold) []*row.Schema {
 	return all
 }
 
-// Are reports whether the set has exactly these folds, as they are declared now.
-func (s *Set) Are(declared []*domain.Fold) bool {
-	return len(declared) == len(s.all()) && !slices.ContainsFunc(declared, func(f *domain.Fold) bool { return !s.Has(f) })
-}
-
 // Schemas returns the registered definitions of the folds' tables.
 func (s *Set) Schemas() []*row.Schema {
 	all := []*row.Schema{}

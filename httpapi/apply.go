@@ -80,9 +80,6 @@ type RefusedError struct {
 
 func (e *RefusedError) Error() string { return strings.Join(e.Problems, "\n") }
 
-// ErrApplying is no longer returned, because Apply replaces a change that is being carried out.
-var ErrApplying = errors.New("a change is being carried out; see /v1/apply")
-
 // errApplyReplaced ends the job of a change that a later one has replaced.
 var errApplyReplaced = errors.New("replaced by a later apply")
 

@@ -174,9 +174,6 @@ func (c Config) Validate() error {
 	} else if !c.authenticates() && !isLoopback(host) {
 		errs = append(errs, fmt.Errorf("http.listen: %s can be reached from other machines: set http.token, or listen on 127.0.0.1", c.Listen))
 	}
-	if (c.TLSCert == "") != (c.TLSKey == "") {
-		errs = append(errs, errors.New("http: tls_cert and tls_key must be set together"))
-	}
 	if err := checkOrigins(c.CORS); err != nil {
 		errs = append(errs, err)
 	}
@@ -184,20 +181,6 @@ func (c Config) Validate() error {
 		errs = append(errs, errors.New(`http.cors: "*" and http.token exclude each other: name the origins`))
 	} else if c.Access != nil && slices.Contains(c.CORS, anyOrigin) {
 		errs = append(errs, errors.New(`http.cors: "*" and the section access exclude each other: name the origins`))
-	}
-	if c.WaitFor != fromSink && c.WaitFor != fromMirror {
-		errs = append(errs, fmt.Errorf("http.wait_for is %q: want sink or mirror", c.WaitFor))
-	}
-	for name, value := range map[string]int64{
-		"wait": int64(c.Wait), "max_wait": int64(c.MaxWait), "max_waiters": int64(c.MaxWaiters), "max_requests": int64(c.MaxRequests),
-		"read_timeout": int64(c.ReadTimeout), "search_age": int64(c.SearchAge), "page_size": int64(c.PageSize),
-		"max_page_size": int64(c.MaxPageSize), "stop_timeout": int64(c.StopTimeout), "max_streams": int64(c.MaxStreams),
-		"stream_heartbeat": int64(c.StreamHeartbeat), "stream_stall": int64(c.StreamStall), "max_composing": int64(c.MaxComposing),
-		"max_live": int64(c.MaxLive), "live_memory": c.LiveMemory,
-	} {
-		if value < 0 {
-			errs = append(errs, fmt.Errorf("http.%s is negative", name))
-		}
 	}
 	return errors.Join(errs...)
 }

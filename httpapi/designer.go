@@ -28,28 +28,15 @@ type Designer interface {
 	ForeignKeys(ctx context.Context) ([]cdc.ForeignKey, error)
 	// Sections returns the sections that a new view can have: "search", "cache" or both.
 	Sections() []string
-	// Compile compiles a text with one view. The error is views.Problems.
-	Compile(text string) (*views.View, error)
+	// Compile compiles a text with one view. The error is views.Problems, or that of ctx.
+	Compile(ctx context.Context, text string) (*views.View, error)
+	// Plan returns what deploying a view would do. rows has the sizes of its tables, by OID.
+	Plan(v *views.View, rows map[uint32]int64) *plan.Plan
 	// Editable reports whether Save may be called.
 	Editable() bool
 	// Save writes the file of a view and returns its path, relative to the configuration. The error wraps fs.ErrExist if
 	// the view has a file and replace is false. It is a RefusedError if the configuration has no place for the file.
-	Save(view, text string, replace bool) (string, error)
-}
-
-// contextCompiler is a Designer that stops compiling when a context ends.
-type contextCompiler interface {
-	CompileContext(ctx context.Context, text string) (*views.View, error)
-}
-
-// contextSaver is a Designer that needs the request to find the place of a file.
-type contextSaver interface {
-	SaveContext(ctx context.Context, view, text string, replace bool) (string, error)
-}
-
-// viewPlanner is a Designer that knows what deploying a view would do.
-type viewPlanner interface {
-	Plan(v *views.View, rows map[uint32]int64) *plan.Plan // rows has the sizes of its tables, by OID
+	Save(ctx context.Context, view, text string, replace bool) (string, error)
 }
 
 // designRoutes answers requests for tables and previews, and saves views.
@@ -123,12 +110,8 @@ func noDesigner() error {
 }
 
 // compile compiles the text of one view. The error is a *Problem if ctx has ended, else it has the mistakes.
-func (s *designRoutes) compile(ctx context.Context, text string) (v *views.View, err error) {
-	if compiler, ok := s.designer.(contextCompiler); ok {
-		v, err = compiler.CompileContext(ctx, text)
-	} else {
-		v, err = s.designer.Compile(text)
-	}
+func (s *designRoutes) compile(ctx context.Context, text string) (*views.View, error) {
+	v, err := s.designer.Compile(ctx, text)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, problem(codeTimeout, "the definition was not compiled within %v; simplify its merge functions", s.timeout)
@@ -200,12 +183,7 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 	if v.Name() != in.View {
 		return nil, problem(codeInvalidRequest, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
 	}
-	var file string
-	if saver, ok := s.designer.(contextSaver); ok {
-		file, err = saver.SaveContext(ctx, v.Name(), in.Body.YAML, in.Body.Replace)
-	} else {
-		file, err = s.designer.Save(v.Name(), in.Body.YAML, in.Body.Replace)
-	}
+	file, err := s.designer.Save(ctx, v.Name(), in.Body.YAML, in.Body.Replace)
 	_, refused := errors.AsType[*RefusedError](err)
 	switch {
 	case errors.Is(err, fs.ErrExist):

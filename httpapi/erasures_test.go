@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/privacy"
@@ -30,7 +31,7 @@ func TestErasures(t *testing.T) {
 		parts.Erasures = erasure.New(erasure.Parts{
 			Rules: privacy.Rules{"customer": nil}, Keys: store, Control: kv, Journal: parts.Journal, Mirror: parts.Mirror,
 			Between: func(ctx context.Context, f func(context.Context) error) error { return f(ctx) },
-			Stores:  []erasure.Store{{Name: "dead letters", Eraser: erasure.Letters{Letters: parts.Letters, Control: kv}}},
+			Stores:  []erasure.Store{{Name: "dead letters", Eraser: erasure.Letters{Letters: parts.Letters, Control: kv, Chosen: func(*deadletter.Letter) bool { return true }}}},
 		}, quiet)
 	})
 	w.get("/v1/erasures").want(t, http.StatusNotFound)

@@ -154,7 +154,7 @@ func TestJobsAreShown(t *testing.T) {
 	}
 	metrics := string(w.get("/metrics").body)
 	for _, want := range []string{
-		`lanternist_job_done{kind="load",subject="tables"} 40`, `lanternist_job_total{kind="load",subject="tables"} 160`,
+		`lanternist_job_done{kind="load",subject="tables"} 40`, `lanternist_job_expected{kind="load",subject="tables"} 160`,
 		`lanternist_job_done{kind="rebuild",subject="orders"} 3`, `lanternist_job_running{kind="rebuild",subject="orders"} 1`,
 		`lanternist_job_failed{kind="rebuild",subject="orders"} 0`,
 	} {

@@ -101,9 +101,8 @@ func (m heldMetric) Collect(metrics chan<- prometheus.Metric) {
 // jobMetrics are the metrics of the last job of each kind and subject. They are read from the jobs at each scrape.
 type jobMetrics struct{ server *Server }
 
-var jobDescs = struct{ done, total, expected, rate, left, running, failed *prometheus.Desc }{
+var jobDescs = struct{ done, expected, rate, left, running, failed *prometheus.Desc }{
 	jobDesc("done", "How much of a long-running job is done."),
-	jobDesc("total", "The same as lanternist_job_expected, under its former name."),
 	jobDesc("expected", "About how much there is to do; 0 while it is not known."),
 	jobDesc("rate", "How much is done per second: recently, or on average for a job that has ended."),
 	jobDesc("left_seconds", "How long the rest takes at this rate. Missing while that is not known."),
@@ -118,7 +117,7 @@ func jobDesc(name, help string) *prometheus.Desc {
 // Describe implements prometheus.Collector.
 func (m jobMetrics) Describe(out chan<- *prometheus.Desc) {
 	d := jobDescs
-	for _, desc := range []*prometheus.Desc{d.done, d.total, d.expected, d.rate, d.left, d.running, d.failed} {
+	for _, desc := range []*prometheus.Desc{d.done, d.expected, d.rate, d.left, d.running, d.failed} {
 		out <- desc
 	}
 }
@@ -130,7 +129,6 @@ func (m jobMetrics) Collect(out chan<- prometheus.Metric) {
 			out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, j.Kind, j.Subject)
 		}
 		gauge(jobDescs.done, float64(j.Done))
-		gauge(jobDescs.total, float64(j.Total))
 		gauge(jobDescs.expected, float64(j.Total))
 		gauge(jobDescs.rate, j.Rate)
 		gauge(jobDescs.running, truth(j.State == JobRunning))

@@ -142,9 +142,6 @@ func TestReadsWaitForTheSinkByDefault(t *testing.T) {
 	w := newMirrorWorld(t, func(cfg *Config, _ *Parts) { cfg.WaitFor = "" })
 	w.get("/v1/views/orders/7?after=0/20&wait=30ms").want(t, 504)
 	w.get("/v1/views/orders/7?after=0/20&wait_for=mirror").want(t, 200).header(t, readFrom, "mirror")
-	if err := (Config{Epoch: epoch, WaitFor: "both", MaxComposing: -1}).Validate(); err == nil || strings.Count(err.Error(), "\n") != 1 {
-		t.Errorf("got %v, want two problems", err)
-	}
 }
 
 func TestReadTakesWhatComesFirst(t *testing.T) {

@@ -27,6 +27,8 @@ type Node interface {
 	View(name string) *View
 	// AskHolders sends a GET to each other node that runs views. These answer only for themselves.
 	AskHolders(ctx context.Context, path string) []Answer
+	// IsFromNode reports whether a node of the cluster has sent a request.
+	IsFromNode(r *http.Request) bool
 	// Get answers a GET as if a client had sent it.
 	Get(ctx context.Context, target string) Answer
 }

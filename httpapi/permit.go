@@ -127,15 +127,9 @@ func (g *gate) refuse(w http.ResponseWriter, r *http.Request, p *Problem, reason
 	writeProblem(w, p)
 }
 
-// senderChecker is a Node that recognizes the requests of other nodes.
-type senderChecker interface {
-	IsFromNode(r *http.Request) bool
-}
-
 // isFromNode reports whether a node of the cluster has sent a request.
 func (g *gate) isFromNode(r *http.Request) bool {
-	node, ok := g.node.(senderChecker)
-	return ok && node.IsFromNode(r)
+	return g.node != nil && g.node.IsFromNode(r)
 }
 
 func isStream(r *http.Request) bool {

@@ -112,8 +112,8 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 	}
 	body.View, body.Personal = v.Name(), v.FieldsOf(s.personal)
 	err = withSnapshot(ctx, s.mirror, v, func(snapshot *mirror.Snapshot) error {
-		if planner, ok := s.designer.(viewPlanner); ok && in.Body.Plan {
-			if err := body.addPlan(planner, snapshot, v); err != nil {
+		if in.Body.Plan {
+			if err := body.addPlan(s.designer, snapshot, v); err != nil {
 				return err
 			}
 		}
@@ -126,7 +126,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 }
 
 // addPlan adds what deploying the view would do.
-func (b *previewBody) addPlan(planner viewPlanner, snapshot *mirror.Snapshot, v *views.View) (err error) {
+func (b *previewBody) addPlan(planner Designer, snapshot *mirror.Snapshot, v *views.View) (err error) {
 	rows := map[uint32]int64{}
 	for _, oid := range v.Tables() {
 		if rows[oid], err = snapshot.Count(oid); err != nil {

@@ -17,7 +17,7 @@ import (
 // ordersDesigner compiles views of the table orders.
 type ordersDesigner struct{ Designer }
 
-func (ordersDesigner) CompileContext(ctx context.Context, text string) (*views.View, error) {
+func (ordersDesigner) Compile(ctx context.Context, text string) (*views.View, error) {
 	defs, err := views.Parse("test.yaml", []byte(text))
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ type waitingDesigner struct {
 	begun, release chan struct{}
 }
 
-func (d waitingDesigner) Compile(string) (*views.View, error) {
+func (d waitingDesigner) Compile(context.Context, string) (*views.View, error) {
 	d.begun <- struct{}{}
 	<-d.release
 	return nil, errors.New("a mistake")

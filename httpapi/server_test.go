@@ -52,8 +52,6 @@ func TestValidate(t *testing.T) {
 		"http.listen":                  {Epoch: epoch, Listen: "8080"},
 		"epoch is not known":           {},
 		"is not <system identifier>":   {Epoch: "primary"},
-		"set together":                 {Epoch: epoch, TLSCert: "c"},
-		"http.max_wait is negative":    {Epoch: epoch, MaxWait: -1},
 		"name the origins":             {Epoch: epoch, Token: "t", CORS: []string{"*"}},
 		"scheme is required":           {Epoch: epoch, CORS: []string{"app.example.com"}},
 	} {
@@ -61,8 +59,8 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%+v: got %v, want %q", cfg, err, want)
 		}
 	}
-	err := Config{Listen: ":80", TLSKey: "k"}.Validate()
-	for _, want := range []string{"epoch", "token", "together"} {
+	err := Config{Listen: ":80"}.Validate()
+	for _, want := range []string{"epoch", "token"} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("not all problems at once: %v", err)
 		}

@@ -6,8 +6,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// traits has what a projector offers beyond the released interfaces, which cannot get further methods. A field is nil
-// if the projector lacks that trait.
+// traits has what a projector offers beyond its interface. A field is nil if the projector lacks that trait.
 type traits struct {
 	// Of a view as of a moment:
 	frozen *Frozen

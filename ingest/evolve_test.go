@@ -211,7 +211,7 @@ func (d *deployment) differs(db *devstack.Database, name string) error {
 	ctx := d.t.Context()
 	conn := db.Conn(ctx)
 	defer conn.Close(ctx)
-	s, err := cdc.LoadPublished(ctx, conn, d.cfg.Publication, []string{name})
+	s, err := cdc.LoadCaptured(ctx, conn, cdc.Config{Publication: d.cfg.Publication, CreatePublication: true}, []string{name})
 	if err != nil {
 		return err
 	}

@@ -19,8 +19,8 @@ func TestShapeOfFormat1CausesNoLoad(t *testing.T) {
 	}
 	now := *was
 	now.Attachments = map[uint32]uint32{16390: 740}
-	if why, err := now.Rewritten(was, nil); why != "" || err != nil {
-		t.Errorf("the table counts as changed: %q, %v", why, err)
+	if found, err := cdc.FindRewrite(t.Context(), nil, was, &now); found.Why != "" || err != nil {
+		t.Errorf("the table counts as changed: %q, %v", found.Why, err)
 	}
 	if _, err := decodeShape([]byte(`{"format":4}`)); err == nil {
 		t.Error("a newer format is accepted")

@@ -36,6 +36,3 @@ func (b *Batch) Last() event.Offset { return b.header.last() }
 
 // Len returns the number of events.
 func (b *Batch) Len() int { return int(b.header.events) }
-
-// Size returns the batch's size in the journal, in bytes.
-func (b *Batch) Size() int { return int(b.header.length) }

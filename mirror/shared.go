@@ -10,7 +10,7 @@ import (
 )
 
 // Many rows refer to the same few: to products, categories, customers. A snapshot from which much is read keeps the
-// rows that VisitShared has found in memory. They have no pointers there, so the garbage collector does not read them.
+// rows that VisitColumns has found in memory. They have no pointers there, so the garbage collector does not read them.
 const (
 	sharedAfter  = 64       // visits after which remembering begins: small rounds have no use for it
 	sharedShards = 16       // parts with locks of their own
@@ -43,14 +43,11 @@ type sharedPlace struct {
 	key, record uint16 // lengths
 }
 
-// VisitShared is Visit for a row that others probably refer to as well. It may keep the row in memory, so that later
+// VisitColumns is Visit for a row that others probably refer to as well. It may keep the row in memory, so that later
 // visits do not read it again. The record's row is valid only during the visit.
-func (s *Snapshot) VisitShared(oid uint32, key []byte, visit func(key []byte, rec Record) error) error {
-	return s.VisitColumns(oid, key, nil, visit)
-}
-
-// VisitColumns is VisitShared for a visitor that needs only some columns, or all if none are given. More rows then fit
-// into memory. The other values of the record may be row.Unchanged, and its LSN may be 0.
+//
+// The visitor names the columns that it needs, or none for all. More rows then fit into memory. The other values of
+// the record may be row.Unchanged, and its LSN may be 0.
 func (s *Snapshot) VisitColumns(oid uint32, key []byte, columns []row.Column, visit func(key []byte, rec Record) error) error {
 	shards := s.shared.begun()
 	if shards == nil || s.undone != nil || len(key) > sharedKey {

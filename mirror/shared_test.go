@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// VisitShared must return the rows that the mirror has to several goroutines at once, also if they do not fit into its
+// VisitColumns must return the rows that the mirror has to several goroutines at once, also if they do not fit into its
 // memory.
 func TestSharedVisits(t *testing.T) {
 	padding := strings.Repeat(".", 900)
@@ -33,7 +33,7 @@ func TestSharedVisits(t *testing.T) {
 					for i := range 2 * rows {
 						id := (i + n*rows/4) % rows
 						note := ""
-						err := snap.VisitShared(1, keyOf(strconv.Itoa(id)), func(_ []byte, rec Record) error {
+						err := snap.VisitColumns(1, keyOf(strconv.Itoa(id)), nil, func(_ []byte, rec Record) error {
 							note = string(rec.Row.Column(2).Text)
 							return nil
 						})

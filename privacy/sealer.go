@@ -190,12 +190,8 @@ func (s *Sealer) Personal(schema *row.Schema) (bool, error) {
 }
 
 // Says reports whether a row has personal data of a subject.
-func (s *Sealer) Says(schema *row.Schema, r row.Row, who Subject) (bool, error) {
-	return s.SaysIn(schema, schema, r, who)
-}
-
-// SaysIn is like Says for a row of a table that has the definition now. The row belongs to the tenant of that definition.
-func (s *Sealer) SaysIn(now, schema *row.Schema, r row.Row, who Subject) (bool, error) {
+// Its table has the definition now, and the row belongs to the tenant of that definition.
+func (s *Sealer) Says(now, schema *row.Schema, r row.Row, who Subject) (bool, error) {
 	present, err := s.plan(now)
 	if err != nil {
 		return false, err

@@ -121,12 +121,8 @@ func (r Rules) patternMisfits(kind, pattern string, tables []appliedEntry, versi
 }
 
 // Unsealable returns why the rows of new tables could not be encrypted.
-func (r Rules) Unsealable(tables []*row.Schema) (found []Misfit) {
-	return r.UnsealableAfter(tables, nil)
-}
-
-// UnsealableAfter is like Unsealable, and follows the renames that versions knows.
-func (r Rules) UnsealableAfter(tables []*row.Schema, versions Versions) (found []Misfit) {
+// It follows the renames that versions knows.
+func (r Rules) Unsealable(tables []*row.Schema, versions Versions) (found []Misfit) {
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
 		for _, name := range slices.Sorted(maps.Keys(r[kind])) {
 			found = append(found, unsealable(kind, name, r.appliedTo(kind, name, tables, versions), versions)...)

@@ -3,8 +3,6 @@ package projectors
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"runtime"
 	"time"
 
@@ -160,29 +158,4 @@ func (c Config) withDefaults() Config {
 	}
 	c.StopTimeout = cmp.Or(c.StopTimeout, 5*time.Second)
 	return c
-}
-
-// validate returns all problems at once.
-func (c Config) validate() error {
-	var errs []error
-	if c.Name == "" {
-		errs = append(errs, errors.New("projector has no name"))
-	}
-	if c.Sink == "" {
-		errs = append(errs, errors.New("projector has no sink"))
-	}
-	for _, bound := range []struct {
-		name  string
-		value int64
-	}{
-		{"piece documents", int64(c.PieceDocuments)}, {"piece bytes", int64(c.PieceBytes)}, {"workers", int64(c.Workers)},
-		{"round keys", int64(c.RoundKeys)}, {"max attempts", int64(c.MaxAttempts)}, {"stall max", int64(c.StallMax)},
-		{"checkpoint interval", int64(c.CheckpointInterval)}, {"checkpoint idle", int64(c.CheckpointIdle)},
-		{"checkpoint events", int64(c.CheckpointEvents)}, {"stop timeout", int64(c.StopTimeout)}, {"rebuild rate", int64(c.RebuildRate)},
-	} {
-		if bound.value < 0 {
-			errs = append(errs, fmt.Errorf("%s is negative: %d", bound.name, bound.value))
-		}
-	}
-	return errors.Join(errs...)
 }

@@ -32,9 +32,6 @@ type Filled struct {
 func Fill(ctx context.Context, cfg Config, view *views.View, store Store, snapshot *mirror.Snapshot, cp Checkpoint,
 	j *journal.Journal, letters *deadletter.Store, log *slog.Logger, progress Progress,
 ) (Filled, error) {
-	if err := cfg.validate(); err != nil {
-		return Filled{}, fmt.Errorf("projector %q: %w", cfg.Name, err)
-	}
 	def := Definition{View: view, Store: store}
 	gs := newGenerationSet(newProjector(cfg, nil, j, letters, log), def)
 	defer gs.cfg.Circuit.join(cfg.Name)()

@@ -16,13 +16,8 @@ type Collector struct {
 
 // Register registers a Collector. It calls runners at each collection, because runners may be added and removed. others
 // returns the statuses of projectors without a Runner; it may be nil.
-func Register(registerer prometheus.Registerer, runners func() []*Runner, others func() []Status) error {
-	return RegisterWithLag(registerer, runners, others, func() float64 { return 0 })
-}
-
-// RegisterWithLag is Register for a journal that can be behind its source. sourceLag returns by how many seconds, which
-// is the least lag of each projector.
-func RegisterWithLag(registerer prometheus.Registerer, runners func() []*Runner, others func() []Status, sourceLag func() float64) error {
+// sourceLag returns by how many seconds the journal is behind its source, which is the least lag of each projector.
+func Register(registerer prometheus.Registerer, runners func() []*Runner, others func() []Status, sourceLag func() float64) error {
 	if err := registerer.Register(&Collector{runners: runners, others: others, sourceLag: sourceLag}); err != nil {
 		return fmt.Errorf("register projector metrics: %w", err)
 	}

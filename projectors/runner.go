@@ -35,12 +35,9 @@ type Runner struct {
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the
 // journal must be the one that the mirror follows.
-func NewRunner(cfg Config, view *views.View, store Store, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) (*Runner, error) {
-	if err := cfg.validate(); err != nil {
-		return nil, fmt.Errorf("projector %q: %w", cfg.Name, err)
-	}
+func NewRunner(cfg Config, view *views.View, store Store, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) *Runner {
 	p := newProjector(cfg, m, j, letters, log)
-	return &Runner{projector: p, generations: newGenerationSet(p, Definition{View: view, Store: store})}, nil
+	return &Runner{projector: p, generations: newGenerationSet(p, Definition{View: view, Store: store})}
 }
 
 // Name returns the projector's name.

@@ -286,9 +286,7 @@ func (s *source) runner(v *views.View, store Store, adjust ...func(*Config)) *Ru
 	for _, f := range adjust {
 		f(&cfg)
 	}
-	r, err := NewRunner(cfg, v, store, s.mirror, s.journal, s.letters, s.log)
-	check(s.t, err)
-	return r
+	return NewRunner(cfg, v, store, s.mirror, s.journal, s.letters, s.log)
 }
 
 // run starts a runner. It ends with the test, or when stop is called. stop returns the error of Run.

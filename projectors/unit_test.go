@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -149,21 +148,12 @@ func TestNoPromiseBeforeTheEndOfACutOffRound(t *testing.T) {
 	}
 }
 
-func TestConfigNamesEveryProblem(t *testing.T) {
-	_, err := NewRunner(Config{Workers: -1, MaxAttempts: -1}, nil, nil, nil, nil, nil, nil)
-	for _, want := range []string{"no name", "no sink", "workers", "max attempts"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("error %v does not name %q", err, want)
-		}
-	}
-}
-
 func TestMetrics(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()
 	r := s.runner(view, sink)
 	registry := prometheus.NewPedanticRegistry()
-	check(t, Register(registry, func() []*Runner { return []*Runner{r} }, nil))
+	check(t, Register(registry, func() []*Runner { return []*Runner{r} }, nil, func() float64 { return 0 }))
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "draft")))
 	// After the first build, the watermark moves before the runner begins to follow.

@@ -251,12 +251,12 @@ func TestEventType(t *testing.T) {
 	s := orders("id")
 	for op, want := range map[event.Op]string{event.Insert: "orders.created", event.Update: "orders.updated",
 		event.Delete: "orders.deleted", event.Truncate: "orders.truncated"} {
-		if got := schemas.EventType(op, s); got != want {
+		if got := event.Type(op, s); got != want {
 			t.Errorf("%s: %s, want %s", op, got, want)
 		}
 	}
 	s.Namespace = "sales"
-	if got := schemas.EventType(event.Insert, s); got != "sales.orders.created" {
+	if got := event.Type(event.Insert, s); got != "sales.orders.created" {
 		t.Errorf("outside of public: %s", got)
 	}
 }

@@ -51,13 +51,8 @@ type StarterOptions struct {
 // reference others and are referenced by none: their rows are details, and are listed in the documents of the rows that
 // they reference. A referenced row becomes a one join. A list that may be long, or has personal data, is written as a
 // comment. The views are sorted by name.
-func Starter(schemas []*row.Schema, keys []ForeignKey) []StarterView {
-	list, _ := StarterWith(schemas, keys, StarterOptions{})
-	return list
-}
-
-// StarterWith is Starter with options. It also returns the tables that the views read.
-func StarterWith(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (list []StarterView, used []*row.Schema) {
+// Starter also returns the tables that the views read.
+func Starter(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (list []StarterView, used []*row.Schema) {
 	g := newGuesser(schemas, keys, o)
 	for _, s := range schemas {
 		if !g.getsView(s) {

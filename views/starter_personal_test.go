@@ -18,7 +18,7 @@ func TestStarterLeavesVisitorsInputOutOfLists(t *testing.T) {
 		tables := []*row.Schema{table(1, 1, "pages", "*id int"), table(2, 2, child, "*id int", "page_id int", column+" text")}
 		keys := []ForeignKey{{"public." + child, []string{"page_id"}, "public.pages", []string{"id"}}}
 		for _, roots := range [][]*row.Schema{nil, tables[:1]} {
-			list, _ := StarterWith(tables, keys, StarterOptions{Roots: roots})
+			list, _ := Starter(tables, keys, StarterOptions{Roots: roots})
 			if text := string(list[0].Text); len(list) != 1 || strings.Contains(text, "\n    many:") != listed {
 				t.Errorf("%s: want listed = %t:\n%s", name, listed, text)
 			}

@@ -22,7 +22,7 @@ var shopKeys = []ForeignKey{
 
 func TestStarter(t *testing.T) {
 	var all strings.Builder
-	for _, v := range Starter(shop, shopKeys) {
+	for _, v := range guessViews(shop, shopKeys) {
 		all.Write(v.Text)
 		all.WriteString("---\n")
 		compileStarter(t, v, shop)
@@ -63,7 +63,7 @@ func TestStarterOddTables(t *testing.T) {
 		{"sales.other", []string{"id"}, "public.keyless", []string{"id"}},
 		{"public.blobs", []string{"other_id"}, "sales.other", []string{"id"}},
 	}
-	list := Starter(tables, keys)
+	list := guessViews(tables, keys)
 	if len(list) != 5 {
 		t.Errorf("%d views, want 5", len(list))
 	}
@@ -92,7 +92,7 @@ func TestStarterAvoidsReservedNames(t *testing.T) {
 	docs := table(1, 1, "docs", "*id int", "_id text", "_source text")
 	source := table(2, 2, "_version", "*id int", "docs_id int", "_index text")
 	tables := []*row.Schema{docs, source}
-	list := Starter(tables, []ForeignKey{{"public._version", []string{"docs_id"}, "public.docs", []string{"id"}}})
+	list := guessViews(tables, []ForeignKey{{"public._version", []string{"docs_id"}, "public.docs", []string{"id"}}})
 	if len(list) != 1 {
 		t.Fatalf("%d views, want 1", len(list))
 	}
@@ -125,7 +125,7 @@ func TestStarterLeavesSecretsOut(t *testing.T) {
 		}
 		return paths
 	}
-	for _, v := range Starter(tables, keys) {
+	for _, v := range guessViews(tables, keys) {
 		defs, err := Parse(v.Name, v.Text)
 		if err != nil {
 			t.Fatal(err)
@@ -204,7 +204,7 @@ func TestStarterNamesTheEngines(t *testing.T) {
 		{StarterOptions{Elasticsearch: true}, "Elasticsearch", "Postgres"},
 		{StarterOptions{Redis: true}, "Postgres", "Redis"},
 	} {
-		list, _ := StarterWith([]*row.Schema{table(1, 1, "t", "*id int")}, nil, c.options)
+		list, _ := Starter([]*row.Schema{table(1, 1, "t", "*id int")}, nil, c.options)
 		text := string(list[0].Text)
 		if !strings.Contains(text, "search: {}      # into "+c.search) || !strings.Contains(text, "cache: {}      # into "+c.cache) {
 			t.Errorf("want %s and %s:\n%s", c.search, c.cache, text)
@@ -214,7 +214,7 @@ func TestStarterNamesTheEngines(t *testing.T) {
 
 func TestStarterWithALineEndInAName(t *testing.T) {
 	tables := []*row.Schema{table(1, 1, "a\nfrom: b", "*id int")}
-	compileStarter(t, Starter(tables, nil)[0], tables)
+	compileStarter(t, guessViews(tables, nil)[0], tables)
 }
 
 // A shop has an owner. That does not make the rows of its warehouses personal.
@@ -227,9 +227,14 @@ func TestStarterListsRowsOfTheSameOwner(t *testing.T) {
 	for _, k := range [][2]string{{"shops", "user"}, {"rooms", "shop"}, {"tools", "shop"}, {"places", "tool"}, {"places", "room"}} {
 		keys = append(keys, ForeignKey{"public." + k[0], []string{k[1] + "_id"}, "public." + k[1] + "s", []string{"id"}})
 	}
-	list := Starter(tables, keys)
+	list := guessViews(tables, keys)
 	tools := list[slices.IndexFunc(list, func(v StarterView) bool { return v.Name == "tools" })]
 	if !strings.Contains(string(tools.Text), "\n  places:\n") {
 		t.Errorf("places are not listed:\n%s", tools.Text)
 	}
+}
+
+func guessViews(tables []*row.Schema, keys []ForeignKey) []StarterView {
+	list, _ := Starter(tables, keys, StarterOptions{})
+	return list
 }

@@ -82,7 +82,7 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 		found.roots, found.others = views.CentralTables(found.tables, found.keys)
 	}
 	search, cache := c.sinkURLs()
-	starters, used := views.StarterWith(found.tables, found.keys, views.StarterOptions{
+	starters, used := views.Starter(found.tables, found.keys, views.StarterOptions{
 		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne,
 		Elasticsearch: search != "", Redis: cache != "",
 	})

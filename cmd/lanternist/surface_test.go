@@ -151,7 +151,7 @@ func (s *surface) api(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, err := range []error{
-		projectors.Register(registry, nil, nil), projectors.RegisterSinks(registry, nil), deadletter.Register(registry, &deadletter.Store{}),
+		projectors.Register(registry, nil, nil, nil), projectors.RegisterSinks(registry, nil), deadletter.Register(registry, &deadletter.Store{}),
 		archive.Register(registry, &archive.Archiver{}), domain.Register(registry, &domain.Translator{}), folds.Register(registry, &folds.Set{}),
 		queue.Register(registry, nil), executor.New(executor.Config{}, nil, engine.Quiet).Register(registry), tracing.Register(registry, tracing.New(tracing.Config{}, engine.Quiet)),
 		engine.RegisterSummaries(registry, nil),

@@ -88,8 +88,8 @@ func (f *Feed) notice(ev *event.Event) event.Envelope {
 	return f.envelope(ev, Stored, nil)
 }
 
-// CandidatesWith implements relay.Translator. A copy needs recovered changes in any case.
-func (f *Feed) CandidatesWith(func(string) bool, bool) func(*event.Event) bool { return f.isOfLedger }
+// Candidates implements relay.Translator. A copy needs recovered changes in any case.
+func (f *Feed) Candidates(func(string) bool, bool) func(*event.Event) bool { return f.isOfLedger }
 
 // AppendWithRecovered implements relay.Translator. It appends a notice, or a gap after which the differences are not known.
 func (f *Feed) AppendWithRecovered(_ context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {

@@ -92,7 +92,7 @@ func (rs *runners) newServer(cfg httpapi.Config, parts httpapi.Parts, check veri
 		return nil, err
 	}
 	rs.serving = served.serve
-	return served.api, projectors.RegisterWithLag(registry, rs.state.heldProjectors, others, served.api.SourceLag)
+	return served.api, projectors.Register(registry, rs.state.heldProjectors, others, served.api.SourceLag)
 }
 
 // roleConfig returns the configuration of the API of a daemon or a follower.

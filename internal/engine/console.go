@@ -74,12 +74,7 @@ func (d *designer) Sections() []string {
 	})
 }
 
-func (d *designer) Compile(text string) (*views.View, error) {
-	return d.CompileContext(context.Background(), text)
-}
-
-// CompileContext is like Compile, but returns the error of ctx when that ends.
-func (d *designer) CompileContext(ctx context.Context, text string) (*views.View, error) {
+func (d *designer) Compile(ctx context.Context, text string) (*views.View, error) {
 	defs, parsing := views.Parse(DraftFile, []byte(text))
 	if len(defs) > 1 {
 		return nil, views.Problems{{File: DraftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
@@ -129,12 +124,8 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 
 func (d *designer) Editable() bool { return d.host.Config.Views.Editable }
 
-func (d *designer) Save(view, text string, replace bool) (string, error) {
-	return d.SaveContext(context.Background(), view, text, replace)
-}
-
-// SaveContext is like Save. In a cluster, it writes the file on the node that was asked.
-func (d *designer) SaveContext(ctx context.Context, view, text string, replace bool) (string, error) {
+// Save implements httpapi.Designer. In a cluster, it writes the file on the node that was asked.
+func (d *designer) Save(ctx context.Context, view, text string, replace bool) (string, error) {
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	if err := d.host.past.CheckName(view); err != nil {

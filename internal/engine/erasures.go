@@ -62,7 +62,7 @@ func erasedStores(h *host) []erasure.Store {
 	if h.past.Keeper != nil {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.Keeper, Rules: h.Sealing.Rules}})
 	}
-	letters := erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: PersonalData{Stores: h.Stores}.InLetters()}
+	letters := erasure.Letters{Letters: h.Letters, Control: h.Control, Chosen: PersonalData{Stores: h.Stores}.InLetters()}
 	if h.Config.Journal.InPostgres() {
 		letters.Unpurged = "Postgres keeps deleted data in its files, its WAL and its backups for a while"
 	}

@@ -88,10 +88,7 @@ func (p HostedProjector) Report() projectors.Status { return p.own.Status() }
 // NewProjector returns a projector that does not run yet. The journal retains events for it until the caller releases
 // its name.
 func (f *FollowerViews) NewProjector(v *views.View, sink string) (HostedProjector, error) {
-	p, err := f.runners.makeRunner(f.runners.definitions.place(v, sink), false)
-	if err != nil {
-		return HostedProjector{}, err
-	}
+	p := f.runners.makeRunner(f.runners.definitions.place(v, sink), false)
 	return HostedProjector{p.Runner, p}, nil
 }
 

@@ -28,10 +28,7 @@ func (rs *runners) resumeMoves(ctx context.Context) error {
 		if err := rs.definitions.index(ctx, old); err != nil {
 			return err
 		}
-		p, err := rs.makeRunner(rs.definitions.place(old, left.Sink), false)
-		if err != nil {
-			return err
-		}
+		p := rs.makeRunner(rs.definitions.place(old, left.Sink), false)
 		p.resumed = true
 		rs.state.update(func(next *state) {
 			next.dropRemoved(p.Name())

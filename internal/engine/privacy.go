@@ -23,7 +23,7 @@ func checkNewTenants(cfg *config.Config, captured tableSet, wanted []*row.Schema
 		return nil
 	}
 	added := slices.DeleteFunc(slices.Clone(wanted), func(s *row.Schema) bool { return captured.latest[s.OID] != nil })
-	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).UnsealableAfter(added, versions))
+	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Unsealable(added, versions))
 }
 
 func misfitProblems(cfg *config.Config, misfits []privacy.Misfit) error {

@@ -168,10 +168,7 @@ func (r *reconciler) addStandbys(ctx context.Context, v deployedView) error {
 		if err := r.definitions.index(ctx, v.prepared.view); err != nil {
 			return err
 		}
-		p, err := r.runners.makeRunner(r.definitions.place(v.prepared.view, sink), true)
-		if err != nil {
-			return err
-		}
+		p := r.runners.makeRunner(r.definitions.place(v.prepared.view, sink), true)
 		p.replaces = v.shownProjectors()
 		err = r.recorder.recordAndUpdate(ctx, func(next *state) {
 			next.dropRemoved(p.Name())

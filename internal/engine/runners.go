@@ -106,17 +106,15 @@ func (rs *runners) runnerFor(v deployedView, sink string, running bool) (*runner
 		}
 	}
 	replaced := v.shownProjectors()
-	p, err := rs.makeRunner(rs.definitions.place(v.wanted, sink), running || len(replaced) > 0)
-	if err == nil {
-		p.replaces = replaced
-	}
-	return p, err
+	p := rs.makeRunner(rs.definitions.place(v.wanted, sink), running || len(replaced) > 0)
+	p.replaces = replaced
+	return p, nil
 }
 
 // makeRunner returns a projector that does not run yet.
-func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) {
+func (rs *runners) makeRunner(def placement, added bool) *runner {
 	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, owner: rs, state: rs.state, duty: rs.dutyOf(name), added: added, access: rs.access, registry: rs.stores.Registry}
+	p := &runner{sink: sink, owner: rs, state: rs.state, duty: rs.dutyOf(name), added: added, access: rs.access, registry: rs.stores.Registry}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments, MayBeBackup: rs.lineage.MayBeBackup,
@@ -155,13 +153,11 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		cfg.Workers = sinks.PostgresWorkers
 	}
 	cfg = rs.stores.Sinks.WithPolicy(cfg, rs.cfg.Projectors.Policy(cfg.Name), sink)
-	if p.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, rs.stores.Mirror, rs.stores.Journal, rs.stores.Letters, rs.log); err != nil {
-		return nil, err
-	}
+	p.Runner = projectors.NewRunner(cfg, def.View, def.Store, rs.stores.Mirror, rs.stores.Journal, rs.stores.Letters, rs.log)
 	rs.definitions.addStoredDefinitions(def)
 	// The journal keeps everything for the projector until the projector reports what it needs.
 	rs.stores.Journal.Retain(cfg.Name, 0)
-	return p, nil
+	return p
 }
 
 // retire deletes the documents of a removed projector, unless they are to be kept, and its dead letters.

@@ -163,14 +163,6 @@ func (t *Trial) append(typ string, data any) error {
 	return t.deliver(Input{Type: typ, Data: text})
 }
 
-// Pass lets time pass. Timers fire in order, each at its time. The calls that they cause are answered.
-func (t *Trial) Pass(d time.Duration) error {
-	if err := t.PassUntil(t.Now.Add(d)); err != nil {
-		return err
-	}
-	return t.CatchUp("")
-}
-
 // PassUntil is like Pass, but the calls that a timer causes at the very end stay open. Before the first event, it sets
 // the clock to any time.
 func (t *Trial) PassUntil(end time.Time) error {

@@ -9,7 +9,6 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
-	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr"
@@ -57,12 +56,6 @@ func compile(text, what string, want ...*cel.Type) (*expression, error) {
 
 // errNoField means that an expression names a member that the event does not have.
 var errNoField = errors.New("the event has no such field")
-
-// eval evaluates the expression. An error is permanent: it is the same each time.
-func (x *expression) eval(v *variables) (ref.Val, error) {
-	result, err := x.evaluate(v)
-	return result.Value, err
-}
 
 func (x *expression) evaluate(v *variables) (expr.Result, error) {
 	result, err := x.program.Eval(v)

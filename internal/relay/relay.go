@@ -87,7 +87,7 @@ func (r *Relay) Configure(cfg *stream.Config) {
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
 	cfg.Select = func() func(*event.Event) bool {
-		return r.cfg.Translator.CandidatesWith(r.cfg.Consumer.Wants, r.cfg.Recovered)
+		return r.cfg.Translator.Candidates(r.cfg.Consumer.Wants, r.cfg.Recovered)
 	}
 	if feed, hasView := r.cfg.Translator.(*documents.Feed); hasView {
 		cfg.Document = feed.Document

@@ -110,12 +110,7 @@ func newLog(js jetstream.JetStream, cfg Config, timeout time.Duration, log *slog
 }
 
 // Remove deletes a stream, and all that is in it; it is no error when there is none.
-func Remove(ctx context.Context, url, stream string, log *slog.Logger) error {
-	return RemoveWith(ctx, url, Config{Stream: stream}, log)
-}
-
-// RemoveWith is Remove for the stream and the login of a configuration.
-func RemoveWith(ctx context.Context, url string, cfg Config, log *slog.Logger) error {
+func Remove(ctx context.Context, url string, cfg Config, log *slog.Logger) error {
 	stream := cfg.Stream
 	conn, err := natsconn.Open(url, cfg.RenewableURL, "lanternist journal "+stream, log)
 	if err != nil {

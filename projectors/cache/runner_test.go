@@ -89,8 +89,7 @@ func newPipeline(t *testing.T, c *Client) *rig {
 	p.store = c.Store(p.view)
 	cfg := projectors.Config{Name: "orders.cache", Sink: "cache", Epoch: "7-1", CheckpointInterval: time.Millisecond}
 	cfg.Backoff.Min, cfg.Backoff.Max = time.Millisecond, 20*time.Millisecond
-	p.runner, err = projectors.NewRunner(cfg, p.view, p.store, p.mirror, p.journal, letters, log)
-	must(t, err)
+	p.runner = projectors.NewRunner(cfg, p.view, p.store, p.mirror, p.journal, letters, log)
 	p.reader = NewReader(p.store, p.compose)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

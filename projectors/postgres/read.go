@@ -225,8 +225,3 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 	})
 	return page, err
 }
-
-var _ interface {
-	Get(context.Context, string) (query.Document, error)
-	Lookup(context.Context, string, string, string, int) (query.Page, error)
-} = Documents{}

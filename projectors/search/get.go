@@ -45,11 +45,6 @@ func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	return query.Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
 }
 
-// GetShared is the same as Get.
-func (s *Store) GetShared(ctx context.Context, id string) (query.Hit, bool, error) {
-	return s.Get(ctx, id)
-}
-
 // get reads one document by id, refreshed or not.
 func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
 	docs, err := c.getAll(ctx, alias, []string{id})

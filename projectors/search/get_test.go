@@ -45,7 +45,7 @@ func TestConcurrentGetsShareRequests(t *testing.T) {
 	together := make([]query.Hit, len(ids))
 	for i, id := range ids {
 		group.Go(func() (err error) {
-			together[i], _, err = s.GetShared(t.Context(), id)
+			together[i], _, err = s.Get(t.Context(), id)
 			return err
 		})
 	}

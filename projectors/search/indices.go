@@ -49,11 +49,6 @@ func (c *Client) PutTemplate(ctx context.Context, name string, body map[string]a
 	}))
 }
 
-// Ask is Do for a reader; see SendRead.
-func (c *Client) Ask(ctx context.Context, method, path string, query url.Values, body, reply any) error {
-	return c.cfg.Circuit.Read(ctx, func() error { return c.Do(ctx, method, path, query, body, reply) })
-}
-
 // Put writes documents to an index. If the index does not exist, Elasticsearch creates it from its template. Version,
 // failures and error have the same meaning as for Write of projectors.Generation.
 func (c *Client) Put(ctx context.Context, index string, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {

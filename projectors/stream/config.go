@@ -120,16 +120,5 @@ func (c Config) validate() error {
 	if c.Document != nil && (c.OnRefusal != Hold || c.Order == nil) {
 		errs = append(errs, errors.New("document needs the refusal Hold, and Order"))
 	}
-	for _, bound := range []struct {
-		name  string
-		value int64
-	}{
-		{"batch events", int64(c.BatchEvents)}, {"batch bytes", int64(c.BatchBytes)}, {"max attempts", int64(c.MaxAttempts)}, {"hold events", int64(c.HoldEvents)},
-		{"checkpoint interval", int64(c.CheckpointInterval)}, {"stop timeout", int64(c.StopTimeout)},
-	} {
-		if bound.value < 0 {
-			errs = append(errs, fmt.Errorf("%s is negative: %d", bound.name, bound.value))
-		}
-	}
 	return errors.Join(append(errs, c.Filter.Validate())...)
 }

@@ -54,14 +54,6 @@ func (r *Reader) At() event.Offset { return r.at }
 // LSN returns the position before which every transaction of the span was read; 0 if none was.
 func (r *Reader) LSN() pglogrepl.LSN { return r.lsn }
 
-// Time returns when the batch that is being read was appended; zero if the next one must be read first.
-func (r *Reader) Time() time.Time {
-	if r.batch == nil {
-		return time.Time{}
-	}
-	return r.batch.Time
-}
-
 // Read returns the next events, as many as there are within the bounds. It returns none if there are none yet, or if
 // the filter selects none of those that it has read. At the end of the span it returns io.EOF. The slice is valid until
 // the next call. After an error, the next call skips no event.

@@ -52,7 +52,7 @@ func (r *Remover) streams(ctx context.Context) (there []string, err error) {
 func (r *Remover) removeStream(name string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		url := r.cfg.Journal.URL
-		return jetstream.RemoveWith(ctx, url.Reveal(), jetstream.Config{Stream: name, RenewableURL: url.Renewable()}, engine.Quiet)
+		return jetstream.Remove(ctx, url.Reveal(), jetstream.Config{Stream: name, RenewableURL: url.Renewable()}, engine.Quiet)
 	}
 }
 

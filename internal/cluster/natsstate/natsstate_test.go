@@ -99,7 +99,7 @@ func TestSingleDaemonBecomesCluster(t *testing.T) {
 	single, err := journalstream.Open(ctx, url, journalstream.Config{}, quiet)
 	check(t, err)
 	defer single.Close()
-	bucket, err := control.OpenJetStream(ctx, url, "LANTERNIST", 1, quiet)
+	bucket, err := control.OpenJetStream(ctx, url, control.JetStreamConfig{Bucket: "LANTERNIST", Replicas: 1}, quiet)
 	check(t, err)
 	defer bucket.Close()
 	entry := func(sequence uint64) []byte {
@@ -235,12 +235,12 @@ func TestRemovedStreams(t *testing.T) {
 	take(t, s)
 	fence, _, log := take(t, s)
 	check(t, log.Append(ctx, 1, []byte("1")))
-	check(t, journalstream.Remove(ctx, cfg.URL, "LANTERNIST", quiet))
+	check(t, journalstream.Remove(ctx, cfg.URL, journalstream.Config{Stream: "LANTERNIST"}, quiet))
 	log, err := s.Log(ctx, fence)
 	check(t, err)
 	check(t, log.Append(ctx, 50, []byte("50")))
 
-	check(t, journalstream.Remove(ctx, cfg.URL, "KV_LANTERNIST", quiet))
+	check(t, journalstream.Remove(ctx, cfg.URL, journalstream.Config{Stream: "KV_LANTERNIST"}, quiet))
 	_, _, log = take(t, open(t, cfg))
 	check(t, log.Append(ctx, 51, []byte("51")))
 	if r, err := s.Beat(ctx, cluster.Node{Name: "a"}); err != nil || r.Duty(cluster.Source).Term != 1 {

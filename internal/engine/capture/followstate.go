@@ -120,10 +120,6 @@ func (f *Follower) Readiness() (ready bool, why string) {
 	return true, ""
 }
 
-// Loaded reports whether the mirror has the leader's load of every table. The node can then take a view or become the
-// leader, and neither loads a table nor rebuilds a view. Indexes are left to the caller.
-func (f *Follower) Loaded() bool { return f.missing() == "" }
-
 // missing returns what the mirror lacks, or "".
 func (f *Follower) missing() string {
 	l := f.leader.Load()

@@ -63,7 +63,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if err != nil {
 		return nil, err
 	}
-	cfg.Select = func() func(*event.Event) bool { return translator.CandidatesWith(consumer.Wants, spec.Recovered) }
+	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants, spec.Recovered) }
 	settings := queue.Config{
 		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
@@ -72,7 +72,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	reader := readerOf(c, spec)
 	if reader != nil {
 		settings.Documents, settings.Route = reader.feed(route, sender)
-		cfg.Select = func() func(*event.Event) bool { return settings.Documents.CandidatesWith(consumer.Wants, true) }
+		cfg.Select = func() func(*event.Event) bool { return settings.Documents.Candidates(consumer.Wants, true) }
 	}
 	q := spec.previousParts().queue
 	if q != nil {

@@ -90,7 +90,7 @@ func (e *nodeErasures) forget(ctx context.Context, local engine.PersonalData) er
 		return nil
 	}
 	personal := local.InLetters()
-	_, err := s.Letters.StripIf(ctx, func(l *deadletter.Letter) bool { return e.node.Holds(l.View) && personal(l) })
+	_, err := s.Letters.Strip(ctx, func(l *deadletter.Letter) bool { return e.node.Holds(l.View) && personal(l) })
 	return err
 }
 

@@ -169,7 +169,7 @@ func (s *Stores) ReplaceLog(ctx context.Context, id string) error {
 	}
 	s.Log = nil
 	if url := s.cfg.Journal.URL.Reveal(); url != "" {
-		if err := jetstream.RemoveWith(ctx, url, streamConfig(s.cfg.Journal), s.log); err != nil {
+		if err := jetstream.Remove(ctx, url, streamConfig(s.cfg.Journal), s.log); err != nil {
 			return err
 		}
 		s.log.Warn("journal removed", "stream", s.cfg.Journal.Stream, "journal", id)

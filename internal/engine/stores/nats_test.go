@@ -49,7 +49,7 @@ func TestNATSWithCredentialsAndCertificates(t *testing.T) {
 		url += "&creds_file=" + creds
 		_, err = runDaemon(t, configure("url: '"+url+"'"), 1)
 		must(t, err)
-		must(t, jetstream.Remove(t.Context(), url, "lanternist", quiet))
+		must(t, jetstream.Remove(t.Context(), url, jetstream.Config{Stream: "lanternist"}, quiet))
 	})
 }
 

@@ -156,7 +156,7 @@ func openControl(ctx context.Context, s *Stores) (err error) {
 			return err
 		})
 	default:
-		s.Control, err = control.OpenJetStreamWith(ctx, c.URL.Reveal(), control.JetStreamConfig{
+		s.Control, err = control.OpenJetStream(ctx, c.URL.Reveal(), control.JetStreamConfig{
 			Bucket: c.Stream, Replicas: c.Replicas, MaxBytes: int64(c.StreamSize), RenewableURL: c.URL.Renewable(),
 		}, s.log)
 	}
