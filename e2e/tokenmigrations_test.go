@@ -127,7 +127,8 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	in.database.Exec("ALTER TABLE stock ALTER id TYPE int USING id + 10")
 	newer := in.position()
 	in.firstAnswers(covered+"@"+epoch, 200, "", "stock/1")
-	check(t, in.viewAnswers("", 504, "the source has not answered", withToken(newer, "300ms", "stock/1")...))
+	check(t, in.viewAnswers("", 504, "the source has not answered", withToken(newer+"@"+epoch, "300ms", "stock/1")...))
+	check(t, in.viewAnswers("", 504, "the token has no epoch", withToken(newer, "300ms", "stock/1")...))
 	check(t, proxy.Heal())
 	in.firstAnswers(newer, 404, "", "stock/1")
 }

@@ -118,16 +118,17 @@ func TestSinkErrors(t *testing.T) {
 		"timeout":   {errTimeout{}, 504},
 	} {
 		fail = c.err
+		before := w.cache.rechecks
 		r := w.get("/v1/views/orders/1").want(t, c.status)
+		if told := w.cache.rechecks > before; told != (name == "lost") {
+			t.Errorf("%s: the projector was told that its sink may have lost data: %t", name, told)
+		}
 		if c.status != 500 && r.Header.Get("Retry-After") == "" {
 			t.Errorf("%s: no Retry-After", name)
 		}
 		if strings.Contains(string(r.body), "10.1.2.3") || strings.Contains(string(r.body), "secret") {
 			t.Errorf("%s: the sink's own words are for the log: %s", name, r.body)
 		}
-	}
-	if w.cache.rechecks != 1 {
-		t.Errorf("the projector was told %d times that its sink may have lost data, want once", w.cache.rechecks)
 	}
 }
 

@@ -101,10 +101,11 @@ func TestSearchErrors(t *testing.T) {
 	w := newWorld(t, nil)
 	for want, err := range map[int]error{422: query.ErrBadQuery, 410: query.ErrCursorExpired, 503: query.ErrNotReady} {
 		w.index.search = func(query.Query) (*query.Result, error) { return nil, err }
+		before := w.search.rechecks
 		w.get("/v1/views/orders/search").want(t, want)
-	}
-	if w.search.rechecks != 1 {
-		t.Errorf("the projector was told %d times that its sink may have lost data, want once", w.search.rechecks)
+		if told := w.search.rechecks > before; told != (want == 503) {
+			t.Errorf("%v: the projector was told that its sink may have lost data: %t", err, told)
+		}
 	}
 }
 

@@ -74,7 +74,6 @@ const (
 	StateWentBack       Code = "state-went-back"
 	JournalOther        Code = "journal-other"
 	MirrorLost          Code = "mirror-lost"
-	MirrorOlder         Code = "mirror-older"
 	MirrorOther         Code = "mirror-other"
 )
 

@@ -87,9 +87,9 @@ func (p HostedProjector) Report() projectors.Status { return p.own.Status() }
 
 // NewProjector returns a projector that does not run yet. The journal retains events for it until the caller releases
 // its name.
-func (f *FollowerViews) NewProjector(v *views.View, sink string) (HostedProjector, error) {
+func (f *FollowerViews) NewProjector(v *views.View, sink string) HostedProjector {
 	p := f.runners.makeRunner(f.runners.definitions.place(v, sink), false)
-	return HostedProjector{p.Runner, p}, nil
+	return HostedProjector{p.Runner, p}
 }
 
 // Publish replaces the projectors of a view in the state and the API.

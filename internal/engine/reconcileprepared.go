@@ -170,7 +170,7 @@ func (r *reconciler) addStandbys(ctx context.Context, v deployedView) error {
 		}
 		p := r.runners.makeRunner(r.definitions.place(v.prepared.view, sink), true)
 		p.replaces = v.shownProjectors()
-		err = r.recorder.recordAndUpdate(ctx, func(next *state) {
+		err := r.recorder.recordAndUpdate(ctx, func(next *state) {
 			next.dropRemoved(p.Name())
 			next.changeView(v.name, func(v *deployedView) { v.standbys = append(slices.Clip(v.standbys), p) })
 		})

@@ -68,10 +68,7 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 	}()
 	for _, v := range now.filter(deployedView.needsProjectors) {
 		for _, sink := range v.missingSinks() {
-			p, err := rs.runnerFor(v, sink, running)
-			if err != nil {
-				return nil, err
-			}
+			p := rs.runnerFor(v, sink, running)
 			added = append(added, p)
 			if rs.pauses.update(p); len(p.Paused()) > 0 {
 				continue
@@ -99,16 +96,16 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 }
 
 // runnerFor returns the standby that has built the wanted view in a sink, or else a new projector.
-func (rs *runners) runnerFor(v deployedView, sink string, running bool) (*runner, error) {
+func (rs *runners) runnerFor(v deployedView, sink string, running bool) *runner {
 	for _, p := range v.standbys {
 		if p.sink == sink && p.Configured().View.Same(v.wanted) {
-			return p, nil
+			return p
 		}
 	}
 	replaced := v.shownProjectors()
 	p := rs.makeRunner(rs.definitions.place(v.wanted, sink), running || len(replaced) > 0)
 	p.replaces = replaced
-	return p, nil
+	return p
 }
 
 // makeRunner returns a projector that does not run yet.

@@ -200,11 +200,7 @@ func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.
 		err = errors.Join(err, letters.Close())
 	}()
 	for _, sink := range v.Sinks {
-		p, err := h.standby.local.NewProjector(def, sink)
-		if err != nil {
-			return err
-		}
-		list = append(list, p)
+		list = append(list, h.standby.local.NewProjector(def, sink))
 	}
 	h.letters.Store(v.Name, letters)
 	v.set(func() {
