@@ -228,7 +228,7 @@ func (r *typeRow) checkViews(t *testing.T, name, column string, catalog []*row.S
 		}
 		return list[0], nil
 	}
-	v, err := compile(`x: {cel: "row.` + column + `"}`)
+	v, err := compile(`x: {cel: "true ? row.` + column + ` : row.` + column + `"}`) // a bare column would keep its own type
 	if err != nil {
 		t.Errorf("docs/views/column-types.md:%d: %s: %v", r.line, name, err)
 		return
