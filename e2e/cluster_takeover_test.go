@@ -26,8 +26,8 @@ func happens(condition func() bool) bool {
 	return true
 }
 
-// TestReplacedLeaderStopsItsRelay cuts a leader off from the state while its relay repeats an event. A webhook has no fence, so
-// only the lease keeps that event from arriving after the later ones of the new leader.
+// TestReplacedLeaderStopsItsRelay cuts a leader off from the state while its relay repeats an event. A webhook has no
+// fence, so only the lease keeps that event from arriving after the later ones of the new leader.
 func TestReplacedLeaderStopsItsRelay(t *testing.T) {
 	testplan.Subject(t, "faults-cluster-changes")
 	t.Parallel()
@@ -93,9 +93,8 @@ func TestNodeWithOutdatedProcessDoesNotLead(t *testing.T) {
 	}
 }
 
-// TestFollowerLoadsRewrittenTable changes all ids of a table without an event. The table has no key
-// meanwhile, so the leader loads it again. The follower then takes over, and composes documents from its own
-// mirror.
+// TestFollowerLoadsRewrittenTable changes all ids of a table without an event. The table has no key meanwhile, so the
+// leader loads it again. The follower then takes over, and composes documents from its own mirror.
 func TestFollowerLoadsRewrittenTable(t *testing.T) {
 	testplan.Subject(t, "faults-cluster-changes")
 	t.Parallel()

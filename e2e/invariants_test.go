@@ -49,8 +49,8 @@ func TestKilledBeforeAcknowledge(t *testing.T) {
 	s.walked(t)
 }
 
-// TestOldWriteAfterDelete pauses a daemon in the middle of a write. Another one replaces it and deletes the document. Then
-// the first one continues.
+// TestOldWriteAfterDelete pauses a daemon in the middle of a write. Another one replaces it and deletes the document.
+// Then the first one continues.
 func TestOldWriteAfterDelete(t *testing.T) {
 	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
@@ -121,7 +121,8 @@ func TestUnchangedLargeValue(t *testing.T) {
 	}
 }
 
-// TestChildMovesToAnotherParent gives a row another parent without a change of its key. So Postgres does not send the old parent.
+// TestChildMovesToAnotherParent gives a row another parent without a change of its key. So Postgres does not send the
+// old parent.
 func TestChildMovesToAnotherParent(t *testing.T) {
 	t.Parallel()
 	s := installShelves(t, nil)

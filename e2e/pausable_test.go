@@ -61,7 +61,8 @@ type pausable struct {
 	last   *daemon
 }
 
-// installShelves creates an installation with shelves and books. source may return the URL of a proxy for the daemon; may be nil.
+// installShelves creates an installation with shelves and books. source may return the URL of a proxy for the daemon;
+// may be nil.
 func installShelves(t *testing.T, source func(*devstack.Database) string, more ...string) *pausable {
 	t.Helper()
 	database := devstack.Postgres(t)

@@ -92,8 +92,8 @@ func TestSagaKilledOnce(t *testing.T) {
 	}
 }
 
-// TestIgnoredEventStaysIgnoredAfterCrash kills the daemon when an instance has ignored an approval and has then been paid. Both events are
-// delivered again, and the approval must not count now.
+// TestIgnoredEventStaysIgnoredAfterCrash kills the daemon when an instance has ignored an approval and has then been
+// paid. Both events are delivered again, and the approval must not count now.
 func TestIgnoredEventStaysIgnoredAfterCrash(t *testing.T) {
 	testplan.Subject(t, "processes")
 	t.Parallel()

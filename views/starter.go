@@ -50,8 +50,7 @@ type StarterOptions struct {
 // Starter guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
 // reference others and are referenced by none: their rows are details, and are listed in the documents of the rows that
 // they reference. A referenced row becomes a one join. A list that may be long, or has personal data, is written as a
-// comment. The views are sorted by name.
-// Starter also returns the tables that the views read.
+// comment. The views are sorted by name. Starter also returns the tables that the views read.
 func Starter(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (list []StarterView, used []*row.Schema) {
 	g := newGuesser(schemas, keys, o)
 	for _, s := range schemas {

@@ -45,8 +45,9 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Generation. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan may
-// visit a key twice, so hashes of ids are remembered; two that are the same by chance make the count too small by one.
+// Count implements projectors.Generation. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan
+// may visit a key twice, so hashes of ids are remembered; two that are the same by chance make the count too small by
+// one.
 func (g *generation) Count(ctx context.Context) (int64, bool, error) {
 	if g.store.ttl > 0 {
 		return 0, false, nil

@@ -16,8 +16,8 @@ import (
 // detachAfter is how long a start waits for the source before it continues without it.
 const detachAfter = 10 * time.Second
 
-// AllowOutage lets a daemon outlast outages, and is called before SetUp. If the source is away or has a gap, the start is
-// detached: it uses what is stored, and reads nothing from the source. again reports that this process has used the
+// AllowOutage lets a daemon outlast outages, and is called before SetUp. If the source is away or has a gap, the start
+// is detached: it uses what is stored, and reads nothing from the source. again reports that this process has used the
 // right source before, so that another database or a refused login is an outage, too.
 func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 	s.waits = true
