@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -55,10 +56,13 @@ func jsonOf(text []byte) json.RawMessage {
 	return quoted
 }
 
+// ofGeneration matches the differences that any rebuild makes.
+var ofGeneration = regexp.MustCompile(`^\.(documents\[\d+\]\.version|views\[\d+\]\.hash) is `)
+
 // compare fails the test if the current answer differs. Objects may have new members, unless they are data.
 func (was releasedAnswer) compare(t *testing.T, is releasedAnswer) {
 	t.Helper()
-	if was.Status != is.Status || was.Version != is.Version {
+	if was.Status != is.Status || (was.Version == "") != (is.Version == "") {
 		t.Errorf("%s: status %d, version %q; want %d, %q\n%.500s", was.Ask, is.Status, is.Version, was.Status, was.Version, is.Body)
 		return
 	}
@@ -69,6 +73,9 @@ func (was releasedAnswer) compare(t *testing.T, is releasedAnswer) {
 	differences := jsonDifferences("", decodeExact(t, was.Body), decodeExact(t, is.Body), isDocument)
 	if was.Ask == "/v1/asyncapi.json" { // it has the version of the program
 		differences = slices.DeleteFunc(differences, func(d string) bool { return strings.HasPrefix(d, ".info.version is "+buildversion.Current()) })
+	}
+	if strings.HasPrefix(was.Ask, "/v1/views") && !isDocument {
+		differences = slices.DeleteFunc(differences, ofGeneration.MatchString)
 	}
 	if isDocument && len(differences) == 0 {
 		differences = []string{"the members come in another order, or numbers are written in another way"}

@@ -67,8 +67,8 @@ access: {keys: {user: {sha256: [%s], claims: {tenant: 0}}}, limits: {rate: 0}}
 embedders: {small: {url: %q, model: %s, dimensions: 8}}
 events: {consumers: {work: {view: consumed, queue: {}}}}
 `, hashOfKey(userKey), embedder.URL(), embedtest.Model)})
-	in.credential = operatorKey
-	in.replace("http: {", "http: {token: "+operatorKey+", ")
+	in.credential, in.environment = operatorKey, append(in.environment, "TOKEN="+operatorKey)
+	in.replace("http: {", `http: {token: "${TOKEN}", `)
 	in.replace("views: [views/*.yaml]", "views: {files: [views/*.yaml], auto_rebuild: false}")
 	in.database.Exec(ticketsSchema)
 	for name, text := range ticketViews {

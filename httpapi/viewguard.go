@@ -64,13 +64,15 @@ func readGuarded[T any](ctx context.Context, r *viewReader, p Projector, read fu
 
 // checkSink returns a Problem if the documents of a projector are too old for the caller's rule, or do not fit it.
 func (r *viewReader) checkSink(ctx context.Context, p Projector) error {
+	if r.restricted() { // first, because the other checks need a projector that has opened its sink
+		if err := r.checkGenerations(p); err != nil {
+			return err
+		}
+	}
 	if isUnreadable(p) {
 		return upgradeProblem(p)
 	}
-	if err := r.checkAge(ctx, p); err != nil || !r.restricted() {
-		return err
-	}
-	return r.checkGenerations(p)
+	return r.checkAge(ctx, p)
 }
 
 func (r *viewReader) checkGenerations(p Projector) error {

@@ -278,6 +278,7 @@ func (gs *generationSet) promote(ctx context.Context, u *updater, request switch
 	}
 	gs.status.change.stepDone()
 	gs.watermark.advance(u.mark)
+	gs.shownStanding.Store(int32(Current))
 	gs.observers.reached(&gs.watermark)
 	return nil
 }

@@ -12,6 +12,8 @@ type generationSet struct {
 	building  sync.Mutex // held while a generation is opened, built or removed
 	inventory inventory
 	standings sync.Map // of Standing, by the numbers of earlier generations
+	// shownStanding is the Standing of the live generation, until the watermark is that of its successor.
+	shownStanding atomic.Int32
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest

@@ -50,6 +50,7 @@ func (gs *generationSet) open(ctx context.Context) (*updater, error) {
 	}
 	gs.status.live.Store(int64(live.Number))
 	if live.Number == 0 {
+		gs.shownStanding.Store(int32(Current))
 		gs.reachable.Store(&[]Reachable{})
 		gs.watermark.reset(mirror.Progress{})
 		return nil, errBuild{"there is no live generation"}
@@ -71,6 +72,7 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	if err != nil {
 		return nil, err
 	}
+	gs.shownStanding.Store(int32(standing))
 	if changed != nil {
 		def = gs.wanted.Load() // its store opens every generation
 	}

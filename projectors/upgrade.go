@@ -15,7 +15,7 @@ const Behavior = 1
 func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
 
 // Standing is what an upgrade means for a generation.
-type Standing int
+type Standing int32
 
 // The standings.
 const (
@@ -33,10 +33,7 @@ var errEarlierVersion = errBuild{"was built by an earlier version of Lanternist"
 // Standing returns that of the live generation. It is Current until the sink was asked.
 func (r *Runner) Standing() Standing { return r.generations.liveStanding() }
 
-func (gs *generationSet) liveStanding() Standing {
-	standing, _ := gs.standing(int(gs.status.live.Load()))
-	return standing
-}
+func (gs *generationSet) liveStanding() Standing { return Standing(gs.shownStanding.Load()) }
 
 // standing returns the result of examine, and reports whether there is one.
 func (gs *generationSet) standing(number int) (Standing, bool) {
