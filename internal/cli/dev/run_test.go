@@ -28,7 +28,7 @@ func TestSavedFiles(t *testing.T) {
 	r.ready().serves("item/1", `{"name":"lamp"}`)
 
 	p.save("views/item.yaml", view("item", "name: , color: "))
-	r.prints(`Not applied:\n.*item.yaml:4: .*color`)
+	r.prints(`Not applied:\n.*item.yaml:3: .*color`)
 	r.serves("item/1", `{"name":"lamp"}`)
 	p.db.Exec("ALTER TABLE items ADD color text DEFAULT 'red'")
 	r.serves("item/1", `{"name":"lamp","color":"red"}`)
@@ -186,7 +186,7 @@ func TestCommand(t *testing.T) {
 	p.expect(2, `"./absent" cannot be run`, "dev", "--", "./absent")
 	p.expect(2, "--pause needs a command", "dev", "--pause")
 	p.save("views/item.yaml", view("item", "nope: "))
-	p.expect(2, "item.yaml:4:", "dev", "--", "true")
+	p.expect(2, "item.yaml:3:", "dev", "--", "true")
 	if left := p.leftovers(); len(left) > 0 {
 		t.Errorf("left: %q", left)
 	}
