@@ -264,7 +264,7 @@ func TestFollowsViews(t *testing.T) {
 			w.awaitUnreadable(errNotBuilt)
 			g := w.build(sink, plain, projectors.Info{Number: 1, Deployment: deployment}, "new")
 			first := w.await("orders/1", 200, `"status":"new"`, "0/64@7-1", "Lanternist-Offset:[100]", "Lanternist-Read-From:[sink]")
-			w.await("orders/2", map[string]int{sinks.Postgres: 404, sinks.Cache: 503}[sink])
+			w.await("orders/2", 404) // the documents in Redis do not expire
 			w.await("orders/1?after=0/1", 503)
 
 			// The live generation is read by its own definition until the new one is promoted.
