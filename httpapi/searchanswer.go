@@ -16,7 +16,6 @@ type searchBody struct {
 	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
 	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, have some of them, or were also found by meaning."`
 	Corrected   string        `json:"corrected,omitempty" doc:"The text with its corrections. It has only corrections that a document of this page shows."`
-	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Always absent. Earlier versions set it if they ranked only 10,000 of the matches."`
 	Pending     *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`
 	Documents   []searchHit   `json:"documents"`
 	Facets      []facet       `json:"facets,omitempty"`
@@ -103,7 +102,7 @@ type rangeCount struct {
 // searchAnswer returns the body of the answer to a query. Distances and corrections come from the whole documents.
 func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selection) searchBody {
 	body := searchBody{
-		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), RankingCut: a.RankingCut, Pending: a.Pending,
+		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), Pending: a.Pending,
 		Corrected: a.Corrected, Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
 	}
 	for i, h := range a.Hits {

@@ -50,8 +50,6 @@ type Result struct {
 	Ranges []RangeCounts // in the order of Query.Ranges
 	// Grouped is nil without Query.Grouping.
 	Grouped *Grouped
-	// RankingCut is always false, because every engine returns the best of all matches.
-	RankingCut bool
 
 	Corrections map[string]string // see typed.Reading.Corrections
 	Reading     typed.Reading     // of the step typed.Correct

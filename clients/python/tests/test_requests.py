@@ -77,9 +77,9 @@ class AnswerTest(Scripted):
     def test_ids_stay_ids(self) -> None:
         orders = self.client().view("orders")
         for id in ("", ".", "..", "/", "a/b", "search", "sync"):
-            self.script += [answer()]
-            self.assertIsNone(orders.get(id))
-            self.assertEqual(json.loads(self.requests[-1].content)["ids"], [id])
+            self.script += [answer({"n": 1})]
+            self.assertEqual(orders.get(id), {"n": 1})
+            self.assertEqual(self.requests[-1].url.params["document_id"], id)
         self.script += [answer(), answer({"changes": []})]
         orders.get("?#% é")
         self.assertEqual(self.requests[-1].url.raw_path.split(b"?")[0], b"/prefix/v1/views/orders/%3F%23%25%20%C3%A9")

@@ -46,8 +46,6 @@ export interface SearchPage<D> {
   matched?: "all" | "some" | "hybrid";
   /** The text with the corrections that the hits of this page show. Absent if there are none. */
   corrected?: string;
-  /** A daemon before 0.4 has ranked only a part of the matches. */
-  ranking_cut?: boolean;
   /** With meaning: how many documents of the view wait for their vector. */
   pending?: number;
   documents: Hit<D>[];

@@ -46,11 +46,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
 
     async def get(self, id: Id) -> Document | None:
         """Return a document, or None if it does not exist or is forbidden."""
-        text = id_text(id)
-        if not _fits_path(text) and not self._selection:  # older daemons do not know document_id
-            found = (await self.sync([text]))["documents"]
-            return found[0]["document"] if found else None
-        return (await self.read(text))["document"]
+        return (await self.read(id))["document"]
 
     async def read(self, id: Id) -> Read[Document]:
         """Return a document as get does, and whether it is outdated."""
