@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
@@ -29,9 +28,8 @@ func (p *parser) validateReach(h *HTTP, hasAccess bool) {
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and http.token exclude each other; list the origins of your applications, such as https://app.example.com`, i)
 		case text == "*" && hasAccess:
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and the section access exclude each other; list the origins of your applications, such as https://app.example.com`, i)
-		case text == sent && strings.Contains(text, "*") && !origin.IsPattern(text): // earlier releases accepted it
-			p.warnings = append(p.warnings, Problem{File: p.file, Line: p.line("http.cors"), Text: fmt.Sprintf(
-				"http.cors[%d]: %q matches no origin; write * as the whole first label before your domain, as in https://*.app.example.com", i, text)})
+		case text == sent && strings.Contains(text, "*") && !origin.IsPattern(text):
+			p.add(p.line("http.cors"), "http.cors[%d]: %q matches no origin; write * as the whole first label before your domain, as in https://*.app.example.com", i, text)
 		case text == "*" || text == sent:
 		case ok:
 			p.add(p.line("http.cors"), "http.cors[%d]: browsers do not send %q as an origin; write %s", i, text, sent)

@@ -23,6 +23,7 @@ func TestHTTPReach(t *testing.T) {
 		`{cors: [a.example]}`:                             "as in https://app.example.com",
 		`{cors: ["localhost:5173"]}`:                      "http://localhost:5173",
 		`{cors: ["https://café.example"]}`:                "is not an origin",
+		`{cors: ["https://pr-*.app.example"]}`:            "matches no origin",
 		`{cors: ["null"]}`:                                "is not an origin",
 		`{prefix: /v1}`:                                   "choose another prefix",
 		`{prefix: lanternist}`:                            "http.prefix",
@@ -41,8 +42,7 @@ func TestHTTPReach(t *testing.T) {
 func TestAcceptedWithAWarning(t *testing.T) {
 	const base = "source: {url: postgres://localhost/shop, tables: [public.*]}\nviews: [v.yaml]\n"
 	for text, want := range map[string]string{
-		`http: {cors: ["https://*.app.example"]}`:    "",
-		`http: {cors: ["https://pr-*.app.example"]}`: `:3: http.cors[0]: "https://pr-*.app.example" matches no origin`,
+		`http: {cors: ["https://*.app.example"]}`: "",
 		`access: {issuers: {clerk: {issuer: "https://clerk.example", audience: a, claims: {org: jwt.unsafe_metadata.org}}}}`: ":3: access.issuers.clerk.claims.org: users can edit",
 	} {
 		cfg, err := Parse("lanternist.yaml", []byte(base+text), func(string) (string, bool) { return "", false })

@@ -107,7 +107,7 @@ func (s *documentRoutes) getProjected(ctx context.Context, in *getInput) (*getOu
 		return nil, answer.Err
 	}
 	if answer.Status != http.StatusOK {
-		refused := problem(generalCode(answer.Status), "") // a node of an earlier release sends no code
+		refused := problem(generalCode(answer.Status), "")
 		if err := json.Unmarshal(answer.Body, refused); err != nil {
 			return nil, fmt.Errorf("answer %d of the view's holder: %w", answer.Status, err)
 		}

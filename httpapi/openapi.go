@@ -81,7 +81,7 @@ func describeSuccess(op *huma.Operation, status int, description string) {
 func describeProblems(registry huma.Registry) {
 	described := registry.Map()["ErrorModel"]
 	maps.Copy(described.Properties, registry.Schema(reflect.TypeFor[Problem](), false, "Problem").Properties)
-	// The code is neither required nor an enum: a node of an earlier release sends none, and a later one has more.
+	// The code is neither required nor an enum: a later release may have more codes.
 	code := described.Properties["code"]
 	for _, c := range errorCodes {
 		code.Examples = append(code.Examples, c.name)

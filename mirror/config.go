@@ -33,7 +33,7 @@ type Config struct {
 	// Erasable makes Pebble remove files as soon as they are not needed, so that Purge knows when something is gone
 	// from the disk. Logs are then not reused, so a new one is created now and then. Default false.
 	Erasable bool
-	// PlainIndexes makes EnsureIndexes ignore Index.Include, so that the mirror keeps a format that earlier versions read.
+	// PlainIndexes makes EnsureIndexes ignore Index.Include, which saves disk space.
 	PlainIndexes bool
 	// SummaryFrom is the number of rows from which the scan of a group requests a summary. If it is negative, no scan
 	// does. Default 1,001.

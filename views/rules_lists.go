@@ -32,8 +32,8 @@ func (v *View) hasSeveralElements(path string) bool {
 	return f != nil && f.Many
 }
 
-// RefusedRules returns a problem for each rule with a SharedList. Compile accepts these rules, so that a daemon starts
-// with the files of an earlier release. The commands check and apply refuse them.
+// RefusedRules returns a problem for each rule with a SharedList. Compile accepts these rules, which grant nothing, so that a
+// daemon still starts with them. The commands check and apply refuse them.
 func (v *View) RefusedRules() Problems { return v.refusedRules }
 
 // ruleLists finds the RefusedRules.

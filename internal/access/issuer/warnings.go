@@ -9,8 +9,7 @@ import (
 	"sync"
 )
 
-// Warnings returns the settings that name the claim that users of Clerk can edit. Earlier releases accepted them, so
-// they are no mistakes. It uses no network.
+// Warnings returns the settings that name the claim that users of Clerk can edit. It uses no network.
 func Warnings(settings []Settings) (warnings []Problem) {
 	for _, s := range settings {
 		expressions := map[string]string{"require": s.Require}

@@ -70,9 +70,6 @@ func withFindings(problems []kind.Problem, findings ...kind.Problem) []kind.Prob
 	return append(problems, findings...)
 }
 
-// releasedHeals is the prefix of Outage.Next by which the API of daemons up to 0.5.0 reports Outage.Heals.
-const releasedHeals = "nothing"
-
 // outageProblems returns why a running daemon does not read the source. An outage that needs no person is a warning.
 func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
 	var status httpapi.Status
@@ -84,10 +81,9 @@ func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Pr
 	if err != nil || outage == nil {
 		return nil // checkDaemon reports a daemon that does not answer
 	}
-	heals := outage.Heals || strings.HasPrefix(outage.Next, releasedHeals)
 	for i, code := range outage.Reasons[:min(len(outage.Reasons), len(outage.What))] {
 		problems = append(problems, kind.Problem{
-			Where: "identity", What: code + ": " + outage.What[i], Fix: outage.Next, Warning: heals, Code: code,
+			Where: "identity", What: code + ": " + outage.What[i], Fix: outage.Next, Warning: outage.Heals, Code: code,
 		})
 	}
 	return problems

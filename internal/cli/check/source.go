@@ -24,7 +24,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 	unknown := errors.Is(err, control.ErrLocked)
 	if unknown {
 		source.Columns, err = cdc.ReadColumnMemory(daemon.memory(ctx, cfg).Withheld)
-		unknown = err != nil // the daemon does not answer, or is of an older release
+		unknown = err != nil // the daemon does not answer
 	}
 	// This comes first, because lookAtSource adds to the memory what the entries match.
 	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, unknown)

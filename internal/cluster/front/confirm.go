@@ -53,7 +53,7 @@ func (p *peers) confirm(ctx context.Context, address string, q httpapi.ConfirmRe
 	case err != nil:
 	case res.StatusCode == http.StatusOK:
 		err = json.Unmarshal(body, &c)
-	case res.StatusCode != http.StatusNotFound: // a leader of an earlier release lacks the route, and trusts positions
+	default:
 		err = errors.New(detailOf(res.StatusCode, body))
 	}
 	return c, err
