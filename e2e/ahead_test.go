@@ -161,7 +161,7 @@ func TestPausedViewBlocksNoOther(t *testing.T) {
 	f.want(t, 0, "stays paused", "apply", "--wait")
 	check(t, f.installation.shows("/v1/views/w/1", `"x"`))
 	f.database.Exec("ALTER TABLE items ADD brand_id int DEFAULT 1, ALTER b TYPE text")
-	f.writeVerbatim("v.sql", []byte("SELECT id AS _id, a, b, 'x' AS brand FROM items"))
+	f.write("v.sql", []byte("SELECT id AS _id, a, b, 'x' AS brand FROM items"))
 	f.shows("1", `"b":"2","brand":"x"`)
 	f.database.Exec("ALTER TABLE items ALTER a TYPE text")
 	f.want(t, 0, "all are right", "verify", "v", "--query", filepath.Join(f.dir, "v.sql")) // it waits for the rebuild

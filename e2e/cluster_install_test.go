@@ -41,7 +41,6 @@ type clusterOptions struct {
 	views       map[string][]byte // name → YAML
 	files       map[string][]byte // further files of each node
 	settings    []string          // further ones of the section source
-	verbatim    bool              // see installation
 	section     string            // further keys of the section cluster, such as "views: {ledger: b}"
 	more        string            // YAML of further sections
 	environment []string
@@ -71,7 +70,6 @@ func installCluster(t *testing.T, o clusterOptions) *testCluster {
 	space := redisstack.Keys(t)
 	c := &testCluster{options: o, installation: &installation{
 		t: t, database: o.database, slot: o.database.Name(), cache: space.URL(), cachePrefix: space.Prefix(),
-		verbatim: o.verbatim,
 	}}
 	if o.search {
 		search := devstack.Elasticsearch(t)

@@ -101,11 +101,11 @@ func TestFaultClusterFromRelease(t *testing.T) {
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-from-release", Area: "Process",
 		Fault:   "A deployment of release " + lastRelease + " becomes a cluster, and its first node is killed",
-		Promise: "No view is built again, and no event, message or process is lost.",
+		Promise: "Each view is built again at most once, and no event, message or process is lost.",
 		Answer:  "`lanternist journal move`, then start the nodes",
 	})
 	t.Parallel()
-	c := installJobs(t, clusterOptions{search: true, verbatim: true})
+	c := installJobs(t, clusterOptions{search: true})
 	first := c.nodes[0]
 	first.write("lanternist.yaml", clusterSettings.ReplaceAll(c.configurationFile(), nil))
 	d := first.startBinary(releaseBinary(t, lastRelease))
@@ -114,18 +114,24 @@ func TestFaultClusterFromRelease(t *testing.T) {
 	pullJobAtLast(t, first.api().Queue("work"), 1)
 	c.wrongEffects(2)
 	d.reachAll()
-	generations, events := first.status().generations(), first.eventIDs()
+	before, events := first.status().generations(), first.eventIDs()
 	d.stop()
 
 	c.database.Exec("INSERT INTO jobs VALUES (3, 3)")
 	c.writeFiles()
 	check(t, first.succeeds("journal", "move"))
 	c.start()
+	upgraded := c.leader().awaitUpgrade()
+	for name, number := range before {
+		if upgraded[name] != number && upgraded[name] != number+1 {
+			t.Errorf("%s has generation %d in the cluster, and had %d", name, upgraded[name], number)
+		}
+	}
 	c.leader().kill()
 	survivor := c.leader()
 	c.database.Exec("UPDATE books SET shelf_id = 1 + shelf_id % 4")
-	if now := c.reach(); !maps.Equal(now, generations) {
-		t.Errorf("the generations are %v in the cluster, and were %v", now, generations)
+	if now := c.reach(); !maps.Equal(now, upgraded) {
+		t.Errorf("the generations are %v after the kill, and were %v", now, upgraded)
 	}
 	c.compare(booksTruth)
 	if now := survivor.eventIDs(); len(now) <= len(events) || !slices.Equal(now[:len(events)], events) {

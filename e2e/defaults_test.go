@@ -53,6 +53,6 @@ views: [views/*.yaml]
 	}
 	s.release(mirrorBookSink, "write")
 
-	s.writeVerbatim("views/share.yaml", []byte(`{view: share, from: shelves, postgres: {}, fields: {part: {cel: "1.0 / double(row.id - 1)"}}}`))
+	s.write("views/share.yaml", []byte(`{view: share, from: shelves, postgres: {}, fields: {part: {cel: "1.0 / double(row.id - 1)"}}}`))
 	s.want(t, 0, "division by zero", "apply", "--wait")
 }

@@ -43,7 +43,6 @@ type installation struct {
 	base        string // of the API
 	credential  string // that ask sends; default: none
 	environment []string
-	verbatim    bool // write adds no edition, because the files are those of init or of an earlier release
 
 	database     *devstack.Database
 	search       string
@@ -122,34 +121,21 @@ projectors: {backoff_max: 1s}
 // natsStream is the name of a journal's stream.
 const natsStream = "shop"
 
-// ownSettings is a file with the configuration as the test has written it. Edits start from this text, so they can
-// append to its last section or name an edition.
-const ownSettings = "lanternist.own"
-
-// write writes a file of the installation. The configuration gets the edition of init, unless it names one.
-func (in *installation) write(name string, text []byte) {
-	in.t.Helper()
-	if name == "lanternist.yaml" && !in.verbatim {
-		in.writeVerbatim(ownSettings, text)
-	}
-	in.writeVerbatim(name, text)
-}
-
-// configuration returns the text of the configuration, without the edition that write has added.
+// configuration returns the text of the configuration.
 func (in *installation) configuration() string {
 	in.t.Helper()
-	text, err := os.ReadFile(ifElse(in.verbatim, in.file, filepath.Join(in.dir, ownSettings)))
+	text, err := os.ReadFile(in.file)
 	check(in.t, err)
 	return string(text)
 }
 
-// Defaults of the edition 2026. Only a test of such a default names it.
+// Settings that are not the defaults.
 const (
 	evolve    = "schema_change: evolve"
 	exitAtGap = "on_gap: exit"
 )
 
-// withSpool makes the daemon receive a large transaction before its commit. No edition sets it.
+// withSpool makes the daemon receive a large transaction before its commit.
 const withSpool = "spool: 4GiB"
 
 // setInSource adds settings to the section source, as install and installCluster write it.
@@ -158,7 +144,7 @@ func (in *installation) setInSource(settings ...string) {
 	in.edit("source:\n", strings.Join(append([]string{"source:"}, settings...), "\n  ")+"\n")
 }
 
-func (in *installation) writeVerbatim(name string, text []byte) {
+func (in *installation) write(name string, text []byte) {
 	in.t.Helper()
 	file := filepath.Join(in.dir, name)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {

@@ -128,7 +128,6 @@ func (s *oscarShop) orm(args ...string) (w oscarWrite) {
 // runInit runs init, and returns its output. Of its files, it changes only the slot and the port.
 func (in *installation) runInit(flags ...string) []byte {
 	in.t.Helper()
-	in.verbatim = true
 	path := harness.Binary(in.t)
 	report := in.output(path, append([]string{"init", "--dir", in.dir}, flags...)...)
 	files, err := filepath.Glob(filepath.Join(in.dir, "views", "*.yaml"))
@@ -145,7 +144,7 @@ func (in *installation) useFileOfInit(text string) {
 	in.t.Helper()
 	text = regexp.MustCompile(`slot: \w+`).ReplaceAllString(text, "slot: "+in.slot)
 	text = regexp.MustCompile(`listen: ".*"`).ReplaceAllString(text, fmt.Sprintf("listen: %q", strings.TrimPrefix(in.base, "http://")))
-	in.writeVerbatim("lanternist.yaml", []byte(text))
+	in.write("lanternist.yaml", []byte(text))
 }
 
 // initialize runs init, and checks its choice of tables and views.

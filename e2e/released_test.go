@@ -159,7 +159,7 @@ func installReleased(t *testing.T) *installation {
 	})
 	address := harness.Address(t)
 	in := &installation{
-		verbatim: true, t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: stack.Database(t, "postgres"),
+		t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: stack.Database(t, "postgres"),
 		environment: append(os.Environ(), "FROZEN_POSTGRES="+stack.Postgres(), "FROZEN_ELASTICSEARCH="+stack.Elasticsearch(),
 			"FROZEN_REDIS="+stack.Redis(), "FROZEN_LISTEN="+address, "FROZEN_KEY="+releasedKey, "GORACE=halt_on_error=1"),
 	}

@@ -219,7 +219,7 @@ func exchangeViews(t *testing.T, made *viewgen.Case, random *rand.Rand) {
 	text := func(v *viewgen.View) string { return strings.Replace(v.YAML(), "search: {}", "postgres: {}", 1) }
 	c := installCluster(t, clusterOptions{
 		database: db, tables: made.Tables(), views: map[string][]byte{made.Views[0].Name: []byte(text(made.Views[0]))},
-		verbatim: true, settings: []string{"columns: used"}, section: "timeout: 2s",
+		settings: []string{"columns: used"}, section: "timeout: 2s",
 	})
 	c.start()
 	phases := [][]*viewgen.View{made.Views, made.Views[1:], made.Views}
