@@ -24,11 +24,11 @@ func TestRuleFailsOnlyForTheColumnsThatWereUnused(t *testing.T) {
 			"data: {a: changed}": true, "data: {a: before.total}": true, "data: before": true,
 			"data: {a: after.id}\nwith: {b: {rows: public.orders, on: {total: id}, data: {id: row.id}}}": switches == 1,
 		} {
-				cfg := domain.Config{Rules: rules(t, "event: order.seen\non: {public.orders: update}\n"+text)}
-				got := said(t, cfg, tables{partial}, transaction(1, change))
-				if (len(got) == 1) != fails || strings.Contains(string(got[0].Metadata), "column total is not known") != fails {
-					t.Errorf("%d switches, %s: %d events, %s", switches, text, len(got), got[0].Metadata)
-				}
+			cfg := domain.Config{Rules: rules(t, "event: order.seen\non: {public.orders: update}\n"+text)}
+			got := said(t, cfg, tables{partial}, transaction(1, change))
+			if (len(got) == 1) != fails || strings.Contains(string(got[0].Metadata), "column total is not known") != fails {
+				t.Errorf("%d switches, %s: %d events, %s", switches, text, len(got), got[0].Metadata)
+			}
 		}
 	}
 }

@@ -55,17 +55,6 @@ func replaceColumn(table, column, typ string) []string {
 		"ALTER TABLE %[1]s DROP %[2]s;ALTER TABLE %[1]s RENAME wide TO %[2]s", table, column, typ), ";")
 }
 
-// awaitJoins waits until all documents are those of SQL.
-func (c *testCluster) awaitJoins() {
-	c.t.Helper()
-	devstack.Eventually(c.t, readyWithin, func() error {
-		if r := c.comparison(joinTruth); !r.Equal() {
-			return fmt.Errorf("%d different, %d missing, %d extra: %.600s", r.Different, r.Missing, r.Extra, fmt.Sprint(r.Differences))
-		}
-		return nil
-	})
-}
-
 // awaitRebuilt waits until all projectors have newer generations.
 func (c *testCluster) awaitRebuilt(before map[string]int) {
 	c.t.Helper()

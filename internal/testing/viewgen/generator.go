@@ -12,8 +12,8 @@ type generator struct {
 	made     *Case
 	features []Feature
 	inUnion  bool
-	serial   int  // of aliases and field names
-	joins    int  // how many more the view may have
+	serial   int // of aliases and field names
+	joins    int // how many more the view may have
 }
 
 // chance returns true with the given probability, in percent.

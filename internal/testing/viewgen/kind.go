@@ -73,4 +73,3 @@ func literal(value string) string {
 	}
 	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
 }
-

@@ -102,10 +102,10 @@ func (n *Node) Length() int {
 
 // Mark returns what precedes the word of a leaf in its token.
 func (n *Node) Mark() string {
-	switch {
-	case n.Kind == Prefix || n.Kind == Similar:
+	switch n.Kind {
+	case Prefix, Similar:
 		return terms.SpellingMark
-	case n.Kind == Part:
+	case Part:
 		return terms.PartMark
 	}
 	return ""
