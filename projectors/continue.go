@@ -8,7 +8,7 @@ import (
 // continues reports whether a generation of an earlier definition can get this one in place.
 func (d *definition) continues(earlier *definition) bool {
 	_, alike := d.View.Continuation(earlier.View)
-	return alike && !earlier.View.Outdated() && d.Store.Fits(earlier.Store)
+	return alike && d.Store.Fits(earlier.Store)
 }
 
 // continueWith gives the live generation the requested definition, between two rounds. The checkpoint names the changed

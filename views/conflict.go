@@ -156,7 +156,7 @@ func (v *View) Continues(earlier *View) bool {
 	if v.Same(earlier) {
 		return true
 	}
-	if v.source == "" || v.source != earlier.source || v.binding != earlier.binding {
+	if earlier.outdated || v.source == "" || v.source != earlier.source || v.binding != earlier.binding {
 		return false
 	}
 	for i, o := range v.objects {

@@ -11,6 +11,9 @@ import (
 // are read. That needs the same definition, fields, lookups, form of ids and rules of comparison. changed has the
 // tenants whose documents may differ, sorted: the added, the removed, and those with other tables, columns or types.
 func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
+	if earlier.outdated {
+		return nil, false
+	}
 	if v.Respells(earlier) || v.Renews(earlier) {
 		return nil, true
 	}

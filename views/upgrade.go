@@ -8,7 +8,7 @@ import (
 // The functions of this file let the daemon replace what an earlier version has built.
 
 // InPlaceOf returns the view with the hash and the binding of a generation that an earlier version has built from the
-// same text. The result follows that generation until its successor is live.
+// same text. The result follows that generation until its successor is live. No other view continues it.
 func (v *View) InPlaceOf(hash, binding string) *View {
 	other := *v
 	other.hash, other.binding, other.outdated = hash, binding, true
