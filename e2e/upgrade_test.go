@@ -112,6 +112,7 @@ events: {consumers: {work: {view: consumed, queue: {}}}}
 			caller.wantAnswer("/v1/views/answering?id=10&after="+in.position(), http.StatusOK, parts)
 			caller.wantAnswer("/v1/views/in_search/search?after="+in.position(), http.StatusServiceUnavailable, "upgrade")
 		}
+		user.wantAnswer("/v1/views/in_postgres/11?wait=25s&after="+in.position(), http.StatusServiceUnavailable, "upgrade") // forbidden
 		in.wantAnswer("/v1/views/in_search/6001", http.StatusNotFound, "document_not_found")
 		in.wantAnswer("/readyz", http.StatusServiceUnavailable, "upgrade")
 		in.want(t, 0, "upgrade", "status")

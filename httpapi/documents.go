@@ -171,9 +171,11 @@ func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *ge
 // findDocuments returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
 func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
 	exact := f.After != "" || least != 0
-	demand := r.demand(r.projector(), exact)
+	demand, upgrading := r.demand(r.projector(), exact), isUnreadable(r.projector())
 	readSink := func(ctx context.Context, pos position) (docs []document, err error) {
-		ctx = query.WithDemand(ctx, demand)
+		if ctx = query.WithDemand(ctx, demand); upgrading { // only the successor has a watermark
+			ctx = query.WithDemand(ctx, r.demand(r.projector(), exact))
+		}
 		docs = make([]document, len(ids))
 		for i, id := range ids {
 			if docs[i], err = s.readDocument(ctx, r, id, pos, exact); err != nil {
@@ -182,7 +184,7 @@ func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids [
 		}
 		return docs, nil
 	}
-	if exact || isUnreadable(r.projector()) {
+	if exact || upgrading {
 		if read := s.mirror.begin(r, waitFor, ids, readSink); read != nil {
 			return read.run(ctx, f, least, nil)
 		}

@@ -96,9 +96,10 @@ func (s *Server) notReady(all []ProjectorStatus) []string {
 		if p.View == "" {
 			continue
 		}
-		running := p.State == projectors.StateRunning || p.State == projectors.StateRetrying
-		missing := p.Generation == 0
 		v := s.views.get(p.View)
+		upgrading := v != nil && isUnreadable(v.projectors()[p.Sink])
+		running := p.State == projectors.StateRunning || p.State == projectors.StateRetrying && !upgrading
+		missing := p.Generation == 0
 		switch {
 		case missing && v != nil && v.Added && p.Error == "":
 		case silent[p.Sink]:

@@ -262,6 +262,8 @@ func (r *mirrorRead) notComposed(err error) error {
 	}
 	r.attempts.WithLabelValues(outcome).Inc()
 	mayChange := errors.Is(err, projectors.ErrMirrorNotReady) || r.repeats && errors.Is(err, errNotVisible)
-	r.refused = !mayChange
+	if r.refused = !mayChange; r.refused && isUnreadable(r.projector) {
+		return upgradeProblem(r.projector)
+	}
 	return nil
 }

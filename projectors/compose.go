@@ -28,8 +28,9 @@ type Composed struct {
 // Compose returns the documents of ids as the live generation will have them when it reaches the mirror's progress. It
 // does not use the sink, and does not wait.
 //
-// It fails unless the runner follows the live generation, and can continue to do so, or replaces an Unreadable one. The error wraps views.ErrTooLarge
-// if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if one cannot be composed.
+// It fails unless the runner follows the live generation, and can continue to do so, or replaces an Unreadable one. The
+// error wraps views.ErrTooLarge if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if
+// one cannot be composed.
 func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
 	p := r.projector
 	// All four are read before the snapshot and checked after it, so the checks hold for the snapshot.
