@@ -224,6 +224,9 @@ func viewNames(deployments ...*Deployment) []string {
 // reasonRespelled is the reason of a change that builds no generation.
 const reasonRespelled = "the file now has the new names: the documents stay as they are"
 
+// reasonUpgrade is the reason of a rebuild during which readers may not see the present documents.
+const reasonUpgrade = "upgrade: it is rebuilt once, and searches and lookups may get 503 meanwhile"
+
 // view returns the change of one view. It has no sinks if there is nothing to do.
 func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 	c := ViewChange{View: name, Rows: -1}
@@ -242,13 +245,15 @@ func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 		case now.Hash != next.Hash:
 			differences := Differences(now.Outline, next.Outline)
 			reason := "the definition has changed"
-			if len(differences) == 0 {
-				reason = "documents are now composed in a different way"
-			}
-			if slices.Contains(wanted.Respelled, name) {
+			switch at := slices.Index(differences, Edit{Path: "values", Now: "sql"}); {
+			case at >= 0: // only the outlines that an earlier version has stored lack this line
+				reason, differences = reasonUpgrade, slices.Delete(differences, at, at+1)
+			case slices.Contains(wanted.Respelled, name):
 				reason = reasonRespelled
-			} else if onlyIndexesDiffer(now, next) {
+			case onlyIndexesDiffer(now, next):
 				reason = reasonReindexed
+			case len(differences) == 0:
+				reason = "documents are now composed in a different way"
 			}
 			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: reason})
 			c.note(differences)

@@ -181,3 +181,14 @@ func TestIndexOfADroppedTable(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestPlanNamesAnUpgrade(t *testing.T) {
+	deployed, wanted := deployment(t, []*row.Schema{rates}, rateList), deployment(t, []*row.Schema{rates}, rateList)
+	earlier := &deployed.Projectors[0]
+	earlier.Hash = "of an earlier version"
+	earlier.Outline = slices.DeleteFunc(earlier.Outline, func(l views.Line) bool { return l.Path == "values" })
+	text := New(deployed, wanted, Options{}).Text()
+	if !strings.Contains(text, reasonUpgrade+"\n") || strings.Contains(text, "values") {
+		t.Errorf("the plan is\n%s", text)
+	}
+}

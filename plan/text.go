@@ -170,7 +170,7 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 		case action == Add:
 			what += ": built from " + about(c.Rows, "row", "rows")
 		case action == Rebuild:
-			if reason != reasonRespelled && reason != reasonReindexed {
+			if reason != reasonRespelled && reason != reasonReindexed && reason != reasonUpgrade {
 				what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
 			}
 		default:

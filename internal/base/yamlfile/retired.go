@@ -26,7 +26,7 @@ func WithoutRetired(n *yaml.Node) (rest *yaml.Node, mistakes []Error) {
 			kept.Content = append(kept.Content, pair...)
 		} else if value.Value != allowed {
 			mistakes = append(mistakes, Error{Line: key.Line, Text: fmt.Sprintf("%s: %q is not supported; remove the line. "+
-				`Views are then rebuilt once, and compare values as SQL does; see "Upgrade" in CHANGELOG.md`, key.Value, value.Value)})
+				`Values are then compared as in SQL, and views may be rebuilt once; see "Upgrade" in CHANGELOG.md`, key.Value, value.Value)})
 		}
 	}
 	if len(kept.Content) == len(n.Content) {
