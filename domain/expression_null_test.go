@@ -8,19 +8,27 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/expr/exprtest"
 	"github.com/lanternist/lanternist/row"
 )
+
+func sampleTable() *row.Schema {
+	return &row.Schema{Namespace: "public", Name: "sample", Key: []int{0}, Columns: []row.Column{
+		{Name: "id", Type: row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}},
+		{Name: "a", Type: row.Type{OID: 1700, Mod: -1, Name: "numeric", Class: row.Numeric}},
+		{Name: "ns", Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}},
+	}}
+}
 
 // applyToSample applies a rule to the insert of the sample row.
 func applyToSample(ctx context.Context, t *testing.T, rule *Rule) (made bool, err error) {
 	t.Helper()
 	rule.data.text = "after.id"
-	compiled, mistakes := rule.compile(exprtest.Table(), nil)
+	compiled, mistakes := rule.compile(sampleTable(), nil)
 	if len(mistakes) > 0 {
 		t.Fatal(mistakes)
 	}
-	ev := &event.Event{Op: event.Insert, Schema: exprtest.Table(), After: row.New(exprtest.Values()...)}
+	values := []row.Value{{Kind: row.Text, Text: []byte("1")}, {Kind: row.Text, Text: []byte("19.99")}, {Kind: row.Null}}
+	ev := &event.Event{Op: event.Insert, Schema: sampleTable(), After: row.New(values...)}
 	_, made, err = (&Translator{}).apply(ctx, compiled, ev, variablesOf(ev))
 	return made, err
 }

@@ -66,7 +66,7 @@ func (v deployedView) missingSinks() (sinks []string) {
 
 // shownProjectors returns the projectors whose documents readers see until one that is added has its own.
 func (v deployedView) shownProjectors() []*runner {
-	return slices.DeleteFunc(slices.Clone(v.projectors), func(p *runner) bool { return !p.resumed && !p.hasDocuments() })
+	return slices.DeleteFunc(slices.Clone(v.projectors), func(p *runner) bool { return !p.resumed && !hasDocuments(p) })
 }
 
 // needsProjectors reports whether projectors are missing and can be added.

@@ -108,7 +108,7 @@ func buildPrepared(r *reconciler, now *state) (due []schedule.Step) {
 		list, _ := r.builders(v)
 		for _, p := range list {
 			to := v.prepared.view
-			if !isHeld(p.duty) || !p.hasDocuments() || !needsGeneration(p, to) {
+			if !isHeld(p.duty) || !hasDocuments(p) || !needsGeneration(p, to) {
 				continue
 			}
 			due = append(due, schedule.Step{
@@ -185,7 +185,7 @@ func (r *reconciler) addStandbys(ctx context.Context, v deployedView) error {
 // removeStandby makes a standby a removed projector, unless it has found the kept documents of an earlier view.
 func removeStandby(s *state, p *runner) {
 	s.changeView(p.view().Name(), func(v *deployedView) { v.standbys = without(v.standbys, p) })
-	if !p.hasDocuments() && s.projector(p.Name()) == nil {
+	if !hasDocuments(p) && s.projector(p.Name()) == nil {
 		s.removed = append(slices.Clip(s.removed), plan.Describe(p.view(), p.sink))
 	}
 }
@@ -219,7 +219,7 @@ func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.
 			if !allowMissing {
 				err = w.Refusal
 			}
-		case p.hasDocuments() && !needsGeneration(p, v.prepared.view):
+		case hasDocuments(p) && !needsGeneration(p, v.prepared.view):
 		case errors.Is(built, projectors.ErrNotRunning):
 			status.State, status.Why = preparedWaiting, "projector "+p.Name()+" does not run, so the next apply builds it"
 		default:

@@ -134,7 +134,7 @@ func (r *recorder) recordAndUpdate(ctx context.Context, change func(next *state)
 	change(&next)
 	stored := storedRecord{*r.deployed(&next), r.clustered}
 	for _, p := range next.standbys() {
-		if !p.hasDocuments() {
+		if !hasDocuments(p) {
 			stored.Projectors = append(stored.Projectors, plan.Describe(p.view(), p.sink))
 		}
 	}

@@ -52,7 +52,7 @@ type buildCount struct{ done, total int64 }
 func (p *runner) view() *views.View { return p.Definition().View }
 
 // hasDocuments reports whether readers can see documents.
-func (p *runner) hasDocuments() bool { return ownStatus(p).Generation != 0 }
+func hasDocuments(p *runner) bool { return ownStatus(p).Generation != 0 }
 
 // ownStatus is projectors.Runner.Status, or the last one of the node that runs the projector instead of this one.
 func ownStatus(p *runner) projectors.Status {

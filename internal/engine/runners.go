@@ -132,7 +132,7 @@ func (rs *runners) makeRunner(def placement, added bool) *runner {
 		},
 		Serving: func(projectors.Definition) { rs.serving(name) },
 		Changed: func() {
-			if added && !p.announced.Load() && p.hasDocuments() {
+			if added && !p.announced.Load() && hasDocuments(p) {
 				rs.serving(name)
 				p.announced.Store(true)
 			}

@@ -53,9 +53,9 @@ func (s *servedViews) all() (list []*httpapi.View) {
 // view returns a view with the sinks that readers use, or nil if it has no projector on this node. A view that was
 // added to a sink is read from its other sinks until it has documents there.
 func (s *servedViews) view(v deployedView) (served *httpapi.View) {
-	readable := slices.ContainsFunc(v.projectors, (*runner).hasDocuments)
+	readable := slices.ContainsFunc(v.projectors, hasDocuments)
 	for _, p := range v.projectors {
-		if readable && p.added && !p.hasDocuments() || !isHeld(p.duty) {
+		if readable && p.added && !hasDocuments(p) || !isHeld(p.duty) {
 			continue
 		}
 		now := p.Definition()

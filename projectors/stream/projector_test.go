@@ -455,8 +455,8 @@ func TestPositions(t *testing.T) {
 
 func TestConfigIsChecked(t *testing.T) {
 	w := newWorld(t, journal.Config{})
-	_, err := New(Config{BatchBytes: -1, OnRefusal: 9, Filter: Filter{Tables: []string{"orders"}}}, newFile(), Parts{Journal: w.journal, Control: w.control}, quiet)
-	for _, want := range []string{"no name", "batch bytes", "no way 9", "orders"} {
+	_, err := New(Config{OnRefusal: 9, Filter: Filter{Tables: []string{"orders"}}}, newFile(), Parts{Journal: w.journal, Control: w.control}, quiet)
+	for _, want := range []string{"no name", "no way 9", "orders"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in %v", want, err)
 		}

@@ -1,6 +1,5 @@
 import asyncio
 import inspect
-import json
 import math
 import pickle
 from datetime import date

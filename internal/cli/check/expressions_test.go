@@ -9,10 +9,16 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/expr/exprtest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
+
+func sampleTable() *row.Schema {
+	return &row.Schema{Namespace: "public", Name: "sample", Key: []int{0}, Columns: []row.Column{
+		{Name: "i", Type: row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}},
+		{Name: "j", Type: row.Type{OID: 3802, Mod: -1, Name: "jsonb", Class: row.JSON}},
+	}}
+}
 
 // Each place divides a number from JSON by 2, and a number of a known type by 3.
 func TestWarningOfADivision(t *testing.T) {
@@ -44,7 +50,7 @@ func TestWarningOfADivision(t *testing.T) {
 	if cfg == nil {
 		t.Fatal(err)
 	}
-	tables := []*row.Schema{exprtest.Table()}
+	tables := []*row.Schema{sampleTable()}
 	defs, err := views.Parse("v.yaml", []byte("view: v\nfrom: sample\nsearch:\nfields: {a: {cel: row.j.i / 2}, b: {cel: row.i / 3}}\n"))
 	if err != nil {
 		t.Fatal(err)

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/expr/exprtest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
 func TestViewWithoutAnInheritingTableIsNamed(t *testing.T) {
-	parent, child := exprtest.Table(), *exprtest.Table()
+	parent, child := sampleTable(), *sampleTable()
 	child.OID, child.Name = parent.OID+1, "child"
 	report := &cdc.Report{Tables: []*row.Schema{parent, &child}, Children: map[uint32][]uint32{parent.OID: {child.OID}}}
 	for text, want := range map[string]int{
