@@ -122,13 +122,12 @@ func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 			case !v.wants(p) || !isHeld(p.duty):
 			case v.switching != nil && v.indexed && v.needsBuild(p):
 				due = append(due, r.buildStep(v, p, v.wanted))
-			case p.view().Outdated() && len(p.Paused()) == 0 && !r.awaitsUpgrade(p):
+			case p.view().Outdated() && len(p.Paused()) == 0 && r.mayBuildConfigured(now, v, p):
 				s := r.buildStep(v, p, p.Configured().View)
 				s.Name, s.Background = "upgrade: "+s.Name, true
 				due = append(due, s)
 			case v.isRejected(p.view()) || v.isRejected(p.Configured().View): // a person has chosen the live generation
-			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
-				!r.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
+			case *r.cfg.Views.AutoRebuild && p.Outdated() && r.mayBuildConfigured(now, v, p):
 				s := r.buildStep(v, p, p.Configured().View)
 				s.Name, s.Background = "automatic "+s.Name, true // its result must not hide that of a switch
 				due = append(due, s)
@@ -136,6 +135,12 @@ func (r *reconciler) buildGenerations(now *state) (due []schedule.Step) {
 		}
 	}
 	return due
+}
+
+// mayBuildConfigured reports whether a generation of the configured definition would stay, and not be replaced at once.
+func (r *reconciler) mayBuildConfigured(now *state, v deployedView, p *runner) bool {
+	return (v.switching == nil || p.Configured().View.Same(v.wanted)) && !r.awaitsUpgrade(p) &&
+		(!now.tables.follows || !r.pauses.needsCompiling(v, now))
 }
 
 // awaitsUpgrade reports whether the automatic build of a projector must wait until all nodes have the same version. Two
