@@ -106,10 +106,11 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o engine.O
 			}
 		})
 	}
-	if err := n.alternate(roles); err != nil || ctx.Err() != nil {
-		return err
+	err = n.alternate(roles)
+	if cause := context.Cause(roles); ctx.Err() == nil && !errors.Is(err, cause) {
+		return errors.Join(cause, err) // the stop may fail for the same reason, and must not hide it
 	}
-	return context.Cause(roles)
+	return err
 }
 
 // open opens the parts. It listens on the API's port first, so a second daemon with the same files does not join.
