@@ -165,7 +165,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		}
 	}
 	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).Follows || len(was.Aliases) > 0) {
-		v.wanted = earlier // reconcile continues from here
+		v.wanted = c.corrected(v, def.After(p), catalog) // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
 	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {
@@ -187,6 +187,19 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	}
 	v.wanted, v.ahead = earlier, &follow.Ahead{File: def, Problem: err.Error()}
 	return v, nil
+}
+
+// corrected returns the accepted view. If its tables have only gained facts that a release has not stored, it returns
+// the view with these facts. A projector that builds at the start would otherwise have to build twice.
+func (c *compiler) corrected(v deployedView, def *views.Definition, catalog []*row.Schema) *views.View {
+	if tables := c.state.get().tables; !tables.areUnchanged(v.atStart) {
+		if list, misfit := c.compileViews([]*views.Definition{def}, catalog); misfit == nil {
+			if v.wanted = list[0]; v.isCorrected(v.atStart, tables, c.stores.Registry) {
+				return v.wanted
+			}
+		}
+	}
+	return v.atStart
 }
 
 // checkStandIn returns an error if an earlier definition cannot be served in place of a file.
