@@ -64,22 +64,22 @@ func configOf(t *testing.T, pairs ...string) Config {
 func TestDifferences(t *testing.T) {
 	base := configOf(t)
 	for name, c := range map[string]struct{ pairs, want []string }{
-		"folder":         {nil, nil},
-		"edition":        {[]string{"cluster:", "edition: 2027\ncluster:"}, nil},
+		"folder":            {nil, nil},
+		"edition":           {[]string{"cluster:", "edition: 2027\ncluster:"}, nil},
 		"edition of a view": {[]string{"cache: {}", "cache: {}\nedition: 2027\nvalues: sql"}, nil},
-		"secrets":        {[]string{"first", "second"}, nil},
-		"addresses":      {[]string{"127.0.0.1", "127.0.0.2", "node: a", "node: b"}, nil},
-		"memory":         {[]string{"64MiB", "128MiB", "dir: one", "dir: two"}, nil},
-		"prefix":         {[]string{"shop:", "other:"}, []string{"redis.prefix"}},
-		"slot":           {[]string{"tables:", "slot: other, tables:"}, []string{"source.slot"}},
-		"missing queue":  {[]string{"    jobs: {queue: {}}\n", ""}, []string{"events.consumers.jobs"}},
-		"no queue":       {[]string{"{queue: {}}", "{}"}, []string{"events.consumers.jobs"}},
-		"type":           {[]string{"order.*", "orders.*"}, []string{"events.consumers.hook"}},
-		"file of rules":  {[]string{"# rules", "# other rules"}, []string{"events.rules"}},
-		"tables":         {[]string{"[public.orders]", "[public.*]"}, []string{"source.tables"}},
-		"view":           {[]string{"[id]", "[id, total]"}, []string{"view orders"}},
-		"name of a view": {[]string{"view: orders", "view: sales"}, []string{"view orders", "view sales"}},
-		"placement":      {[]string{"node: a", "node: a, views: {orders: b}"}, []string{"cluster.views"}},
+		"secrets":           {[]string{"first", "second"}, nil},
+		"addresses":         {[]string{"127.0.0.1", "127.0.0.2", "node: a", "node: b"}, nil},
+		"memory":            {[]string{"64MiB", "128MiB", "dir: one", "dir: two"}, nil},
+		"prefix":            {[]string{"shop:", "other:"}, []string{"redis.prefix"}},
+		"slot":              {[]string{"tables:", "slot: other, tables:"}, []string{"source.slot"}},
+		"missing queue":     {[]string{"    jobs: {queue: {}}\n", ""}, []string{"events.consumers.jobs"}},
+		"no queue":          {[]string{"{queue: {}}", "{}"}, []string{"events.consumers.jobs"}},
+		"type":              {[]string{"order.*", "orders.*"}, []string{"events.consumers.hook"}},
+		"file of rules":     {[]string{"# rules", "# other rules"}, []string{"events.rules"}},
+		"tables":            {[]string{"[public.orders]", "[public.*]"}, []string{"source.tables"}},
+		"view":              {[]string{"[id]", "[id, total]"}, []string{"view orders"}},
+		"name of a view":    {[]string{"view: orders", "view: sales"}, []string{"view orders", "view sales"}},
+		"placement":         {[]string{"node: a", "node: a, views: {orders: b}"}, []string{"cluster.views"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			other := configOf(t, c.pairs...)
