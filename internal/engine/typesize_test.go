@@ -143,7 +143,7 @@ func (x typeIndex) folder(file *ast.File, name string) string {
 
 func TestNoTypeHasTooManyMethods(t *testing.T) {
 	x := typeIndex{t, map[string]map[string]*declaredType{}}
-	if got := x.methods(".", "runner"); !got["Serve"] || !got["hasDocuments"] {
+	if got := x.methods(".", "runner"); !got["Serve"] || !got["filling"] {
 		t.Fatalf("own or promoted methods are not found: %v", got)
 	}
 	err := filepath.WalkDir(".", func(dir string, entry fs.DirEntry, err error) error {
