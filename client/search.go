@@ -67,16 +67,17 @@ type Result struct {
 	Exact bool  `json:"exact"` // else there are at least Total
 	// Matched is set with Query.Typed. It is "all" if the hits have all words, "some" if no document has them all,
 	// and "hybrid" if the hits were also found by meaning.
-	Matched   string   `json:"matched"`
-	Corrected string   `json:"corrected"` // Query.Typed with the corrections that these hits show, or ""
-	Pending   int64    `json:"pending"`   // with Query.Meaning: the view's documents that wait for their vector
-	Documents []Hit    `json:"documents"`
-	Facets    []Facet  `json:"facets"`
-	Stats     []Stats  `json:"stats"`
-	Ranges    []Ranges `json:"ranges"`
-	Notes     []string `json:"notes"`  // warnings, such as about probable mistakes in the query
-	Cursor    string   `json:"cursor"` // see Page
-	Position  string   `json:"-"`      // see Read
+	Matched    string   `json:"matched"`
+	Corrected  string   `json:"corrected"`   // Query.Typed with the corrections that these hits show, or ""
+	RankingCut bool     `json:"ranking_cut"` // always false, because all matches are ranked
+	Pending    int64    `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
+	Documents  []Hit    `json:"documents"`
+	Facets     []Facet  `json:"facets"`
+	Stats      []Stats  `json:"stats"`
+	Ranges     []Ranges `json:"ranges"`
+	Notes      []string `json:"notes"`  // warnings, such as about probable mistakes in the query
+	Cursor     string   `json:"cursor"` // see Page
+	Position   string   `json:"-"`      // see Read
 
 	DeadLetters int `json:"dead_letters,omitempty"` // see Page
 

@@ -7,7 +7,7 @@ import (
 )
 
 func TestSearchOfShop(t *testing.T) {
-	c, a := daemon(t, answer{200, nil, `{"total": 2, "matched": "hybrid", "corrected": "red sofa", "pending": 3, "notes": ["n"],
+	c, a := daemon(t, answer{200, nil, `{"total": 2, "matched": "hybrid", "corrected": "red sofa", "ranking_cut": true, "pending": 3, "notes": ["n"],
 		"documents": [{"id": "1", "distance": 0, "highlight": {"name": ["<em>Sofa</em>"]}}, {"id": "2"}],
 		"stats": [{"field": "price", "count": 2, "min": 1, "max": 4, "sum": 5, "avg": 2.5}, {"field": "weight", "sum": 0}],
 		"ranges": [{"field": "price", "ranges": [{"to": "50", "count": 1}, {"from": "50", "count": 1}]}]}`})
@@ -18,7 +18,7 @@ func TestSearchOfShop(t *testing.T) {
 		In: []string{"name", "brand.name"}, Boost: "sold",
 	}, After("0/1"), WaitForVectors())
 	want := &Result{
-		Total: 2, Matched: "hybrid", Corrected: "red sofa", Pending: 3, Notes: []string{"n"},
+		Total: 2, Matched: "hybrid", Corrected: "red sofa", RankingCut: true, Pending: 3, Notes: []string{"n"},
 		Documents: []Hit{
 			{Document: Document{ID: "1"}, Distance: new(0.0), Highlight: map[string][]string{"name": {"<em>Sofa</em>"}}},
 			{Document: Document{ID: "2"}},

@@ -16,6 +16,7 @@ type searchBody struct {
 	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
 	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, have some of them, or were also found by meaning."`
 	Corrected   string        `json:"corrected,omitempty" doc:"The text with its corrections. It has only corrections that a document of this page shows."`
+	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Always absent, because all matches are ranked."`
 	Pending     *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`
 	Documents   []searchHit   `json:"documents"`
 	Facets      []facet       `json:"facets,omitempty"`

@@ -46,6 +46,8 @@ export interface SearchPage<D> {
   matched?: "all" | "some" | "hybrid";
   /** The text with the corrections that the hits of this page show. Absent if there are none. */
   corrected?: string;
+  /** Always absent, because all matches are ranked. */
+  ranking_cut?: boolean;
   /** With meaning: how many documents of the view wait for their vector. */
   pending?: number;
   documents: Hit<D>[];

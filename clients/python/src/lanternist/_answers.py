@@ -129,6 +129,7 @@ class SearchPage(TypedDict, Generic[Document]):
     exact: bool
     matched: NotRequired[Literal["all", "some", "hybrid"]]
     corrected: NotRequired[str]
+    ranking_cut: NotRequired[bool]
     pending: NotRequired[int]
     documents: list[Hit[Document]]
     facets: NotRequired[list[Facet]]
