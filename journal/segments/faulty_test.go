@@ -195,7 +195,7 @@ func TestFaultJournalCrash(t *testing.T) {
 	}
 }
 
-// TestSkippedSyncIsNoticed proves that the tests above can fail: on a disk that says that it has synced and has not,
+// TestSkippedSyncIsNoticed proves that the tests above can fail: on a disk that reports a sync but skips it,
 // they find entries that are gone.
 func TestSkippedSyncIsNoticed(t *testing.T) {
 	seed := testseed.Get(t)
