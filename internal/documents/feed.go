@@ -251,7 +251,8 @@ func (f *Feed) result(ev *event.Event, document []byte) Result {
 			return Result{redundant: &e}
 		case selected:
 			return Result{Envelope: &e}
-		case ev.Op == event.Insert || ev.Op == event.Existing && !changed: // the receiver does not have it
+		// The receiver does not have it. But an insert has a row before it if a gap has taken the notice of a delete.
+		case ev.Op == event.Insert && ev.Before == nil || ev.Op == event.Existing && !changed:
 			redundant = true
 		}
 	}

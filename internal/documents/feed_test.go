@@ -93,9 +93,36 @@ func (m *model) record() {
 	for _, ev := range m.unrecorded {
 		m.head++
 		ev.Offset = m.head
+		e := entryAfter(&ev)
+		if stale, ok := m.recorded.entries[e.id]; ok {
+			ev.Before = stale.row()
+		}
+		if m.recorded.entries[e.id] = e; ev.Op == event.Delete {
+			delete(m.recorded.entries, e.id)
+		}
 		m.backlog = append(m.backlog, ev)
 	}
-	m.unrecorded, m.recorded = nil, m.now.clone()
+	m.unrecorded, m.recorded.documents = nil, maps.Clone(m.now.documents)
+}
+
+// compare records what the journal has missed of some documents.
+func (m *model) compare(ids ...string) {
+	m.record()
+	for _, id := range ids {
+		was, is := m.recorded.entries[id], m.now.entries[id]
+		ev := event.Event{Op: event.Update, Schema: ledgerTable, After: is.row(), Transaction: &event.Transaction{Recovered: true}}
+		switch {
+		case was == is:
+			continue
+		case was == entry{}:
+			ev.Op = event.Insert
+		case is == entry{}:
+			ev.Op, ev.Before, ev.After = event.Delete, was.row(), nil
+		}
+		m.unrecorded = append(m.unrecorded, ev)
+	}
+	m.record()
+	m.projected = m.head
 }
 
 func (m *model) Recorded(_ context.Context, _ event.Offset, ids []string) ([]row.Row, error) {
@@ -147,7 +174,7 @@ func (m *model) deliver(t *testing.T, f *Feed, n int, to map[string]string) (sen
 // Documents have few states, so they often return to an earlier one.
 func TestCopyEqualsSelectedDocuments(t *testing.T) {
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
-	for round := range 2000 {
+	for round := range 6000 {
 		m, f := newModel()
 		got, states := map[string]string{}, []string{"1", "2", `"draft"`, ""}[:3+round%2]
 		for range random.IntN(200) {
@@ -158,11 +185,15 @@ func TestCopyEqualsSelectedDocuments(t *testing.T) {
 				m.record()
 			case n < 9:
 				m.deliver(t, f, 1+random.IntN(3), got)
-			default: // a failover loses what the journal does not have
+			case round%6 < 2: // a failover loses what the journal does not have
 				m.now, m.unrecorded = m.recorded.clone(), nil
+			case random.IntN(3) > 0: // a lost slot takes only the notices
+				m.unrecorded = nil
+			default:
+				m.compare(strconv.Itoa(random.IntN(2)))
 			}
 		}
-		m.record()
+		m.compare("0", "1")
 		m.deliver(t, f, len(m.backlog), got)
 		want := map[string]string{}
 		for id, document := range m.now.documents {
