@@ -302,8 +302,9 @@ func compareRandomWrites(t *testing.T, db *devstack.Database, seed uint64) {
 		s.exec(w.conn, "COMMIT")
 	}
 	s.compare(r)
-	// A server that streams open migrations sometimes fails to read its own catalog. The reader must fall back then.
-	needs := []string{"not reported a rollback", "catalog is missing"}
+	// A server that streams open migrations sometimes fails to read its own catalog, and reports an internal error. The
+	// reader must fall back then.
+	needs := []string{"not reported a rollback", "(SQLSTATE XX000)"}
 	if messages {
 		needs = append(needs, "logical message")
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"bytes"
 	"crypto/rand"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -55,6 +56,9 @@ func holds(t *testing.T, dir string, text []byte) bool {
 	}
 	for _, file := range files {
 		data, err := os.ReadFile(file)
+		if errors.Is(err, os.ErrNotExist) { // a compaction has moved its values
+			return holds(t, dir, text)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
