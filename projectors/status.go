@@ -19,7 +19,7 @@ type State string
 const (
 	StateStopped  State = "stopped"  // no longer running; Status.Error says why when it stopped by itself
 	StateStarting State = "starting" // about to run, or asking the sink what it holds
-	StateWaiting  State = "waiting"  // for a load of the view's tables, or for the comparison with the sink
+	StateWaiting  State = "waiting"  // for a load of the view's tables, the comparison with the sink, or a corrected consumer
 	StateBuilding State = "building" // a generation, because none can be continued
 	StateRunning  State = "running"  // following the journal
 	StatePaused   State = "paused"   // serving, but not following, until Resume or another live generation; see Status.Paused

@@ -26,6 +26,10 @@ type Config struct {
 	// all tables. Each reader of the journal calls Select once, so the function need not be safe for concurrent use.
 	// Default: none.
 	Select func() func(*event.Event) bool
+	// Admit returns an error for a selected event that cannot be handled as long as the configuration or a table stays as
+	// it is. The projector finishes the earlier events, and waits before this one until Admit returns nil. The status has
+	// the error and its projectors.Hint. A replay ends with it. Admit must be safe for concurrent use. Default: none.
+	Admit func(*event.Event) error
 	// Existing supplies rows of tables that are handed on between the events of the journal. Default: none.
 	Existing ExistingRows
 	// Confirm is called before each call of the handler. In a cluster, it blocks while another process may have replaced

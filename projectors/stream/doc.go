@@ -17,6 +17,7 @@
 //   - Live events and replayed ones never share a call of the handler, and calls never overlap.
 //   - A handler with Hold may leave events pending (see PendingError). They come again at the front of the next slice.
 //   - Existing rows (see Config.Existing) are handed on at the offset at which they were read, like events.
+//   - The projector waits before an event that Config.Admit does not admit, and finishes all earlier ones.
 //   - An error repeats the slice, parks the event or stops the projector. Nothing is dropped.
 //   - With Hold, an event is handed on only after every earlier one with its key was handled, discarded or replaced
 //     (see Config.Document). A waiting event is a dead letter of class waiting, which is durable before the checkpoint

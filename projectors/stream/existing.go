@@ -131,6 +131,11 @@ func (f *rowFeed) take(ctx context.Context, bounds Bounds) (rows []event.Event, 
 	if err := checkChunk(ctx); err != nil {
 		return nil, err
 	}
+	if len(f.rest) > 0 { // the rows of a chunk have one definition
+		if err := f.r.admit(&f.rest[0]); err != nil {
+			return nil, err
+		}
+	}
 	n := 0
 	for bytes := 0; n < len(f.rest) && n < bounds.Events && bytes < bounds.Bytes; n++ {
 		bytes += journal.EncodedEventSize(&f.rest[n])

@@ -64,7 +64,7 @@ type Projector struct {
 
 	mu       sync.Mutex
 	state    projectors.State
-	cause    error // why it stopped
+	cause    error // why it stopped, or waits
 	at       event.Offset
 	lsn      pglogrepl.LSN
 	origin   pglogrepl.LSN // where the first transaction that was read committed; 0 before that
@@ -170,7 +170,7 @@ func (p *Projector) run(ctx context.Context) error {
 // reader returns a reader of the events of a span that the projector selects.
 func (p *Projector) reader(span Span) *Reader {
 	r := NewReader(p.parts.Journal, span, p.cfg.Filter)
-	r.shared = p.parts.Batches
+	r.shared, r.admits = p.parts.Batches, p.cfg.Admit
 	if p.cfg.Select != nil {
 		r.wanted.narrow = p.cfg.Select()
 	}
@@ -214,9 +214,15 @@ func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, rows 
 		} else {
 			events, err = p.next(ctx, r, bounds)
 		}
-		if err != nil {
+		switch why, unadmitted := errors.AsType[*unadmittedError](err); {
+		case unadmitted && len(b.events) == 0:
+			return p.awaitAdmission(ctx, r, why)
+		case unadmitted:
+			ctx = stalled(ctx)
+		case err != nil:
 			return err
 		}
+		p.endWaiting()
 		p.beginsAt(r.first)
 		if start.since = r.since; len(b.events) > 0 {
 			events = slices.Concat(b.events, events)
@@ -259,6 +265,9 @@ func (p *Projector) next(ctx context.Context, r *Reader, bounds Bounds) (events 
 
 // wait waits for events. Meanwhile it saves the checkpoint when that is due.
 func (p *Projector) wait(ctx context.Context, r *Reader) error {
+	if r.batch != nil { // it has more events, whose age stays in the status
+		return nil
+	}
 	p.handlingSince(time.Time{})
 	if p.checkpoint().Offset != p.saved {
 		early, cancel := context.WithTimeout(ctx, p.due())

@@ -29,7 +29,8 @@ type Reader struct {
 	journal *journal.Journal
 	span    Span
 	wanted  *selection
-	shared  *SharedBatches // may be nil
+	shared  *SharedBatches           // may be nil
+	admits  func(*event.Event) error // see Config.Admit; may be nil
 
 	at    event.Offset  // everything up to it has been read
 	lsn   pglogrepl.LSN // everything that committed before it has been read
@@ -64,7 +65,7 @@ func (r *Reader) Read(ctx context.Context, bounds Bounds) ([]event.Event, error)
 	for {
 		if r.batch == nil {
 			if r.ended() {
-				return r.buf, r.eof()
+				return r.buf, r.unlessRead(io.EOF)
 			}
 			if r.journal.Head().Offset <= r.at || (bounds.Batches > 0 && batches == bounds.Batches) || pinned > pinnedBytes {
 				return r.buf, nil
@@ -83,26 +84,26 @@ func (r *Reader) Read(ctx context.Context, bounds Bounds) ([]event.Event, error)
 			r.seen++
 			r.batch, r.part, r.next = batch, 0, 0
 		}
-		if full := r.take(bounds, &bytes); full {
-			return r.buf, nil
+		if full, err := r.take(bounds, &bytes); full || err != nil {
+			return r.buf, err
 		}
 	}
 }
 
-// eof returns io.EOF once there is nothing left to return.
-func (r *Reader) eof() error {
+// unlessRead returns an error only if there are no events to return first.
+func (r *Reader) unlessRead(err error) error {
 	if len(r.buf) > 0 {
 		return nil
 	}
-	return io.EOF
+	return err
 }
 
 // ended reports whether the rest of the journal is outside the span.
 func (r *Reader) ended() bool { return r.at >= r.span.Last }
 
 // take takes events of the batch until the bounds are reached or the batch ends. It reports whether the bounds were
-// reached.
-func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
+// reached. An event that is not admitted is a bound, and an error if it is the first.
+func (r *Reader) take(bounds Bounds, bytes *int) (full bool, err error) {
 	for ; r.part < len(r.batch.Parts); r.part++ {
 		p := &r.batch.Parts[r.part]
 		within := r.within(p)
@@ -113,7 +114,7 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
 			}
 			if ev.Offset > r.span.Last {
 				r.at, r.batch = max(r.at, r.span.Last), nil
-				return false
+				return false, nil
 			}
 			if r.first == 0 {
 				r.first = p.CommitLSN
@@ -121,10 +122,13 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
 			if within && r.wanted.wants(ev) {
 				size := journal.EncodedEventSize(ev)
 				if n := len(r.buf); n > 0 && (n == bounds.Events || bounds.Bytes > 0 && *bytes+size > bounds.Bytes) {
-					return true
+					return true, nil
 				}
 				if len(r.buf) == 0 {
 					r.since = r.batch.Time
+				}
+				if err := r.admit(ev); err != nil {
+					return true, r.unlessRead(err)
 				}
 				*bytes += size
 				r.buf = append(r.buf, *ev)
@@ -138,7 +142,7 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
 		}
 	}
 	r.at, r.batch = max(r.at, r.batch.Last()), nil
-	return false
+	return false, nil
 }
 
 // within reports whether a part's transaction committed in the span's time.

@@ -53,7 +53,7 @@ func (p *Projector) Status() projectors.Status {
 		s.LagSeconds = max(0, time.Since(since).Seconds())
 	}
 	switch {
-	case p.state == projectors.StateStopped:
+	case p.state == projectors.StateStopped, p.state == projectors.StateWaiting:
 		if p.cause != nil {
 			s.Error, s.Hint = p.cause.Error(), projectors.Hint(p.cause)
 		}
