@@ -14,9 +14,6 @@ import (
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
-// maxLengthDefault is the default of maxlen.
-const maxLengthDefault = 1_000_000
-
 var optionNames = []string{"stream", "maxlen", "replicas", "ca_file", "cert_file", "key_file"}
 
 // options are the parts of an address.
@@ -24,6 +21,7 @@ type options struct {
 	server    *redis.Options
 	stream    string
 	maxLength int64
+	trimmer   *trimmer // nil if the address has maxlen
 	replicas  int
 
 	caFile, certFile, keyFile string
@@ -51,7 +49,7 @@ func parse(address relay.Address) (o options, err error) {
 }
 
 func (o *options) read(u *url.URL) (problems []string) {
-	o.maxLength = maxLengthDefault
+	o.trimmer = &trimmer{keep: keptEntries, streams: map[string]bool{}}
 	query, unreadable := url.ParseQuery(u.RawQuery)
 	if unreadable != nil {
 		o.warnings = append(o.warnings, "an option with ; or with a % that is not percent-encoded has no effect; separate the options by &")
@@ -63,6 +61,7 @@ func (o *options) read(u *url.URL) (problems []string) {
 		case "stream":
 			o.stream = values[0]
 		case "maxlen":
+			o.trimmer = nil
 			if o.maxLength, err = strconv.ParseInt(values[0], 10, 64); err != nil || o.maxLength < 0 {
 				problems = append(problems, "maxlen is not a number of entries")
 			}

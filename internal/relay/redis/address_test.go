@@ -9,10 +9,10 @@ import (
 
 func TestAddress(t *testing.T) {
 	for url, want := range map[string]options{
-		"redis://redis.example:6379/0?stream=orders":                        {stream: "orders", maxLength: maxLengthDefault},
+		"redis://redis.example:6379/0?stream=orders":                        {stream: "orders", trimmer: &trimmer{}},
 		"rediss://user:p%40ss@redis.example/3?stream=a%26b&maxlen=0":        {stream: "a&b"},
 		"redis://[2001:db8::1]:6379?maxlen=5000&replicas=2":                 {maxLength: 5000, replicas: 2},
-		"redis://:p%40ss@redis.example:6379/0?stream={orders}:Zo%C3%AB%202": {stream: "{orders}:Zoë 2", maxLength: maxLengthDefault},
+		"redis://:p%40ss@redis.example:6379/0?stream={orders}:Zo%C3%AB%202": {stream: "{orders}:Zoë 2", trimmer: &trimmer{}},
 	} {
 		opened, err := Open(t.Context(), relay.Address{URL: url})
 		if err != nil {
@@ -20,7 +20,7 @@ func TestAddress(t *testing.T) {
 			continue
 		}
 		got := opened.(*target).options
-		if got.stream != want.stream || got.maxLength != want.maxLength || got.replicas != want.replicas {
+		if got.stream != want.stream || got.maxLength != want.maxLength || (got.trimmer == nil) != (want.trimmer == nil) || got.replicas != want.replicas {
 			t.Errorf("%s is read as %+v, want %+v", url, got, want)
 		}
 		if strings.Contains(url, "@") && got.server.Password != "p@ss" || strings.HasPrefix(url, "rediss") != (got.server.TLSConfig != nil) {

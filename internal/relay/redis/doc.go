@@ -8,7 +8,8 @@
 //
 //	stream    the key of the stream. It can be left out if the relay has a topic. The first event creates the stream.
 //	maxlen    about how many entries the stream keeps. Redis then removes the oldest ones, even if no consumer has read
-//	          them. Default 1000000; 0 keeps all, until Redis has no more memory.
+//	          them. 0 keeps all, until Redis has no more memory. Default: the stream keeps a million entries, and all
+//	          from the first that a consumer group has not acknowledged. Without a group, it keeps all.
 //	replicas  how many replicas must have an event before it counts as stored. Without them, a failover can lose events.
 //	          Default 0.
 //	ca_file   PEM file of the authority that signed the server's certificate. Default: the system's authorities.
@@ -23,7 +24,8 @@
 // event by the field id.
 //
 // With ACLs, the user needs the commands XADD and PING, WAIT for replicas, SELECT for a database other than 0, and the key
-// of the stream. With TYPE, "lanternist check" also finds a key that has another kind of value.
+// of the stream. Without maxlen, entries are removed only with XLEN, XINFO, XPENDING and XTRIM, and by Redis 6.2 or later.
+// With TYPE, "lanternist check" also finds a key that has another kind of value.
 //
 // Limits:
 //   - An event has at most 512 MiB, or proto-max-bulk-len of the server. If that is less, the user needs the command

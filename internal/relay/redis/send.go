@@ -18,6 +18,11 @@ const producer = "lanternist"
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) (rejected []relay.Rejected, err error) {
+	if t.trimmer != nil {
+		if err := t.trim(ctx, messages); err != nil {
+			return nil, err
+		}
+	}
 	limit := t.limit(ctx, messages)
 	errs := t.add(ctx, messages, limit)
 	if t.idempotent && slices.ContainsFunc(errs, isUnknownOption) {

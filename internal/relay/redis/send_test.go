@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
@@ -153,5 +155,52 @@ func TestRepeatAfterCrash(t *testing.T) {
 	}
 	if err := relaytest.Compare(committed, received).Err(); err != nil {
 		t.Error(err)
+	}
+}
+
+// Without maxlen, an old entry is removed only after every consumer group has acknowledged it.
+func TestOnlyAcknowledgedEntriesAreTrimmed(t *testing.T) {
+	s, ctx := start(t), t.Context()
+	to := open(t, s.url("/0?stream=orders"))
+	to.trimmer.keep = 2500
+	sent := 0
+	removedAfterSending := func() int {
+		for range 2 * trimEvery / maxMessages {
+			var messages []relay.Message
+			for ; len(messages) < maxMessages; sent++ {
+				messages = append(messages, relaytest.Message(to, fmt.Sprint(sent), sent))
+			}
+			if rejected, err := to.Send(ctx, messages); err != nil || len(rejected) > 0 {
+				t.Fatalf("rejected %v, %v", rejected, err)
+			}
+		}
+		return sent - int(s.client.XLen(ctx, "orders").Val())
+	}
+	read := func(group string, count, acknowledged int) {
+		streams, err := s.client.XReadGroup(ctx, &redis.XReadGroupArgs{Group: group, Consumer: "c", Streams: []string{"orders", ">"}, Count: int64(count)}).Result()
+		must(t, err)
+		for _, entry := range streams[0].Messages[:acknowledged] {
+			must(t, s.client.XAck(ctx, "orders", group, entry.ID).Err())
+		}
+	}
+	if n := removedAfterSending() + removedAfterSending(); n != 0 {
+		t.Errorf("%d entries were removed without a group", n)
+	}
+	for _, group := range []string{"fast", "slow"} {
+		must(t, s.client.XGroupCreate(ctx, "orders", group, "0").Err())
+	}
+	read("fast", 4000, 4000)
+	if n := removedAfterSending(); n != 0 {
+		t.Errorf("%d entries were removed that one group has not read", n)
+	}
+	read("slow", 1000, 500)
+	if n := removedAfterSending(); n < 400 || n > 500 {
+		t.Errorf("%d entries were removed, want about the 500 that both groups have acknowledged", n)
+	}
+	must(t, s.client.XGroupDestroy(ctx, "orders", "slow").Err())
+	must(t, s.client.XGroupSetID(ctx, "orders", "fast", "$").Err())
+	removed := removedAfterSending()
+	if n := sent - removed; n < 2500 || n > 2600+trimEvery {
+		t.Errorf("%d entries are left, want the newest 2500", n)
 	}
 }
