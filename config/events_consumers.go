@@ -30,8 +30,21 @@ type Consumer struct {
 	// rows that its tables have, and their changes from now on. Default now.
 	From string `yaml:"from,omitempty"`
 	// Recovered makes a relay or queue also get the differences of a table that has changed without events, for example
-	// in a migration. Default false: it gets only the gap.
-	Recovered bool `yaml:"recovered,omitempty"`
+	// in a migration. With false, it gets only the gap. Default: true if the consumer keeps a copy of a table.
+	Recovered *bool `yaml:"recovered,omitempty"`
+}
+
+// KeepsCopy reports whether the settings show that the receiver keeps a copy of tables.
+func (c *Consumer) KeepsCopy() bool {
+	return c.View == "" && (c.From == "existing" || c.To != nil && c.To.Tombstones && c.To.Preset != "debezium")
+}
+
+// GetsRecovered returns Recovered, or its default. gotRows reports whether existing rows were requested for the consumer.
+func (c *Consumer) GetsRecovered(gotRows bool) bool {
+	if c.Recovered != nil {
+		return *c.Recovered
+	}
+	return gotRows || c.KeepsCopy()
 }
 
 // validateDelivery checks the settings that make a consumer a relay or a queue.
@@ -45,7 +58,7 @@ func (p *parser) validateDelivery(at string, c *Consumer) {
 	case c.Queue != nil || named:
 		p.validateQueue(at+".queue", c.Queue)
 	default:
-		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != "", "recovered": c.Recovered, "view": c.View != ""} {
+		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != "", "recovered": c.Recovered != nil && *c.Recovered, "view": c.View != ""} {
 			if set {
 				p.add(p.line(at+"."+name), "%s.%s is for consumers that events are sent to; add to: with an address, or queue: {}", at, name)
 			}
@@ -56,7 +69,7 @@ func (p *parser) validateDelivery(at string, c *Consumer) {
 // validateViewConsumer refuses the settings that mean nothing for documents.
 func (p *parser) validateViewConsumer(at string, c *Consumer) {
 	others := map[string]bool{
-		"types": len(c.Types) > 0, "from": c.From != "", "recovered": c.Recovered, "to.preset": c.To != nil && c.To.Preset == "debezium",
+		"types": len(c.Types) > 0, "from": c.From != "", "recovered": c.Recovered != nil && *c.Recovered, "to.preset": c.To != nil && c.To.Preset == "debezium",
 	}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		if others[name] {

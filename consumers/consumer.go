@@ -83,6 +83,9 @@ func (c *Consumer) Wants(name string) bool {
 
 func isGap(name string) bool { return name == event.Type(event.Gap, nil) }
 
+// Version returns the version that the consumer wants of a type, or 0 for any.
+func (c *Consumer) Version(name string) int { return c.cfg.Types[name] }
+
 // version returns the version that the consumer wants of a type, 0 for any, and whether it reads the type at all.
 func (c *Consumer) version(name string) (version int, wanted bool) {
 	if len(c.cfg.Types) == 0 {

@@ -8,6 +8,7 @@
 //   - A consumer never gets an event in another version than it wants without notice. An event that cannot be converted
 //     to that version comes as it was written, and its metadata has an error.
 //   - Every consumer is given the gaps in the journal, whatever it reads.
+//   - No filter decides about a change that lacks a table or column which the filter names: see Names.
 //
 // Other packages read and send the events.
 package consumers

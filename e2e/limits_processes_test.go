@@ -26,38 +26,48 @@ func processLimits() []limitRow {
 		s.sendEvents(n, "end", 1)
 		return allOrOnly(strings.TrimPrefix(s.awaitInstance(n, ""), "stuck "), n)
 	}
+	// parked returns the number of dead letters. A later instance shows that the earlier events are handled.
+	parked := func(s *limitSite, n int, state string) string {
+		for _, key := range []int{-n, -n - 1000} { // the letters are stored after the decisions of their batch
+			s.sendEvents(key, "begun", 1)
+			s.awaitInstance(key, state)
+		}
+		return fmt.Sprint(", parked ", s.parked("process.p"))
+	}
 	return []limitRow{
-		probed("The key of an instance", "448 bytes", limitProbe{size: 448, setup: withProcess("steps: [" + waits + "]"), within: "started", beyond: "dropped",
+		probed("The key of an instance", "448 bytes", limitProbe{size: 448, setup: withProcess("steps: [" + waits + "]"), within: "started", beyond: "parked",
 			try: func(s *limitSite, n int) (result string) {
-				key, logged := strings.Repeat("k", n), len(s.daemon.Log())
+				key, before := strings.Repeat("k", n), s.parked("process.p")
 				s.sendEvents(key, "begun", 1)
 				devstack.Eventually(s.t, reachWithin, func() error {
 					switch {
 					case s.Text("SELECT count(*) FROM lanternist.instances WHERE stream = 'p-"+key+"'") == "1":
 						result = "started"
-					case strings.Contains(s.daemon.Log()[logged:], "448 bytes"):
-						result = "dropped"
+					case s.parked("process.p") > before:
+						result = "parked"
 					default:
-						return errors.New("no instance and no warning")
+						return errors.New("no instance and no dead letter")
 					}
 					return nil
 				})
 				return result
 			}}),
-		probed("Events that an instance keeps", "100", limitProbe{size: 100, within: "^all", beyond: "^only 100$",
+		probed("Events that an instance keeps", "100", limitProbe{size: 100, times: 3, within: "^all.*parked 0$", beyond: "^only 100, parked [1-9]",
 			setup: withProcess("states: {first: {on: {next: {to: counting}}}, " + counting + "}"),
 			try: func(s *limitSite, n int) string {
 				s.sendEvents(n, "begun", 1)
 				s.sendEvents(n, "item", n)
+				letters := parked(s, n, "first")
 				s.sendEvents(n, "next", 1)
-				return counted(s, n)
+				return counted(s, n) + letters
 			}}),
-		probed("Events that are kept because", "100", limitProbe{size: 100, within: "^all", beyond: "^only 100$",
+		probed("Events that are kept because", "100", limitProbe{size: 100, times: 3, within: "^all.*parked 0$", beyond: "^only 100, parked [1-9]",
 			setup: withProcess("early: 1h, states: {" + counting + "}"),
 			try: func(s *limitSite, n int) string {
 				s.sendEvents(n, "item", n)
+				letters := parked(s, n, "counting")
 				s.sendEvents(n, "begun", 1)
-				return counted(s, n)
+				return counted(s, n) + letters
 			}}),
 		probed("The events that an instance stores", "8 MiB", limitProbe{size: 8 << 20, margin: 1 << 14, within: "^running", beyond: "^stuck", try: begins,
 			setup: withProcess(`steps: [{w: {undo: none, until: {never: }, emit: {large: {x: "lists.range(int(key) / 4096).map(i, '` +

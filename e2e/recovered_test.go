@@ -41,12 +41,16 @@ func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	in.write("lanternist.yaml", in.onlyConsumers("*",
-		"{copy: {queue: {}, recovered: true, types: [jobs.*]}, plain: {queue: {}, types: [jobs.*]}, other: {queue: {}, types: [tags.*]}}", ""))
+		"{copy: {queue: {}, recovered: true, types: [jobs.*]}, whole: {queue: {}, from: existing, types: [jobs.*]}, "+
+			"unwilling: {queue: {}, from: existing, recovered: false, types: [jobs.*]}, plain: {queue: {}, types: [jobs.*]}, other: {queue: {}, types: [tags.*]}}", ""))
 	in.database.Exec(`CREATE TABLE tags (id int PRIMARY KEY); INSERT INTO jobs VALUES (1, 1, 'not "JSON')`)
 	d := in.start()
 	d.ready()
 	if !d.AwaitLog(readyWithin, `"table loaded" table=public.jobs`) {
 		t.Fatal("the table is not loaded")
+	}
+	for _, name := range []string{"whole", "unwilling"} {
+		awaitLog(t, d, `"existing rows sent" projector=queue.`+name)
 	}
 	in.database.Exec("ALTER TABLE jobs ALTER note TYPE jsonb USING to_jsonb(note)")
 	if !d.AwaitLog(readyWithin, `"table compared"`) {
@@ -55,7 +59,10 @@ func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
 	in.database.Exec("INSERT INTO jobs VALUES (3); INSERT INTO tags VALUES (1)")
 
 	const gap, job = "gap false public.jobs", `{"id":1,"owner":1,"note":"not \"JSON"}`
-	for name, want := range map[string][]string{"copy": {gap, "jobs.updated true " + job + job}, "plain": {gap}, "other": nil} {
+	const existing, updated = "jobs.existing false null" + job, "jobs.updated true " + job + job
+	for name, want := range map[string][]string{
+		"copy": {gap, updated}, "whole": {existing, gap, updated}, "unwilling": {existing, gap}, "plain": {gap}, "other": nil,
+	} {
 		if got := pullUntilCreated(t, c.Queue(name)); !slices.Equal(got, want) {
 			t.Errorf("%s got %q, want %q", name, got, want)
 		}

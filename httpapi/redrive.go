@@ -231,7 +231,7 @@ func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refus
 	if strings.HasPrefix(l.Projector, "relay.") || strings.HasPrefix(l.Projector, "queue.") {
 		return nil, "", fmt.Sprintf("projector %s no longer exists; configure its consumer again, or %s", l.Projector, discard)
 	}
-	return nil, "", fmt.Sprintf("projector %s no longer exists, because its view or generation was removed; %s", l.Projector, discard)
+	return nil, "", fmt.Sprintf("projector %s no longer exists, because its view, generation or process was removed; %s", l.Projector, discard)
 }
 
 // redriveBatch is how many letters are tried at once.

@@ -53,14 +53,14 @@ func checksum(document []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// isOfLedger reports whether an event is a change of the feed's ledger.
-func (f *Feed) isOfLedger(ev *event.Event) bool {
+// IsOfLedger reports whether an event is a change of the feed's ledger.
+func (f *Feed) IsOfLedger(ev *event.Event) bool {
 	return ev.Schema != nil && ev.Schema.Name == f.Table.Name && ev.Schema.Namespace == f.Table.Namespace
 }
 
 // namesDocument reports whether an event is the notice of one document.
 func (f *Feed) namesDocument(ev *event.Event) bool {
-	return f.isOfLedger(ev) && ev.Op != event.Truncate
+	return f.IsOfLedger(ev) && ev.Op != event.Truncate
 }
 
 // Size returns about how many bytes the document of an event has.
@@ -88,15 +88,12 @@ func (f *Feed) notice(ev *event.Event) event.Envelope {
 	return f.envelope(ev, Stored, nil)
 }
 
-// Candidates implements relay.Translator. A copy needs recovered changes in any case.
-func (f *Feed) Candidates(func(string) bool, bool) func(*event.Event) bool { return f.isOfLedger }
-
 // AppendWithRecovered implements relay.Translator. It appends a notice, or a gap after which the differences are not known.
 func (f *Feed) AppendWithRecovered(_ context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
 	switch {
 	case f.namesDocument(ev):
 		return append(dst, f.notice(ev)), nil
-	case f.isOfLedger(ev):
+	case f.IsOfLedger(ev):
 		at := ev.Transaction.CommitLSN.String()
 		gap, err := event.NewGap(event.GapInfo{
 			Reasons: []string{"ledger-lost"}, What: []string{"it is not known which documents of " + f.View + " were sent"},

@@ -120,8 +120,8 @@ func (d *decider) runCode(typ string, change Record) {
 		d.hold()
 	case leadsOn(t.To) && d.at.isHalted():
 		d.queue()
-	case t.Keep && len(d.at.Kept) < maxKept:
-		d.record(heard, Record{Input: d.in.Type, Kept: &d.in})
+	case t.Keep:
+		d.keep(Record{})
 	case t.To == "":
 		change.Input = d.in.Type
 		d.record(heard, change)

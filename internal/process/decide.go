@@ -13,8 +13,10 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 )
 
-// maxKept is how many events an instance keeps for later states. Further ones are ignored, and its history shows that.
+// maxKept is how many events an instance keeps for later states, and how many failed ones.
 const maxKept = 100
+
+var errFull = fmt.Errorf("the instance keeps %d events already; redrive this one when it has handled them", maxKept)
 
 // Input is an event that an instance receives.
 type Input struct {
@@ -70,6 +72,8 @@ type Decision struct {
 	After   *Instance          // the instance after the events
 	// Withdraw has the IDs of calls that must not be repeated. Each still gets a result, once no attempt of it is open.
 	Withdraw []string
+	// Lost is why the decision neither handles nor keeps its input, or nil. Such a decision must not be stored.
+	Lost error
 }
 
 // Stream returns the name of the stream of the instance with a key.
@@ -163,6 +167,9 @@ func (d *decider) record(typ string, r Record) eventstore.Event {
 		r.Trace = d.in.Trace
 	}
 	d.made.Withdraw = append(d.made.Withdraw, r.Withdrawn...)
+	if r.Failed != nil && len(d.at.Failed) >= maxKept {
+		d.overflow()
+	}
 	r.Format = r.format()
 	d.halted = d.halted || typ == stuck
 	e := d.event(typ, nil)
@@ -172,6 +179,13 @@ func (d *decider) record(typ string, r Record) eventstore.Event {
 	d.last, d.lastIndex = r, len(d.made.Events)-1
 	d.made.Events[d.lastIndex].Data = r.json()
 	return e
+}
+
+// overflow notes that the instance has no room for an event that has just arrived.
+func (d *decider) overflow() {
+	if d.in.ID == d.first.ID && !IsInput(d.in.Type) {
+		d.made.Lost = errFull
+	}
 }
 
 func (r *Record) json() json.RawMessage {
@@ -212,7 +226,7 @@ func (d *decider) handle() {
 	case d.in.Type == answered, d.in.Type == refused:
 		d.result()
 	case d.at.Failure != nil && d.feedsUndo(d.in):
-		d.record(heard, Record{Input: d.in.Type, Kept: new(d.in), Held: true})
+		d.keep(Record{Held: true})
 	case d.at.Failure != nil: // its steps are being undone
 		d.record(heard, Record{Input: d.in.Type, Done: d.in.done()})
 	case d.in.Type == locked && d.at.isHalted():
@@ -227,12 +241,21 @@ func (d *decider) handle() {
 		d.fired(s)
 	case d.process.reactionsTo(d.at, s, d.in) != nil:
 		d.react(s)
-	case s.Later[d.in.Type] && len(d.at.Kept) < maxKept:
-		kept := d.in
-		d.record(heard, Record{Input: d.in.Type, Kept: &kept})
+	case s.Later[d.in.Type]:
+		d.keep(Record{})
 	default:
 		d.record(heard, Record{Input: d.in.Type})
 	}
+}
+
+// keep records the input for later, if there is room.
+func (d *decider) keep(r Record) {
+	if r.Input = d.in.Type; len(d.at.Kept) < maxKept {
+		r.Kept = new(d.in)
+	} else {
+		d.overflow()
+	}
+	d.record(heard, r)
 }
 
 // fired reacts to a timer, unless the instance has left the state that it was set in.

@@ -53,7 +53,7 @@ func (d *decider) untilOf(in Input) (*State, *Reaction) {
 // feedsUndo reports whether an event has columns for an undo that waits for an open call.
 func (d *decider) feedsUndo(in Input) bool {
 	_, r := d.untilOf(in)
-	return r != nil && len(r.Set) > 0 && d.at.withdrawn() != "" && !d.isUndoing() && len(d.at.Kept) < maxKept
+	return r != nil && len(r.Set) > 0 && d.at.withdrawn() != "" && !d.isUndoing()
 }
 
 // keepForUndo sets the columns of the "until" events that have waited in vain for the end of their step. The first event

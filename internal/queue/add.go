@@ -48,7 +48,7 @@ func (q *Queue) messagesOf(ctx context.Context, events []event.Event) (messages 
 
 // route returns the order of an event, or none if the queue does not select it. After an error it has an order.
 func (q *Queue) route(change *relay.Change, e event.Envelope) (relay.Order, error) {
-	if !q.cfg.Consumer.Wants(e.Type) {
+	if e = *q.cfg.Route.Rename(change, &e); !q.cfg.Consumer.Wants(e.Type) {
 		return relay.Order{}, nil
 	}
 	e = q.cfg.Consumer.Cast(e)

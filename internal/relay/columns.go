@@ -1,66 +1,81 @@
 package relay
 
 import (
-	"maps"
+	"fmt"
 	"slices"
+	"strings"
 
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
+
+	"github.com/lanternist/lanternist/consumers"
 )
 
-// ColumnUse is a column that a setting reads from data.before or data.after.
-type ColumnUse struct{ Setting, Column string }
+// The members of a change that have the names of columns.
+const (
+	inBefore  = "before"
+	inAfter   = "after"
+	inChanged = "changed"
+	inKey     = "key"
+)
 
-// Columns returns the columns that the rules expect in the events of a table. It omits those that an expression tests
-// with has.
-func (r Rules) Columns() (uses []ColumnUse) {
-	add := func(setting, column string) {
-		if use := (ColumnUse{setting, column}); !slices.Contains(uses, use) {
-			uses = append(uses, use)
+// columnUse is a column that a setting reads in one member of a change.
+type columnUse struct {
+	consumers.ColumnUse
+	member string
+}
+
+// Columns returns the columns that the rules read in the changes of tables.
+func (r Rules) Columns() (all []consumers.ColumnUse) {
+	for _, use := range r.columnUses() {
+		if !slices.Contains(all, use.ColumnUse) {
+			all = append(all, use.ColumnUse)
+		}
+	}
+	return all
+}
+
+func (r Rules) columnUses() (uses []columnUse) {
+	tested := map[[2]string]bool{} // by setting and column
+	add := func(setting string, path []string, isTest bool) {
+		if member, column := columnAt(path); column != "" {
+			uses = append(uses, columnUse{consumers.ColumnUse{Setting: setting, Column: column}, member})
+			tested[[2]string{setting, column}] = tested[[2]string{setting, column}] || isTest
 		}
 	}
 	for setting, program := range r.programs() {
-		for _, column := range rowColumns(program.Tree()) {
-			add(setting, column)
-		}
+		ast.PostOrderVisit(program.Tree(), ast.NewExprVisitor(func(e ast.Expr) {
+			if call := e.AsCall(); call.FunctionName() != operators.In {
+				add(setting, pathOf(e), e.AsSelect().IsTestOnly())
+			} else if name := call.Args()[0]; name.Kind() == ast.LiteralKind {
+				path := append(pathOf(call.Args()[1]), fmt.Sprint(name.AsLiteral().Value()))
+				add(setting, path, !slices.Contains(path, inChanged))
+			}
+		}))
 	}
-	for _, column := range patternColumns(r.Pattern, 0) {
-		add("pattern", column)
+	visitPattern(r.Pattern, nil, func(path []string, part any) {
+		values, _ := part.([]any)
+		add("pattern", path, strings.Contains(fmt.Sprint(values), "exists:false"))
+		for _, value := range values {
+			if name, ok := value.(string); ok && len(path) == 2 && path[1] == inChanged {
+				add("pattern", append(path[:2:2], name), false)
+			}
+		}
+	})
+	for i := range uses { // other events have a key, too, and a dropped column does not change
+		u := &uses[i]
+		u.Optional = tested[[2]string{u.Setting, u.Column}] || u.member == inKey || u.member == inChanged
 	}
 	return uses
 }
 
-func isRowMember(name string) bool { return name == "before" || name == "after" }
-
-func rowColumns(tree ast.Expr) (columns []string) {
-	tested := map[string]bool{}
-	ast.PostOrderVisit(tree, ast.NewExprVisitor(func(e ast.Expr) {
-		if e.Kind() != ast.SelectKind || e.AsSelect().Operand().Kind() != ast.SelectKind {
-			return
-		}
-		column, side := e.AsSelect(), e.AsSelect().Operand().AsSelect()
-		if name := column.FieldName(); isRowMember(side.FieldName()) && side.Operand().AsIdent() == "data" {
-			columns = append(columns, name)
-			tested[name] = tested[name] || column.IsTestOnly()
-		}
-	}))
-	return slices.DeleteFunc(columns, func(name string) bool { return tested[name] })
-}
-
-// patternColumns returns the columns in a part of a pattern. Depth 0 is the event, 1 its data, and 2 a row.
-func patternColumns(part any, depth int) (columns []string) {
-	members, _ := part.(map[string]any)
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		switch {
-		case name == "$or":
-			alternatives, _ := members[name].([]any)
-			for _, alternative := range alternatives {
-				columns = append(columns, patternColumns(alternative, depth)...)
-			}
-		case depth == 2:
-			columns = append(columns, name)
-		case depth == 0 && (name == "detail" || name == "data"), depth == 1 && isRowMember(name):
-			columns = append(columns, patternColumns(members[name], depth+1)...)
-		}
+// columnAt returns the column that a path in an event ends with, and the member that has it. The column is "" for other paths.
+func columnAt(path []string) (member, column string) {
+	switch {
+	case len(path) == 2 && path[0] == inKey:
+		return inKey, path[1]
+	case len(path) == 3 && (path[0] == "data" || path[0] == "detail") && slices.Contains([]string{inBefore, inAfter, inChanged}, path[1]):
+		return path[1], path[2]
 	}
-	return columns
+	return "", ""
 }

@@ -9,17 +9,11 @@ import (
 	"github.com/lanternist/lanternist/event"
 )
 
-// DeleteWarnings returns the rules that overlook that data.after is null in events of a type for deleted rows. keepsCopy
-// is set if the receiver needs all deletes. Each warning begins with the name of its setting.
-func (r *Route) DeleteWarnings(eventType string, keepsCopy bool) (warnings []string) {
+// DeleteWarnings returns the rules that overlook that data.after is null in events of a type for deleted rows. Each
+// warning begins with the name of its setting.
+func (r *Route) DeleteWarnings(eventType string) (warnings []string) {
 	v := &variables{envelope: &event.Envelope{Type: eventType, Data: json.RawMessage(`{"before":{},"after":null}`)}}
 	if selected, err := r.selects(v); err != nil || !selected {
-		if keepsCopy && r.when != nil && r.when.readsOnlyAfter() {
-			if matches, err := r.when.matches(v); err == nil && !matches {
-				return []string{"when reads only data.after, so deletes and truncations are dropped, and a copy keeps their rows; " +
-					"begin it with data.after == null ||"}
-			}
-		}
 		return nil
 	}
 	fails := func(x *expression) bool {

@@ -12,7 +12,6 @@ import (
 // Translator makes envelopes of the journal's events: a *domain.Translator, or the *documents.Feed of a view.
 type Translator interface {
 	AppendWithRecovered(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error)
-	Candidates(wants func(eventType string) bool, recovered bool) func(*event.Event) bool
 }
 
 // maxDocumentBytes bounds the documents of one call of Handle, unless it has only one.

@@ -110,6 +110,7 @@ func (x *expression) string(v *variables) (string, error) {
 // variables has the values of an event's variables. It decodes JSON when an expression first names it.
 type variables struct {
 	envelope *event.Envelope
+	change   *Change // that has the envelope; may be nil
 	decoded  map[string]any
 }
 

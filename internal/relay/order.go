@@ -94,6 +94,7 @@ func (o *Order) AddTo(order *stream.Order) {
 type Change struct {
 	op                 event.Op
 	table, row, oldRow string
+	event              *event.Event // nil for a document
 }
 
 // ChangeOf returns the change of an event. envelopes are those that a Translator has made of it.
@@ -110,7 +111,7 @@ func ChangeOf(ev *event.Event, envelopes []event.Envelope) Change {
 		!strings.HasSuffix(own.Subject[:length], ev.Schema.Name) {
 		return Change{} // the row is an event
 	}
-	c := Change{op: ev.Op, table: own.Subject[:length]}
+	c := Change{op: ev.Op, table: own.Subject[:length], event: ev}
 	if len(own.Subject) > length {
 		c.row = own.Subject
 	}

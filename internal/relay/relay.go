@@ -25,8 +25,6 @@ type Config struct {
 	Preset     Preset
 	Mode       Mode
 	Tombstones bool // a tombstone follows the event that ends a key
-	// Recovered also sends recovered changes.
-	Recovered bool
 	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
 	// changes. Default: it keeps none.
 	KeepsCopy func() bool
@@ -86,9 +84,6 @@ func (r *Relay) Configure(cfg *stream.Config) {
 		r.target = confirmedTarget{r.target, cfg.Confirm}
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
-	cfg.Select = func() func(*event.Event) bool {
-		return r.cfg.Translator.Candidates(r.cfg.Consumer.Wants, r.cfg.Recovered)
-	}
 	if feed, hasView := r.cfg.Translator.(*documents.Feed); hasView {
 		cfg.Document = feed.Document
 	}
@@ -124,7 +119,8 @@ func (r *Relay) order(ctx context.Context, ev *event.Event) (all stream.Order, e
 		return all, fmt.Errorf("event %s: %w", ev.Offset, err)
 	}
 	change := ChangeOf(ev, envelopes)
-	for i, e := range envelopes {
+	for i := range envelopes {
+		e := *r.cfg.Route.Rename(&change, &envelopes[i])
 		if !r.cfg.Consumer.Wants(e.Type) {
 			continue
 		}
@@ -251,13 +247,13 @@ func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress)
 
 // encode adds the message of an envelope to the batch if it is selected. After an error, that has at least its key.
 func (r *Relay) encode(change *Change, e *event.Envelope) error {
-	consumer := r.cfg.Consumer
-	if !consumer.Wants(e.Type) {
+	consumer, seen := r.cfg.Consumer, r.cfg.Route.Rename(change, e)
+	if !consumer.Wants(seen.Type) {
 		return nil
 	}
 	r.given, r.variables = consumer.Give(*e), variables{envelope: &r.given}
-	if consumer.Mode() == consumers.Notification { // the rules still see the data
-		*e, r.variables.envelope = consumer.Cast(*e), e
+	if consumer.Mode() == consumers.Notification || seen != e { // the rules see the data, and their own names
+		*seen, r.variables.envelope = consumer.Cast(*seen), seen
 	}
 	order, err := r.encoder.order(change, &r.variables)
 	if order.Key == "" {
@@ -273,7 +269,7 @@ func (r *Relay) encode(change *Change, e *event.Envelope) error {
 // addTombstone adds the tombstone of a change, if it has one. It follows the events that rules make of the change,
 // because these have the same key.
 func (r *Relay) addTombstone(ev *event.Event, change *Change, key string) error {
-	r.given = r.cfg.Consumer.Cast(r.envelopes[0])
+	r.given = r.cfg.Consumer.Cast(*r.cfg.Route.Rename(change, &r.envelopes[0]))
 	r.variables = variables{envelope: &r.given}
 	t := r.encoder.tombstoneOf(ev, change, &r.variables, key)
 	if t.key == "" {

@@ -9,6 +9,7 @@ import (
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr/pattern"
 )
@@ -26,6 +27,9 @@ type Rules struct {
 	Topic string
 	// Headers are texts like Topic, by the names of the headers. Default: none.
 	Headers map[string]string
+	// KeepsCopy reports that the receiver keeps a copy of tables. NewRoute then refuses a filter that would leave wrong rows
+	// in it, and no filter on rows hides a truncation.
+	KeepsCopy bool
 }
 
 // Route is a compiled Rules. It is safe for concurrent use.
@@ -35,11 +39,17 @@ type Route struct {
 	key     *expression // nil: the default
 	headers []headerRule
 	topic   *template // nil: the address has it
+	rules   Rules
+	columns []columnUse
+
+	// Follow sets these.
+	consumer *consumers.Consumer
+	names    *consumers.Names
 }
 
 // NewRoute compiles rules. Its error has every problem.
 func NewRoute(r Rules) (*Route, error) {
-	route := &Route{}
+	route := &Route{rules: r, columns: r.columnUses()}
 	var errs [5]error
 	if r.When != "" {
 		route.when, errs[0] = compile(r.When, "when", cel.BoolType)
@@ -56,7 +66,10 @@ func NewRoute(r Rules) (*Route, error) {
 		route.topic, errs[3] = parseTemplate(r.Topic, "topic")
 	}
 	route.headers, errs[4] = compileHeaders(r.Headers)
-	return route, errors.Join(errs[:]...)
+	if err := errors.Join(errs[:]...); err != nil || !r.KeepsCopy {
+		return route, err
+	}
+	return route, route.checkCopy()
 }
 
 // Order returns the order of an envelope of a change, or none if it is not selected. If an expression fails, it returns
@@ -67,6 +80,7 @@ func (r *Route) Order(change *Change, e *event.Envelope) (Order, error) {
 
 // orderOf is Order with the key of an event for which no expression computes one.
 func (r *Route) orderOf(change *Change, v *variables, key string) (Order, error) {
+	v.change = change
 	selected, failure := r.selects(v)
 	if !selected && failure == nil {
 		return Order{}, nil
@@ -100,11 +114,18 @@ func (r *Route) selects(v *variables) (bool, error) {
 		return true, nil
 	}
 	if r.when != nil {
-		if ok, err := r.when.matches(v); err != nil || !ok {
+		ok, err := r.when.matches(v)
+		if err == nil && !ok {
+			ok, err = r.reconsider("when", v)
+		}
+		if !ok {
 			return false, err
 		}
 	}
-	return r.pattern == nil || r.pattern.Match(patternForm(v.envelope)), nil
+	if r.pattern == nil || r.pattern.Match(patternForm(v.envelope)) {
+		return true, nil
+	}
+	return r.reconsider("pattern", v)
 }
 
 // Explain returns why an event is not selected, or nothing if it is.

@@ -39,6 +39,7 @@ func (c *encoder) tombstoneOf(ev *event.Event, change *Change, v *variables, key
 func (c *encoder) placeBefore(ev *event.Event, e event.Envelope) (old tombstone) {
 	unchanged := *ev
 	unchanged.After = ev.Before
+	unchanged.Schema, _ = c.route.tableOf(ev) // after an error, it is the event's own
 	before := unchanged.Envelope(event.Source{})
 	e.Subject, e.Key, e.Data = before.Subject, before.Key, before.Data
 	v := &variables{envelope: &e}

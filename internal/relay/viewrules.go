@@ -41,7 +41,7 @@ func (r Rules) CheckForView(fields []views.Field) (problems []string) {
 			check(setting, path, tested)
 		}
 	}
-	visitPattern(r.Pattern, nil, func(path []string) {
+	visitPattern(r.Pattern, nil, func(path []string, _ any) {
 		if len(path) > 1 && (path[0] == "data" || path[0] == "detail") {
 			check("pattern", path[1:], nil)
 		}
@@ -63,7 +63,7 @@ func (r Rules) DocumentPaths() (paths []string) {
 	for _, program := range r.programs() {
 		ast.PostOrderVisit(program.Tree(), ast.NewExprVisitor(func(e ast.Expr) { add(pathOf(e)) }))
 	}
-	visitPattern(r.Pattern, nil, add)
+	visitPattern(r.Pattern, nil, func(path []string, _ any) { add(path) })
 	for _, path := range read {
 		if len(path) == 1 || path[1] == "document" {
 			paths = append(paths, strings.Join(path[min(len(path), 2):], "."))
@@ -85,9 +85,9 @@ func pathOf(e ast.Expr) []string {
 	return []string{e.AsIdent()}
 }
 
-// visitPattern visits the path of each member of a pattern.
-func visitPattern(part any, path []string, visit func([]string)) {
-	visit(path)
+// visitPattern visits each member of a pattern, and its path.
+func visitPattern(part any, path []string, visit func(path []string, part any)) {
+	visit(path, part)
 	members, _ := part.(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		if name != "$or" {

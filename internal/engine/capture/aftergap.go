@@ -100,7 +100,7 @@ func (p *PendingGap) requestResend(ctx context.Context, s *Source, tables []*row
 func recoveredTypes(cfg *config.Config) (func(eventType string) bool, error) {
 	types := map[string]int{} // without versions, which need the contracts
 	for _, c := range cfg.Events.Consumers {
-		if !c.Recovered {
+		if !c.GetsRecovered(false) {
 			continue
 		}
 		if len(c.Types) == 0 {

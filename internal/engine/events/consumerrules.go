@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
@@ -15,7 +16,7 @@ import (
 
 // consumerRules returns the rules of a relay or a queue.
 func consumerRules(c *config.Consumer) relay.Rules {
-	rules := relay.Rules{When: c.When, Pattern: c.Pattern}
+	rules := relay.Rules{When: c.When, Pattern: c.Pattern, KeepsCopy: c.KeepsCopy() && mayReadDeletes(c)}
 	switch {
 	case c.To != nil:
 		rules.Key, rules.Topic, rules.Headers = c.To.Key, c.To.Topic, c.To.Headers
@@ -23,6 +24,13 @@ func consumerRules(c *config.Consumer) relay.Rules {
 		rules.Key = c.Queue.Key
 	}
 	return rules
+}
+
+// mayReadDeletes reports whether the types of a consumer may include the deletes of a table.
+func mayReadDeletes(c *config.Consumer) bool {
+	return len(c.Types) == 0 || slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), func(name string) bool {
+		return strings.HasSuffix(name, ".*") || strings.HasSuffix(name, ".deleted")
+	})
 }
 
 // consumerRoute compiles the rules of a relay or a queue.

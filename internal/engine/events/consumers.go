@@ -119,6 +119,7 @@ type consumerSpec struct {
 	config.Consumer
 	kind.Opening
 	definition      *kind.Definition
+	tables          []*row.Schema // of the target
 	name, projector string
 	policy          config.Policy
 	redelivery      config.Duration // of a queue
@@ -195,7 +196,7 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 		def := &kind.Definition{}
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return open(ctx, &consumerSpec{
-				Consumer: consumer, Opening: o, definition: def, name: name, projector: projector,
+				Consumer: consumer, Opening: o, definition: def, tables: t.Tables, name: name, projector: projector,
 				policy: t.Config.Projectors.Policy(projector), redelivery: t.Config.FirstRedelivery(projector),
 			})
 		}

@@ -40,7 +40,7 @@ func deleteWarnings(c *config.Consumer, tables []*row.Schema) []string {
 		if s.Namespace == "lanternist" || len(c.Types) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), known.has) {
 			continue
 		}
-		if warnings := route.DeleteWarnings(deleted, c.From == fromExisting); len(warnings) > 0 {
+		if warnings := route.DeleteWarnings(deleted); len(warnings) > 0 {
 			return warnings
 		}
 	}
@@ -69,8 +69,8 @@ func columnWarnings(c *config.Consumer, tables []*row.Schema) (warnings []string
 		}
 	}
 	for _, use := range uses {
-		if len(columns) > 0 && !columns[use.Column] {
-			warnings = append(warnings, fmt.Sprintf("%s reads the column %q, which is in no table of this consumer, so it may miss events%s",
+		if len(columns) > 0 && !use.Optional && !columns[use.Column] {
+			warnings = append(warnings, fmt.Sprintf("%s reads the column %q, which is in no table of this consumer, so the consumer waits%s",
 				use.Setting, use.Column, cmp.Or(suggest.Hint(use.Column, slices.Sorted(maps.Keys(columns))), "; correct the name")))
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/queue"
@@ -63,7 +62,6 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if err != nil {
 		return nil, err
 	}
-	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants, spec.Recovered) }
 	settings := queue.Config{
 		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
@@ -71,8 +69,9 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	settings.Backoff.Min = spec.redelivery.D()
 	reader := readerOf(c, spec)
 	if reader != nil {
-		settings.Documents, settings.Route = reader.feed(route, sender)
-		cfg.Select = func() func(*event.Event) bool { return settings.Documents.Candidates(consumer.Wants, true) }
+		settings.Documents, settings.Route = reader.feed(&cfg, route, sender)
+	} else {
+		c.selectEvents(&cfg, spec, consumer, route, sender)
 	}
 	q := spec.previousParts().queue
 	if q != nil {

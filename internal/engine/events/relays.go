@@ -90,11 +90,13 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	}
 	settings := relay.Config{
 		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
-		Tombstones: spec.To.Tombstones, Recovered: spec.Recovered, KeepsCopy: spec.keepsCopy(sender),
+		Tombstones: spec.To.Tombstones, KeepsCopy: spec.keepsCopy(sender),
 	}
 	r := &relaying{reader: readerOf(c, spec)}
 	if r.reader != nil {
-		settings.Translator, settings.Route = r.reader.feed(route, sender)
+		settings.Translator, settings.Route = r.reader.feed(&cfg, route, sender)
+	} else {
+		c.selectEvents(&cfg, spec, consumer, route, sender)
 	}
 	r.relay = relay.New(settings, target)
 	r.relay.Configure(&cfg)

@@ -11,12 +11,14 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -63,13 +65,14 @@ func readerOf(c *consumerObjects, spec *consumerSpec) *viewReader {
 	return &viewReader{viewLedger: c.ledgerOf(spec), rules: rules, own: spec.definition}
 }
 
-// feed returns the feed of the consumer, and what is left of its route.
-func (r *viewReader) feed(route *relay.Route, sender *existing.Sender) (*documents.Feed, *relay.Route) {
+// feed returns the feed of the consumer, and what is left of its route. It sets which events its projector hands on.
+func (r *viewReader) feed(cfg *stream.Config, route *relay.Route, sender *existing.Sender) (*documents.Feed, *relay.Route) {
 	f := &documents.Feed{View: r.view, Table: r.name, Source: r.host.Source, State: r, Resend: sender.Restart, Refiltered: sender.Refiltered}
 	if earlier, err := parseFilter(sender.Earlier()); err == nil { // without it, all documents are sent
 		f.Earlier, _ = earlier.Split()
 	}
 	f.Selects, route = route.Split()
+	cfg.Select = func() func(*event.Event) bool { return f.IsOfLedger }
 	return f, route
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -12,11 +13,13 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
@@ -50,6 +53,7 @@ type processFeed struct {
 	rules           *events.Rules
 	isStoreCaptured func() bool
 	process         *process.Process
+	names           *consumers.Names
 	policy          config.Policy
 	wantedSince     time.Time // when the configuration with the process was read
 	decider         *executor.Decider
@@ -76,7 +80,7 @@ func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) 
 	f.storeHasRules = slices.ContainsFunc(f.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
 	cfg := stream.Config{Name: f.name(), Source: h.Source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
 	cfg.Confirm, cfg.Prepare, f.prepared = h.Confirm, f.prepare, make(chan struct{})
-	cfg.BatchEvents = batchEvents
+	cfg.BatchEvents, cfg.Admit, cfg.OnRefusal, cfg.MaxAttempts = batchEvents, f.admit, stream.Park, 1
 	if err := f.position(ctx, after); err != nil {
 		return err
 	}
@@ -87,7 +91,9 @@ func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) 
 		}
 		handler = f.redoer
 	}
-	f.projector, err = stream.New(cfg, handler, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.Logger)
+	f.projector, err = stream.New(cfg, handler, stream.Parts{
+		Journal: h.Journal, Control: h.Control, Letters: h.Letters, Schemas: h.Sealing.Schemas, Mirror: h.Mirror,
+	}, h.Logger)
 	return err
 }
 
@@ -108,9 +114,10 @@ func (f *processFeed) position(ctx context.Context, after event.Offset) error {
 	if err != nil {
 		return err
 	}
-	if f.record.Start != f.process.Start {
-		f.record.Start, f.record.Since = f.process.Start, f.wantedSince
+	if f.record.Start != f.process.Start && !slices.Contains(f.names.Synonyms(f.process.Start), f.record.Start) {
+		f.record.Since = f.wantedSince
 	}
+	f.record.Start = f.process.Start
 	lost := known && !continues
 	f.rewound = f.rewound || lost
 	f.record.Definition, f.record.Recover = f.process.Hash(), f.record.Recover || lost || !f.isStoreCaptured()
@@ -201,17 +208,35 @@ func (f *processFeed) retry(ctx context.Context, task string, work func(context.
 	}
 }
 
+// admit implements stream.Config.Admit. A recovered change is no input.
+func (f *processFeed) admit(ev *event.Event) error {
+	if ev.Transaction.Recovered {
+		return nil
+	}
+	return events.AdmitNames(f.names, ev)
+}
+
 // Handle implements stream.Handler.
 func (f *processFeed) Handle(ctx context.Context, events []event.Event) error {
 	return f.handle(ctx, events, func(*event.Event) bool { return false }, f.decide)
 }
 
-// decideFunc stores the decisions about some events. It may change the slice.
-type decideFunc func(context.Context, []event.Envelope) error
+// decideFunc stores the decisions about some events, and returns the refused ones. It may change the slice.
+type decideFunc func(context.Context, []event.Envelope) ([]executor.Refusal, error)
 
-// handle translates the events that are not omitted, and passes them to decide.
+// handle translates the events that are not omitted, and passes them to decide. If that refuses some, it returns a
+// *stream.PartialError.
 func (f *processFeed) handle(ctx context.Context, events []event.Event, omits func(*event.Event) bool, decide decideFunc) (err error) {
 	var envelopes []event.Envelope
+	origins, reasons := map[string]int{}, map[int]error{} // the index of each input's event, and why events are refused
+	flush := func() error {
+		refused, err := decide(ctx, envelopes)
+		for _, r := range refused {
+			reasons[origins[r.EventID]] = errors.Join(reasons[origins[r.EventID]], r.Err)
+		}
+		envelopes = nil
+		return err
+	}
 	for i := range events {
 		switch ev := &events[i]; {
 		case omits(ev):
@@ -219,30 +244,42 @@ func (f *processFeed) handle(ctx context.Context, events []event.Event, omits fu
 			// The event store has nothing that was missed, and the rows of an outbox follow as recovered events.
 		case ev.Op == event.Gap:
 			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and others may be lost unless an outbox sends them again", "projector", f.name())
-			if err = decide(ctx, envelopes); err == nil {
-				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
+			if err = flush(); err == nil {
+				err = f.decider.Recover(ctx, f.record.Since)
 			}
 		case !f.skips(ev):
+			first := len(envelopes)
 			envelopes, err = f.translator.Append(ctx, envelopes, ev)
+			for n := first; n < len(envelopes); n++ {
+				envelopes[n], origins[envelopes[n].ID] = *f.names.Rename(ev, &envelopes[n]), i
+			}
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return decide(ctx, envelopes)
+	if err := flush(); err != nil || len(reasons) == 0 {
+		return err
+	}
+	partial := &stream.PartialError{}
+	for _, i := range slices.Sorted(maps.Keys(reasons)) {
+		why := logsafe.Mark(reasons[i], "the process cannot take the event; the dead letter has the cause")
+		partial.Refused = append(partial.Refused, stream.RefusedEvent{Index: i, Err: why})
+	}
+	return partial
 }
 
 // decide hands events to the decider. Reading the journal again starts no instances for events from before the process.
-func (f *processFeed) decide(ctx context.Context, events []event.Envelope) error {
+func (f *processFeed) decide(ctx context.Context, events []event.Envelope) ([]executor.Refusal, error) {
 	if f.rewound || stream.Replaying(ctx) {
 		events = f.withoutEarlierStarts(events)
 	}
-	err := f.decider.Handle(ctx, events)
+	refused, err := f.decider.Offer(ctx, events)
 	if errors.Is(err, executor.ErrRetired) { // the feed is about to stop, and its successor gets these events
 		<-ctx.Done()
-		return context.Cause(ctx)
+		return nil, context.Cause(ctx)
 	}
-	return err
+	return refused, err
 }
 
 func (f *processFeed) withoutEarlierStarts(events []event.Envelope) []event.Envelope {

@@ -123,7 +123,8 @@ func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return p.open(ctx, &processFeed{
 				host: p.Host, pool: p.executor.Pool(), rules: p.rules, isStoreCaptured: p.isStoreCaptured,
-				process: one, policy: t.Config.Projectors.Policy(def.Name), wantedSince: since,
+				process: one, names: namesOf(one, events.KnownTables(p.Host, t.Tables)),
+				policy: t.Config.Projectors.Policy(def.Name), wantedSince: since,
 			}, o)
 		}
 		if def.Object, err = describeProcess(t.Config, one); err != nil {

@@ -50,13 +50,19 @@ func newRedoer(ctx context.Context, f *processFeed) (*redoer, error) {
 func (r *redoer) Handle(ctx context.Context, events []event.Event) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.feed.handle(ctx, events, r.losses.Has, r.decideNew); err != nil {
-		return err
-	}
-	if !stream.Replaying(ctx) && slices.ContainsFunc(events, movesBookmark) {
+	err := r.feed.handle(ctx, events, r.losses.Has, r.decideNew)
+	if unlessRefusal(err) == nil && !stream.Replaying(ctx) && slices.ContainsFunc(events, movesBookmark) {
 		r.handled = max(r.handled, events[len(events)-1].Offset)
 	}
-	return nil
+	return err
+}
+
+// unlessRefusal returns the error of processFeed.handle, or nil if that only names events which become dead letters.
+func unlessRefusal(err error) error {
+	if _, refused := errors.AsType[*stream.PartialError](err); refused {
+		return nil
+	}
+	return err
 }
 
 // movesBookmark excludes the changes of bookmarks, which would cause one another if their table is captured.
@@ -65,23 +71,23 @@ func movesBookmark(ev event.Event) bool {
 }
 
 // decideNew decides about events after those whose decisions are lost. Without inputs, it needs no database.
-func (r *redoer) decideNew(ctx context.Context, events []event.Envelope) error {
+func (r *redoer) decideNew(ctx context.Context, events []event.Envelope) ([]executor.Refusal, error) {
 	if slices.ContainsFunc(events, func(e event.Envelope) bool { return r.feed.decider.Reads(e.Type, e.Subject) }) {
 		if err := r.checkServer(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	return r.decide(ctx, events)
 }
 
-func (r *redoer) decide(ctx context.Context, events []event.Envelope) error {
+func (r *redoer) decide(ctx context.Context, events []event.Envelope) ([]executor.Refusal, error) {
 	f := r.feed
 	events, err := f.decider.Recheck(ctx, events, r.losses.Last(), f.record.Since)
 	if err == nil {
 		events, err = r.earlier.omit(ctx, events)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r.unordered = r.unordered || slices.ContainsFunc(events, func(e event.Envelope) bool {
 		return e.Recovered && e.Type == f.process.Start && !executor.IsStored(&e)
@@ -134,7 +140,7 @@ func (r *redoer) redo(ctx context.Context) error {
 		span.After = stored.After
 	}
 	skips := func(ev *event.Event) bool { return ev.Op == event.Gap || r.losses.MayHave(ev) }
-	decide := func(ctx context.Context, events []event.Envelope) error {
+	decide := func(ctx context.Context, events []event.Envelope) ([]executor.Refusal, error) {
 		return r.decide(ctx, r.feed.withoutEarlierStarts(events))
 	}
 	for reader := stream.NewReader(j, span, stream.Filter{}); ; {
@@ -142,7 +148,7 @@ func (r *redoer) redo(ctx context.Context) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err == nil {
-			err = r.feed.handle(ctx, events, skips, decide)
+			err = unlessRefusal(r.feed.handle(ctx, events, skips, decide)) // they were refused the first time, too
 		}
 		if err != nil {
 			return fmt.Errorf("handle the inputs after %s again: %w", span.After, err)

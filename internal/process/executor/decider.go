@@ -44,24 +44,54 @@ func (d *Decider) Reads(eventType, stream string) bool {
 	return category == d.process.Name && process.IsInput(eventType) || slices.Contains(d.types, eventType)
 }
 
-// Handle stores the decisions about events, which must be in commit order. After an error, the same events must be
-// handled again. A problem of one instance makes that instance stuck, and is no error.
+// Refusal is an event that no instance can take: it has no valid key, or its instance has no room for it.
+type Refusal struct {
+	EventID string
+	Err     error
+}
+
+// Handle is Offer for a caller without dead letters. It logs the refused events.
 func (d *Decider) Handle(ctx context.Context, events []event.Envelope) error {
+	refused, err := d.Offer(ctx, events)
+	for _, r := range refused {
+		d.x.log.Error("event not handled", "process", d.process.Name, "event", r.EventID, "error", r.Err)
+	}
+	return err
+}
+
+// Offer stores the decisions about events in commit order, and returns those that it refuses. After an error, the same
+// events must be offered again. A problem of one instance makes that instance stuck, and is no error.
+func (d *Decider) Offer(ctx context.Context, events []event.Envelope) (refused []Refusal, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.retired {
-		return ErrRetired
+		return nil, ErrRetired
 	}
 	var inputs []routed
 	for n := range events {
-		if r := d.route(&events[n]); r.key != "" {
+		r, err := d.route(&events[n])
+		if err != nil {
+			d.x.metrics.inputs.WithLabelValues(d.process.Name, "no_key").Inc()
+			refused = append(refused, Refusal{events[n].ID, fmt.Errorf("%s names no instance: %w", events[n].Type, err)})
+		} else if r.key != "" {
 			inputs = append(inputs, r)
 		}
 	}
-	if err := d.respell(ctx, inputs); err != nil {
-		return err
+	all, err := d.decide(ctx, inputs)
+	if err != nil || len(events) == 0 {
+		return nil, err
 	}
-	var all []*instance
+	for _, i := range all {
+		refused, i.refused = append(refused, i.refused...), nil
+	}
+	return refused, d.expireEarly(ctx, events[len(events)-1].Time)
+}
+
+// decide stores the decisions about inputs, and returns their instances.
+func (d *Decider) decide(ctx context.Context, inputs []routed) (all []*instance, err error) {
+	if err := d.respell(ctx, inputs); err != nil {
+		return nil, err
+	}
 	byKey := map[string]*instance{}
 	for _, r := range inputs {
 		if byKey[r.key] == nil {
@@ -70,15 +100,15 @@ func (d *Decider) Handle(ctx context.Context, events []event.Envelope) error {
 		}
 		byKey[r.key].inputs = append(byKey[r.key].inputs, r.input)
 	}
-	if err := d.advanceAll(ctx, all); err != nil || len(events) == 0 {
-		return err
+	if err := d.advanceAll(ctx, all); err != nil {
+		return nil, err
 	}
 	if d.queued.Swap(false) {
 		behindCalls.after(ctx, len(all))
 	} else {
 		underLoad.after(ctx, len(all))
 	}
-	return d.expireEarly(ctx, events[len(events)-1].Time)
+	return all, nil
 }
 
 func (d *Decider) instance(key string) *instance {
@@ -98,20 +128,20 @@ func checkKey(key string) error {
 	return nil
 }
 
-// route returns the input that an event is. Its key is "" if the event is for no instance.
-func (d *Decider) route(e *event.Envelope) routed {
+// route returns the input that an event is. Its key is "" if the event is no input.
+func (d *Decider) route(e *event.Envelope) (routed, error) {
 	if !d.Reads(e.Type, e.Subject) {
-		return routed{}
+		return routed{}, nil
 	}
 	key, own := strings.CutPrefix(e.Subject, d.process.Stream(""))
 	// Any role can emit a message, so only rows of the event store count as results and requests.
 	own = own && process.IsInput(e.Type) && bytes.Contains(e.Key, []byte(`"stream"`))
 	if !own && !slices.Contains(d.types, e.Type) {
-		return routed{}
+		return routed{}, nil
 	}
 	in := process.Input{ID: e.ID, Type: e.Type, Subject: e.Subject, Time: e.Time.UTC(), Data: e.Data, CorrelationID: e.CorrelationID}
 	if own {
-		return routed{key: key, input: in}
+		return routed{key: key, input: in}, nil
 	}
 	in.Version = e.Version
 	in.Order = fmt.Sprintf("%016x%04x", uint64(e.Place.Offset), e.Place.Index)
@@ -129,12 +159,7 @@ func (d *Decider) route(e *event.Envelope) routed {
 	if err == nil {
 		err = checkKey(key)
 	}
-	if err != nil {
-		d.x.metrics.inputs.WithLabelValues(d.process.Name, "no_key").Inc()
-		d.x.log.Warn("event ignored: it names no instance", "process", d.process.Name, "event", e.ID, "type", e.Type, "error", err)
-		return routed{}
-	}
-	return routed{key, number, in}
+	return routed{key, number, in}, err
 }
 
 // advanceAll advances instances in two transactions at a time, so that one is decided while the other is stored.
@@ -253,7 +278,7 @@ func (d *Decider) stored(p *plan) {
 	if p.Ended && p.of.at.Locks != nil {
 		d.x.clock.unlocked()
 	}
-	p.of.at = p.after
+	p.of.at, p.of.refused = p.after, append(p.of.refused, p.refused...)
 	for _, outcome := range p.outcomes {
 		d.x.metrics.inputs.WithLabelValues(d.process.Name, outcome).Inc()
 	}

@@ -22,19 +22,23 @@ type earlyInput struct {
 
 func earlyName(in *process.Input) string { return kindEarly + "/" + in.ID }
 
-// keepEarly stores an event that arrives before its instance, and reports whether the process wants that.
-func (p *plan) keepEarly(in process.Input) bool {
-	definition := p.decider.process
-	if definition.Early == 0 || len(p.early) >= maxEarly || process.IsInput(in.Type) {
-		return false
-	}
-	if !slices.ContainsFunc(p.early, func(kept process.Input) bool { return kept.ID == in.ID }) {
+// keepEarly stores an event that arrives before its instance, if the process wants that. It returns the outcome.
+func (p *plan) keepEarly(in process.Input, failure error) string {
+	switch definition := p.decider.process; {
+	case definition.Early == 0 || process.IsInput(in.Type):
+		return "no_instance"
+	case slices.ContainsFunc(p.early, func(kept process.Input) bool { return kept.ID == in.ID }):
+	case failure != nil:
+		return p.refuse(in, failure)
+	case len(p.early) >= maxEarly:
+		return p.refuse(in, fmt.Errorf("%d events wait already for the instance to start; redrive this one when it has", maxEarly))
+	default:
 		p.Set = append(p.Set, pendingRow{
 			Name: earlyName(&in), Kind: kindEarly, Target: definition.Name, Due: in.Time.Add(definition.Early), Content: earlyInput{in, len(p.early)},
 		})
 		p.early = append(p.early, in)
 	}
-	return true
+	return "early"
 }
 
 // useEarly handles the stored events as if they had arrived with the one that starts the instance.

@@ -127,7 +127,7 @@ func (s *memorySystem) decide() bool {
 	waiting := s.journal[s.handled:]
 	s.handled = len(s.journal)
 	for n := range waiting {
-		if r := s.decider.route(&waiting[n]); r.key != "" {
+		if r, err := s.decider.route(&waiting[n]); err == nil && r.key != "" {
 			key, in := r.key, r.input
 			stream := s.definition().Stream(key)
 			if s.instances[stream] == nil {

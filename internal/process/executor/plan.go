@@ -21,6 +21,7 @@ type plan struct {
 	early    []process.Input // that wait for the start
 	outcomes []string        // of the inputs, for metrics
 
+	refused    []Refusal
 	lateStarts []string // IDs of events that would start the instance again
 }
 
@@ -62,10 +63,9 @@ func (p *plan) handle(in process.Input, failure error) string {
 	case p.after.Ended() || p.of.purged:
 		return "after_end"
 	case starts && in.Type != definition.Start:
-		if failure == nil && p.keepEarly(in) {
-			return "early"
-		}
-		return "no_instance"
+		return p.keepEarly(in, failure)
+	case definition.Early > 0 && in.Type != definition.Start && p.after.Start.Time.Sub(in.Time) <= definition.Early:
+		in.Order = "" // it counts although it is older than the start: there may have been no room for it then
 	}
 	var made *process.Decision
 	switch {
@@ -76,6 +76,9 @@ func (p *plan) handle(in process.Input, failure error) string {
 	default:
 		made = p.decide(in)
 	}
+	if made.Lost != nil {
+		return p.refuse(in, made.Lost)
+	}
 	if len(made.Events) == 0 {
 		return "repeated"
 	}
@@ -83,6 +86,12 @@ func (p *plan) handle(in process.Input, failure error) string {
 		p.useEarly(in, failure)
 	}
 	return "handled"
+}
+
+// refuse notes that an input has no effect although it should have one, and returns its outcome.
+func (p *plan) refuse(in process.Input, why error) string {
+	p.refused = append(p.refused, Refusal{in.ID, fmt.Errorf("%s for %s: %w", in.Type, p.of.stream, why)})
+	return "refused"
 }
 
 // decide decides about an input. If the decision would write to the stream of another process, the instance becomes

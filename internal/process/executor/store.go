@@ -163,6 +163,7 @@ type instance struct {
 	readAt      time.Time       // by the clock of the database
 	early       []process.Input // that are stored for its start
 	inputs      []process.Input // to handle
+	refused     []Refusal       // by the stored plans; Offer takes them
 }
 
 // tailQuery returns for each stream the events after a version, or one row with version 0 if there are none. It
