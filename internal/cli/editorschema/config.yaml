@@ -495,7 +495,7 @@ properties:
                 - "null"
             recovered:
               $ref: '#/definitions/bool'
-              description: 'recovered makes a relay or queue also get the differences of a table that has changed without events, for example in a migration. Default false: it gets only the gap.'
+              description: 'recovered makes a relay or queue also get the differences of a table that has changed without events, for example in a migration. With false, it gets only the gap. Default: true if the consumer keeps a copy of a table.'
             to:
               anyOf:
                 - properties:
