@@ -44,7 +44,8 @@ func TestConsumersWaitAtARename(t *testing.T) {
   hook: {%[1]s, to: {webhook: "%[2]s/hook", mode: structured}},
   late: {%[1]s, to: {webhook: "%[2]s/late", mode: structured}},
   work: {%[1]s, queue: {}}}, `, filter, hooks.URL))
-	definition := "{process: p, start: jobs.created, key: data.after.name, columns: {size: int}, states: {open: {on: {never: {to: completed}}}}}"
+	definition := `{process: p, start: jobs.created, key: {jobs.created: data.after.name, jobs.updated: data.after.name, next: data.id}, columns: {size: int},
+  states: {first: {on: {next: {to: second}}}, second: {on: {jobs.updated: {when: data.after.size > 5, to: completed}}}}}`
 	s.write("processes/p.yaml", []byte(definition))
 	correct := func(old, now string) {
 		definition = strings.ReplaceAll(definition, old, now)
@@ -68,7 +69,8 @@ func TestConsumersWaitAtARename(t *testing.T) {
 	d := s.start()
 	d.ready()
 
-	s.Exec(`INSERT INTO jobs VALUES (1, 9, 'a'), (2, 1, 'b'); ALTER TABLE jobs RENAME size TO weight; INSERT INTO jobs VALUES (3, 9, 'c')`)
+	s.Exec(`INSERT INTO jobs VALUES (1, 9, 'a'), (2, 1, 'b'); UPDATE jobs SET size = 8 WHERE id = 1;
+		ALTER TABLE jobs RENAME size TO weight; INSERT INTO jobs VALUES (3, 9, 'c')`)
 	allWait(`"size" of public.jobs, which is now "weight"`)
 	f.reaches("hook", 1, 1)
 	s.want(t, 0, "lanternist apply", "status")
@@ -94,6 +96,10 @@ func TestConsumersWaitAtARename(t *testing.T) {
 		})
 	}
 	s.returns(d, "4", "SELECT count(*) FROM lanternist.instances WHERE stream LIKE 'p-%'")
+
+	// The instance has kept the update since before both renames.
+	s.Exec(`SELECT lanternist.append('inputs', -1, '[{"type": "next", "data": {"id": "a"}}]')`)
+	s.returns(d, "0", "SELECT count(*) FROM lanternist.instances WHERE stream = 'p-a'")
 
 	// The last row has no key. It is a dead letter until the definition gives it one.
 	devstack.Eventually(t, readyWithin, func() error {

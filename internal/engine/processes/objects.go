@@ -167,7 +167,8 @@ func (p *processObjects) checkNewRules(file *config.Config, one *process.Process
 // open opens the feed of a process, and makes the executor use its definition.
 func (p *processObjects) open(ctx context.Context, feed *processFeed, o kind.Opening) (*kind.Instance, error) {
 	one := feed.process
-	if feed.decider = p.executor.Decider(one); o.Previous != nil {
+	feed.decider = p.executor.Decider(one)
+	if feed.decider.Rename = feed.names.RenameStored; o.Previous != nil {
 		feed.rewound = o.Previous.Value.(*processFeed).rewound
 	}
 	if err := feed.open(ctx, o.After); err != nil {

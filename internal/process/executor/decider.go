@@ -21,6 +21,10 @@ import (
 // Decider advances the instances of one process. It is safe for concurrent use, and several deciders may handle the
 // same events.
 type Decider struct {
+	// Rename returns the type and the data of a stored input with the names of tables and columns that the process has.
+	// It may be set before the decider is used.
+	Rename func(eventType string, data json.RawMessage) (string, json.RawMessage)
+
 	x       *Executor
 	process *process.Process
 	types   []string    // that the process reads

@@ -31,8 +31,13 @@ func (p *plan) isEmpty() bool { return p.Events == nil && p.Set == nil && p.Inst
 // make the instance stuck. plan does no I/O and does not change the instance.
 func (d *Decider) plan(i *instance, inputs []process.Input, failure error) *plan {
 	p := &plan{change: change{Stream: i.stream, Expected: &i.at.Version}, decider: d, of: i, after: i.at, early: slices.Clone(i.early)}
+	if d.Rename != nil {
+		at := *i.at
+		at.Kept, at.Failed = d.renamed(at.Kept), d.renamed(at.Failed)
+		p.after, p.early = &at, d.renamed(p.early)
+	}
 	if len(inputs) == 0 {
-		p.add(d.process.Upgrade(i.key, i.at))
+		p.add(d.process.Upgrade(i.key, p.after))
 	}
 	for _, in := range inputs {
 		outcome := p.handle(in, failure)
@@ -49,6 +54,15 @@ func (d *Decider) plan(i *instance, inputs []process.Input, failure error) *plan
 		p.Instance = &instanceRow{State: at.State, Status: at.Status, Due: at.Deadline(), Definition: d.process.Hash()}
 	}
 	return p
+}
+
+// renamed returns copies of stored inputs, which may be older than a rename.
+func (d *Decider) renamed(stored []process.Input) []process.Input {
+	inputs := slices.Clone(stored)
+	for n := range inputs {
+		inputs[n].Type, inputs[n].Data = d.Rename(inputs[n].Type, inputs[n].Data)
+	}
+	return inputs
 }
 
 // handle adds the decision about an input, and returns its outcome.
