@@ -144,7 +144,7 @@ func (s *inventory) list() []heldGeneration {
 // I/O.
 func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 	switch w := gs.waiting.Load(); {
-	case w != nil && w.number == info.Number:
+	case w != nil && w.Number == info.Number:
 		return errBuild{"waits for its switch"}
 	case !cp.Served:
 		return errBuild{"was never live, or could not be looked at"}

@@ -13,8 +13,7 @@ type Waiting struct {
 	View    *views.View
 	LSN     pglogrepl.LSN // it has everything that was committed before
 	Refusal error         // the MissingError with which its promotion would end now, or nil
-
-	number int
+	Number  int           // of the generation
 }
 
 // buildProgress returns Status.Build.

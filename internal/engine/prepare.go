@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/engine/callers"
@@ -162,7 +163,8 @@ func (a *begunApply) beginPreparation(ctx context.Context, n *Daemon) error {
 	return nil
 }
 
-// prepare captures the tables of an apply, and waits until the prepared views that fit them are up to date.
+// prepare captures the tables of an apply, and waits until the prepared views that fit them are up to date. For a
+// switch, it also waits until their SQL views show them.
 func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProgress) error {
 	r, readers := n.reconciler, *a.target
 	r.state.update(func(next *state) { next.applying = true })
@@ -180,14 +182,22 @@ func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProg
 		return fmt.Errorf("look for migrations: %w", err)
 	}
 	check, _ := n.capture.Tables.LastCheck()
-	for {
+	for pauses := backoff.New(backoff.Config{Max: blockedPauseMax}); ; {
 		n.capture.Reader.RequestPosition(check.Flushed)
 		r.steps.Wake()
 		ready, err := a.isPrepared(n, progress, check.Flushed)
+		if ready && err == nil && a.plan.Stage == plan.StageSwitch {
+			err = showPrepared(ctx, n.state.get(), n.stores)
+		}
+		pause := progress.every / 5
+		if errors.Is(err, projectors.ErrBlocked) {
+			progress.showBlocked(err)
+			ready, err, pause = false, nil, pauses.Next()
+		}
 		if progress.update(); ready || err != nil {
 			return err
 		}
-		if err := delay.For(ctx, progress.every/5); err != nil {
+		if err := delay.For(ctx, pause); err != nil {
 			return err
 		}
 	}
@@ -215,6 +225,8 @@ func (a *begunApply) isPrepared(n *Daemon, progress *applyProgress, lsn pglogrep
 
 // switchPrepared is the apply that completes a preparation.
 func (a *begunApply) switchPrepared(ctx context.Context, n *Daemon, progress *applyProgress) error {
+	ctx, cancel := context.WithCancel(ctx) // for showPrepared
+	defer cancel()
 	if err := a.prepare(ctx, n, progress); err != nil {
 		return fmt.Errorf("nothing was switched: %w", err)
 	}

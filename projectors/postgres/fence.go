@@ -33,7 +33,7 @@ func (s *Store) Fence(ctx context.Context) error {
 	defer cancel()
 	err := s.prepareTerms(ctx)
 	if err == nil {
-		err = s.locking(ctx, dropWait, []string{termsTable, writersTable}, func(tx *pgx.Conn) error { return s.raiseTerm(ctx, tx, term) })
+		err = s.client.locking(ctx, dropWait, []string{termsTable, writersTable}, func(tx *pgx.Conn) error { return s.raiseTerm(ctx, tx, term) })
 	}
 	if err != nil {
 		return fmt.Errorf("fence %s: %w", s.view, err)
@@ -67,7 +67,7 @@ func (s *Store) prepareTerms(ctx context.Context) error {
 	if err != nil {
 		return classify(err)
 	}
-	return s.locking(ctx, dropWait, []string{writersTable}, func(tx *pgx.Conn) error {
+	return s.client.locking(ctx, dropWait, []string{writersTable}, func(tx *pgx.Conn) error {
 		if _, err := tx.Exec(ctx, `SELECT pg_advisory_xact_lock($1)`, int64(advisoryLock)); err != nil {
 			return err
 		}

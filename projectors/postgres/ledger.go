@@ -208,7 +208,7 @@ func (l *Ledger) updateFunction(ctx context.Context) error {
 	err := c.pool.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure($1 || '()') AND prosrc <> $2 AND pg_has_role(proowner, 'USAGE'))`,
 		l.table, l.functionBody()).Scan(&differs)
 	if err == nil && differs {
-		err = l.store.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
+		err = l.store.client.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
 			_, err := tx.Exec(ctx, l.functionSQL())
 			return err
 		})
@@ -232,7 +232,7 @@ ALTER TABLE %[2]s ENABLE ALWAYS TRIGGER ledger_%[1]s;`, op, l.store.client.table
 	sql += fmt.Sprintf(`CREATE OR REPLACE TRIGGER ledger_edited AFTER INSERT OR UPDATE OR DELETE ON %[1]s
 WHEN (current_setting('enable_seqscan')::boolean) EXECUTE FUNCTION %[1]s();
 ALTER TABLE %[1]s ENABLE ALWAYS TRIGGER ledger_edited;`, l.table)
-	return l.store.locking(ctx, dropWait, []string{r.table, LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
+	return l.store.client.locking(ctx, dropWait, []string{r.table, LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
 		_, err := tx.Exec(ctx, sql+l.markSQL(ledgerMark{Format: ledgerFormat, Generation: r.identity}))
 		return err
 	})
@@ -240,7 +240,7 @@ ALTER TABLE %[1]s ENABLE ALWAYS TRIGGER ledger_edited;`, l.table)
 
 // restoreIdentity makes the ledger fit for the publication again. Only writers of the view wait for its lock.
 func (l *Ledger) restoreIdentity(ctx context.Context) error {
-	return l.store.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
+	return l.store.client.locking(ctx, dropWait, []string{LedgerName(l.store.view)}, func(tx *pgx.Conn) error {
 		_, err := tx.Exec(ctx, `ALTER TABLE `+l.table+` REPLICA IDENTITY DEFAULT`)
 		return err
 	})
@@ -351,7 +351,7 @@ IF to_regclass(`+literal(l.table)+`) IS NOT NULL THEN `+l.unmarkSQL()+` END IF; 
 		{releaseWait, `DROP TABLE IF EXISTS ` + l.table},
 		{releaseWait, `DROP FUNCTION IF EXISTS ` + l.table + `() CASCADE`},
 	} {
-		if err := l.store.locking(ctx, step.wait, []string{name}, func(tx *pgx.Conn) error {
+		if err := l.store.client.locking(ctx, step.wait, []string{name}, func(tx *pgx.Conn) error {
 			_, err := tx.Exec(ctx, step.sql)
 			return err
 		}); err != nil {

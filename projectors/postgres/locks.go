@@ -34,7 +34,7 @@ const longReader = 10 * time.Second
 
 // exclusively calls locking for a change of the view's generations. The change is refused if the view has another term.
 func (s *Store) exclusively(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
-	return s.locking(ctx, wait, relations, func(tx *pgx.Conn) error {
+	return s.client.locking(ctx, wait, relations, func(tx *pgx.Conn) error {
 		if err := s.holdTerm(ctx, tx, s.term.Load()); err != nil {
 			return err
 		}
@@ -44,20 +44,22 @@ func (s *Store) exclusively(ctx context.Context, wait lockWait, relations []stri
 
 // locking runs a transaction that needs exclusive locks on relations of the schema. If it does not get them in time, it
 // returns projectors.ErrBlocked and names the processes that use the relations.
-func (s *Store) locking(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
+func (c *Client) locking(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
 	pauses := backoff.New(backoff.Config{Min: lockPause, Max: lockPause})
 	for attempt := 1; ; attempt++ {
-		err := s.client.pool.transact(ctx, func(tx *pgx.Conn) error {
+		err := c.pool.transact(ctx, func(tx *pgx.Conn) error {
 			if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL lock_timeout = %d`, wait.timeout.Milliseconds())); err != nil {
 				return err
 			}
 			return change(tx)
 		})
-		if code(err) != codeLockNotAvailable && !errors.Is(err, errLongReader) {
+		switch isNamed := errors.Is(err, projectors.ErrBlocked); {
+		case !isNamed && code(err) != codeLockNotAvailable && !errors.Is(err, errLongReader):
 			return classify(err)
-		}
-		if attempt == wait.attempts {
-			return s.blocked(ctx, relations)
+		case attempt == wait.attempts && isNamed:
+			return err
+		case attempt == wait.attempts:
+			return c.blocked(ctx, relations)
 		}
 		if err := pauses.Wait(ctx); err != nil {
 			return err
@@ -95,20 +97,22 @@ WHERE l.granted AND l.mode = 'AccessShareLock' AND l.pid IS DISTINCT FROM pg_bac
 	return err
 }
 
-// blocked returns projectors.ErrBlocked with the three oldest transactions that have a lock on one of the relations. It
-// omits their statements, which may contain personal data.
-func (s *Store) blocked(ctx context.Context, relations []string) error {
-	ctx, cancel := s.client.bounded(ctx)
+// processName describes the session a of pg_stat_activity. It omits its statement, which may contain personal data.
+const processName = `format('process %s (%s)', a.pid, concat_ws(', ', 'user ' || a.usename, 'application ' || nullif(a.application_name, ''),
+  a.state || ' since ' || date_trunc('second', a.state_change)))`
+
+// blocked returns projectors.ErrBlocked with the three oldest transactions that have a lock on one of the relations.
+func (c *Client) blocked(ctx context.Context, relations []string) error {
+	ctx, cancel := c.bounded(ctx)
 	defer cancel()
 	var holders *string
-	err := s.client.pool.QueryRow(ctx, `SELECT string_agg(holder, '; ') FROM (
+	err := c.pool.QueryRow(ctx, `SELECT string_agg(holder, '; ') FROM (
   SELECT DISTINCT a.xact_start, format('%s has a lock on %s', CASE WHEN l.pid IS NULL THEN 'a prepared transaction' ELSE
-    format('process %s (%s)', l.pid, concat_ws(', ', 'user ' || a.usename, 'application ' || nullif(a.application_name, ''),
-      a.state || ' since ' || date_trunc('second', a.state_change))) END, l.relation::regclass) AS holder
+    `+processName+` END, l.relation::regclass) AS holder
   FROM pg_locks l JOIN pg_class c ON c.oid = l.relation LEFT JOIN pg_stat_activity a ON a.pid = l.pid
   WHERE l.granted AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
     AND c.relnamespace = to_regnamespace($1) AND c.relname = ANY ($2::text[])
-  ORDER BY a.xact_start, holder LIMIT 3) AS oldest`, quote(s.client.cfg.Schema), relations).Scan(&holders)
+  ORDER BY a.xact_start, holder LIMIT 3) AS oldest`, quote(c.cfg.Schema), relations).Scan(&holders)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w; find its process: %w", projectors.ErrBlocked, err)

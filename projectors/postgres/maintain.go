@@ -40,13 +40,18 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 		return fmt.Errorf("find SQL view of %s: %w", s.view, classify(err))
 	}
 	seen, known := s.examined.Swap(version), s.warnings.Load()
-	if version != nil && seen != nil && *seen == *version && known != nil && len(*known) == 0 {
+	if s.ahead.Load() == nil && version != nil && seen != nil && *seen == *version && known != nil && len(*known) == 0 {
 		return nil
 	}
 	repaired := false
 	err := s.exclusively(ctx, promoteWait, []string{s.view}, func(tx *pgx.Conn) error {
 		if err := s.lockSQLView(ctx, tx); err != nil {
 			return err
+		}
+		if q := s.ahead.Load(); q.isActive() && q.blocked == nil {
+			return nil // the SQL view shows the next generation
+		} else if !q.isActive() {
+			s.ahead.CompareAndSwap(q, nil)
 		}
 		records, err := s.records(ctx, tx)
 		if err != nil {
@@ -78,12 +83,15 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 }
 
 // Warnings returns what is wrong with the SQL view and the tables, as of the last call of Promote or Maintain. It also
-// names a change of indexes, and missing indexes. It does no I/O.
+// names what blocks Client.ShowAhead, a change of indexes, and missing indexes. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
 	for _, list := range []*[]string{s.harm.Load(), s.warnings.Load()} {
 		if list != nil {
 			warnings = append(warnings, *list...)
 		}
+	}
+	if q := s.ahead.Load(); q.isActive() && q.blocked != nil {
+		warnings = append(warnings, "the switch of `lanternist apply` is "+q.blocked.Error())
 	}
 	if text := s.indexing.Load(); text != nil {
 		warnings = append(warnings, *text)

@@ -12,9 +12,14 @@ import (
 )
 
 // Prepare implements projectors.Preparer. It vacuums and analyzes the tables, because without statistics and visible
-// pages the first searches would be slow. It also fills the dictionary, and indexes the words.
+// pages the first searches would be slow. It also fills the dictionary, and indexes the words. Promote then waits for
+// the snapshots that existed at this call.
 func (s *Store) Prepare(ctx context.Context, number int) error {
-	if err := s.prepare(ctx, number); err != nil {
+	err := s.noteSnapshots(ctx, number)
+	if err == nil {
+		err = s.prepare(ctx, number)
+	}
+	if err != nil {
 		return fmt.Errorf("prepare promotion of generation %d of %s: %w", number, s.view, classify(orLost(err)))
 	}
 	return nil
@@ -95,7 +100,7 @@ func (c *Client) isPrepared(ctx context.Context, r *record) (bool, error) {
 }
 
 // Promote implements projectors.Store. It returns projectors.ErrBlocked while a transaction that has read the SQL view
-// stays open.
+// stays open, or one whose snapshot is older than Prepare. Neither applies after Client.ShowAhead.
 func (s *Store) Promote(ctx context.Context, number int) error {
 	err := s.prepareOnce(ctx, number)
 	if err == nil {
@@ -106,22 +111,35 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 		s.distrust()
 		return fmt.Errorf("promote generation %d of %s: %w", number, s.view, err)
 	}
+	s.endRequest(number)
 	return nil
 }
 
 func (s *Store) promote(ctx context.Context, tx *pgx.Conn, number int) error {
-	if err := s.lockSQLView(ctx, tx); err != nil {
-		return err
+	r, present, err := s.beginShowing(ctx, tx, number)
+	if err == nil && (r.Live || !present.reads(r.table)) {
+		err = orLost(s.showAndWarn(ctx, tx, r, false))
 	}
-	r, err := s.record(ctx, tx, number)
 	if err != nil {
 		return err
 	}
-	if err := s.showAndWarn(ctx, tx, r, false); err != nil {
-		return orLost(err)
-	}
 	_, err = tx.Exec(ctx, `UPDATE `+s.client.table(generationsTable)+` SET live = number = $2 WHERE view = $1 AND live <> (number = $2)`, s.view, number)
 	return err
+}
+
+// beginShowing calls lockSQLView, and returns a generation and the SQL view. Unless that shows the generation already, it
+// calls yieldToSnapshots.
+func (s *Store) beginShowing(ctx context.Context, tx *pgx.Conn, number int) (r *record, present sqlView, err error) {
+	if err := s.lockSQLView(ctx, tx); err != nil {
+		return nil, present, err
+	}
+	if r, err = s.record(ctx, tx, number); err != nil {
+		return nil, present, err
+	}
+	if present, err = s.readSQLView(ctx, tx); err != nil || present.reads(r.table) {
+		return r, present, err
+	}
+	return r, present, s.yieldToSnapshots(ctx, tx, r, present)
 }
 
 // orLost adds projectors.ErrLost to the error of a missing table, which no repetition brings back.

@@ -30,6 +30,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 	if present.foreign {
 		return nil, s.errTaken(s.view)
 	}
+	repair = repair && present.reads(r.table)
 	fields := s.shownFields(r)
 	remembered, err := s.rememberedColumns(ctx, tx)
 	if err != nil {
@@ -59,7 +60,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		present.dependents = []string{fmt.Sprintf("unknown objects or rights (%v)", err)}
 	}
 	columns = fields.supplement(columns)
-	if !repair || !slices.Equal(columns, present.columns) || !slices.Contains(present.tables, r.table) {
+	if !repair || !slices.Equal(columns, present.columns) {
 		if err := s.yieldToReaders(ctx, tx, s.view); err != nil {
 			return nil, err
 		}
@@ -168,7 +169,7 @@ SELECT statement FROM (
 // detachSQLView leaves the SQL view without rows if it reads one of the tables, so that they can be dropped.
 func (s *Store) detachSQLView(ctx context.Context, tx *pgx.Conn, tables []string) error {
 	present, err := s.readSQLView(ctx, tx)
-	if err != nil || present.foreign || !slices.ContainsFunc(present.tables, func(t string) bool { return slices.Contains(tables, t) }) {
+	if err != nil || !slices.ContainsFunc(tables, present.reads) {
 		return err
 	}
 	if err := s.yieldToReaders(ctx, tx, slices.Concat(tables, []string{s.view})...); err != nil {

@@ -21,6 +21,9 @@ type sqlView struct {
 	dependents []string    // descriptions of the objects that prevent dropping it, or would be dropped with it
 }
 
+// reads reports whether the SQL view is ours, and reads a table.
+func (v sqlView) reads(table string) bool { return !v.foreign && slices.Contains(v.tables, table) }
+
 // ownColumns are the first columns of each SQL view.
 var ownColumns = []string{"_id", "_version", "document"}
 
@@ -73,8 +76,19 @@ func (s *Store) rememberedColumns(ctx context.Context, tx *pgx.Conn) (columns []
 	return columns, err
 }
 
-// rememberColumns stores the columns of the SQL view with the generation that it shows.
-func (s *Store) rememberColumns(ctx context.Context, tx *pgx.Conn, r *record, columns []sqlColumn) error {
+// rememberColumns stores the columns of the SQL view with the generation that it shows, and with the live one, which
+// stays live if no promotion follows.
+func (s *Store) rememberColumns(ctx context.Context, tx *pgx.Conn, shown *record, columns []sqlColumn) error {
+	records, err := s.records(ctx, tx)
+	for _, r := range records {
+		if err == nil && (r.Live || r.Number == shown.Number) {
+			err = s.storeColumns(ctx, tx, r, columns)
+		}
+	}
+	return err
+}
+
+func (s *Store) storeColumns(ctx context.Context, tx *pgx.Conn, r *record, columns []sqlColumn) error {
 	var stored map[string]json.RawMessage
 	table := s.client.table(generationsTable)
 	if err := tx.QueryRow(ctx, `SELECT layout FROM `+table+` WHERE view = $1 AND number = $2`, s.view, r.Number).Scan(&stored); err != nil {

@@ -2,8 +2,6 @@ package postgres
 
 import (
 	"testing"
-
-	"github.com/lanternist/lanternist/projectors/storetest"
 )
 
 func TestSQLViewCollations(t *testing.T) {
@@ -86,19 +84,4 @@ func TestEmptyListIsNullInTheSQLView(t *testing.T) {
 	v.store = v.client.Store(tableView(t, "id integer, tags text[]", "fields: {tags: }\npostgres: {}"))
 	v.build(`{"tags":[]}`)
 	v.wantRow("tags text[] null")
-}
-
-// A snapshot that is older than a generation does not have its rows.
-func TestSQLViewInAnOlderSnapshot(t *testing.T) {
-	v := newChangingView(t)
-	v.store = v.client.Store(storetest.Shop(t, "postgres: {}"))
-	v.build(`{"id":1}`)
-	conn := v.db.Conn(t.Context())
-	if _, err := conn.Exec(t.Context(), "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); err != nil {
-		t.Fatal(err)
-	}
-	v.build(`{"id":1}`)
-	if got := ask(t, conn, "SELECT count(*)::text FROM lanternist_views.orders"); got != "0" {
-		t.Errorf("%s rows", got)
-	}
 }

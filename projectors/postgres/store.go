@@ -46,6 +46,9 @@ type shared struct {
 	term     atomic.Uint64             // see UseTerm
 	indexing atomic.Pointer[string]    // the warning of KeepIndexes; nil unless a change is due
 	advised  atomic.Pointer[time.Time] // see hintPause
+
+	older atomic.Pointer[olderSnapshots] // of the last generation that was completed; may be nil
+	ahead atomic.Pointer[showRequest]    // may be nil
 }
 
 var (
@@ -253,6 +256,9 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 		}
 		if err == nil && r.Live {
 			err = projectors.Fatalf("promote another generation first", "the generation is live")
+		}
+		if err == nil {
+			err = s.hide(ctx, tx, r)
 		}
 		if err != nil {
 			return err
