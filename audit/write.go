@@ -95,7 +95,7 @@ func (w *writes) add(ctx context.Context, ev *event.Event) error {
 	if x.expired(index, w.now) {
 		return nil
 	}
-	envelopes, err := x.Translator.Append(ctx, nil, ev)
+	envelopes, err := x.Translator.Latest().Append(ctx, nil, ev)
 	if err != nil || len(envelopes) == 0 {
 		return err
 	}
@@ -139,7 +139,7 @@ func (x *Index) personal(ctx context.Context, ev *event.Event, derived bool) (p 
 		return p, err
 	}
 	if derived {
-		err := x.Translator.Others(ctx, ev, func(s *row.Schema, r row.Row) error {
+		err := x.Translator.Latest().Others(ctx, ev, func(s *row.Schema, r row.Row) error {
 			_, names, err := x.Sealer.Without(event.Event{Op: event.Insert, Schema: s, After: r})
 			p.others = append(p.others, names...)
 			return err
@@ -151,7 +151,7 @@ func (x *Index) personal(ctx context.Context, ev *event.Event, derived bool) (p 
 		p.others = slices.Compact(p.others)
 	}
 	if len(p.own)+len(p.others) > 0 {
-		p.erased, err = x.Erased.Append(ctx, nil, ev)
+		p.erased, err = x.Erased.Latest().Append(ctx, nil, ev)
 	}
 	return p, err
 }

@@ -71,7 +71,7 @@ func (c *candidates) candidacy(kind changeKind) candidacy {
 	m := c.translator.meaning(kind.schema)
 	result := candidacy{typeColumn: -1}
 	result.always = m.partial || c.wants(event.Type(kind.op, kind.schema)) ||
-		slices.ContainsFunc(m.rules, func(r boundRule) bool { return slices.Contains(r.rule.Ops, kind.op) && c.wants(r.rule.Event) })
+		slices.ContainsFunc(m.rules, func(r boundRule) bool { return r.reads(kind.op) && c.wants(r.rule.Event) })
 	if m.written != nil && (kind.op == event.Insert || kind.op == event.Existing) {
 		result.typeColumn = m.written.typ
 	}

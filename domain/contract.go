@@ -4,9 +4,9 @@ import "github.com/lanternist/lanternist/event"
 
 // Keeps returns an error if an event may not be written: it breaks the contract of its type, or its type
 // has none and Config.Strict is set. The error wraps contracts.ErrInvalid, or contracts.ErrUnknown when
-// there is no such type or version.
+// there is no such type or version. It uses the latest contracts.
 func (t *Translator) Keeps(e *event.Envelope) error {
-	if t.strict && t.contracts != nil {
+	if t = t.Latest(); t.strict && t.contracts != nil {
 		return t.contracts.Validate(e)
 	}
 	return t.keeps(e)

@@ -23,7 +23,7 @@ func sampleTable() *row.Schema {
 func applyToSample(ctx context.Context, t *testing.T, rule *Rule) (made bool, err error) {
 	t.Helper()
 	rule.data.text = "after.id"
-	compiled, mistakes := rule.compile(sampleTable(), nil)
+	compiled, mistakes := rule.compile(tableVersions{then: sampleTable()})
 	if len(mistakes) > 0 {
 		t.Fatal(mistakes)
 	}

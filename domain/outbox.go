@@ -14,10 +14,10 @@ import (
 // Outbox is a table whose inserted rows are events. It need not keep them: a row that is deleted in the transaction
 // that inserted it is an event all the same.
 type Outbox struct {
-	Table string // schema.table
+	Table string `json:"table"` // schema.table
 	// Columns maps the parts of an event, by their names in OutboxColumns, to columns of the table. Default:
 	// columns of the same names.
-	Columns map[string]string
+	Columns map[string]string `json:"columns,omitempty"`
 }
 
 // OutboxColumns are the parts of an event that an outbox can have columns for. The first five are those of Debezium's

@@ -2,6 +2,7 @@ package domain
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -63,28 +64,29 @@ func nameIn(s *row.Schema, name string, versions []*row.Schema) string {
 	return ""
 }
 
-// outboxOf returns the outbox of a table with the names of one definition, or nil.
-func (t *Translator) outboxOf(s *row.Schema) *Outbox {
-	o := t.outboxes[s.QualifiedName()]
-	if t.versions == nil {
-		return o
-	}
-	versions := t.versions(s.OID)
-	for _, version := range slices.Backward(versions) {
+// bindOutbox finds the columns of an outbox in one version of a table. If the version lacks one, it tries the outboxes
+// that were configured earlier.
+func (t *Translator) bindOutbox(m *meaning, v tableVersions) {
+	o := t.outboxes[v.then.QualifiedName()]
+	for _, version := range slices.Backward(v.all) {
 		o = cmp.Or(o, t.outboxes[version.QualifiedName()])
 	}
-	if o == nil {
-		return nil
+	if m.outbox = o != nil; !m.outbox {
+		return
 	}
-	return o.Renamed(s, versions)
-}
-
-// isOutbox reports whether a qualified name is, or has been, that of an outbox.
-func (t *Translator) isOutbox(table string) bool {
-	if t.outboxes[table] != nil {
-		return true
+	if m.written, m.broken = o.Renamed(v.then, v.all).in(v.then); m.broken == nil {
+		return
 	}
-	named := Outbox{Table: table}
-	return t.versions != nil && t.current != nil &&
-		slices.ContainsFunc(t.current(), func(s *row.Schema) bool { return named.Names(t.versions(s.OID)) && t.outboxOf(s) != nil })
+	for _, was := range slices.Backward(t.earlierOutboxes) {
+		if w, err := was.Renamed(v.then, v.all).in(v.then); err == nil && was.Names(v.all) {
+			m.written, m.broken = w, nil
+			return
+		}
+	}
+	if v.isPast() {
+		if _, err := o.Renamed(v.now, v.all).in(v.now); err == nil {
+			return // no correction is due
+		}
+	}
+	m.broken = fmt.Errorf("the outbox %w: %w", ErrUnfit, m.broken)
 }

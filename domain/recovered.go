@@ -28,7 +28,11 @@ func (t *Translator) Gives(e *event.Envelope, wants func(eventType string) bool)
 
 // misses reports whether a reader may miss events in the gap of a table. "" stands for all tables.
 func (t *Translator) misses(table string, wants func(string) bool) bool {
-	if table == "" || table == EventStoreTable || t.isOutbox(table) { // rows can have any type
+	if table == "" || table == EventStoreTable {
+		return true
+	}
+	names := t.namesOf(table)
+	if slices.ContainsFunc(names, func(name string) bool { return t.outboxes[name] != nil }) { // rows can have any type
 		return true
 	}
 	namespace, name, _ := strings.Cut(table, ".")
@@ -37,20 +41,20 @@ func (t *Translator) misses(table string, wants func(string) bool) bool {
 			return true
 		}
 	}
-	for _, rules := range t.rules {
-		if slices.ContainsFunc(rules, func(r *Rule) bool { return r.Reads(table) && wants(r.Event) }) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.rules, func(r *Rule) bool {
+		return wants(r.Event) && slices.ContainsFunc(append(r.Tables(), r.former...), func(read string) bool { return slices.Contains(names, read) })
+	})
 }
 
-// Reads reports whether the rule reads rows of the table with a qualified name.
-func (r *Rule) Reads(table string) bool {
-	for _, w := range r.with {
-		if w.table == table {
-			return true
+// namesOf returns a qualified name, and all names of the tables that have or had it.
+func (t *Translator) namesOf(table string) []string {
+	names := []string{table}
+	for _, now := range t.current() {
+		if versions := t.versions(now.OID); (&Outbox{Table: table}).Names(versions) {
+			for _, s := range versions {
+				names = append(names, s.QualifiedName())
+			}
 		}
 	}
-	return r.Table == table
+	return names
 }

@@ -2,6 +2,7 @@ package domain
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
@@ -27,6 +28,19 @@ type Rule struct {
 	subject expression // empty: that of the change
 	data    template
 	with    []*withRows
+
+	replaced []*Rule   // its predecessors; see History
+	former   []string  // the tables that they read
+	until    time.Time // of a predecessor: when it was replaced
+}
+
+// Tables returns the qualified names of the tables whose rows the rule reads.
+func (r *Rule) Tables() []string {
+	names := []string{r.Table}
+	for _, w := range r.with {
+		names = append(names, w.table)
+	}
+	return names
 }
 
 // String names the rule in messages: "rule order.shipped (events/shop.yaml:3)".
@@ -48,11 +62,12 @@ type template struct {
 
 // withRows are rows of another table that the same transaction wrote. They become a list in the data.
 type withRows struct {
-	name  string // of the list
-	line  int
-	table string
-	on    []joined
-	data  template // over "row"; empty: the whole row
+	name   string // of the list
+	line   int
+	table  string
+	on     []joined
+	data   template // over "row"; empty: the whole row
+	former []string // see Rule
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.

@@ -13,60 +13,77 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// boundRule is a rule compiled for one version of its table, or the reason why that is impossible.
-type boundRule struct {
-	rule     *Rule
-	compiled *compiledRule
-	broken   error
-}
-
-// bind compiles the rules of a table for one version of it. now is its present definition.
-func (t *Translator) bind(s, now *row.Schema) []boundRule {
-	var bound []boundRule
-	for _, r := range t.rules[s.QualifiedName()] {
-		compiled, mistakes := r.compile(s, now)
-		bound = append(bound, boundRule{r, compiled, mistaken(mistakes)})
-	}
-	return bound
-}
-
 // derive appends the events that rules make of a change, which is the last envelope of dst. The problem of a rule that
-// fails is added to that envelope.
-func (t *Translator) derive(ctx context.Context, dst []event.Envelope, ev *event.Event, rules []boundRule) ([]event.Envelope, error) {
-	base, index := len(dst)-1, 0
+// fails is added to that envelope, and its event is returned as missed.
+func (t *Translator) derive(ctx context.Context, dst []event.Envelope, ev *event.Event, rules []boundRule) (all, missed []event.Envelope, err error) {
+	base := len(dst) - 1
 	var variables map[string]any
 	for i := range rules {
 		r := &rules[i]
-		if !slices.Contains(r.rule.Ops, ev.Op) {
+		if !r.reads(ev.Op) {
 			continue
 		}
 		if variables == nil {
 			variables = variablesOf(ev)
 		}
-		e, made, err := event.Envelope{}, false, r.broken
-		if err == nil {
-			e, made, err = t.apply(ctx, r.compiled, ev, variables)
-		}
+		e, by, err := t.applyBound(ctx, r, ev, variables)
 		var passing *passingError
 		switch {
 		case errors.As(err, &passing):
-			return dst, fmt.Errorf("%v: event %s: %w", r.rule, ev.Offset, passing.cause)
+			return dst, nil, fmt.Errorf("%v: event %s: %w", r.rule, ev.Offset, passing.cause)
 		case err != nil:
 			t.problems.add(&dst[base], r.rule.String(), err)
-		case made:
-			index++
+			missed = append(missed, missedEvent(&dst[base], dst[base].ID+"-"+r.rule.Name, r.rule.Event, fmt.Errorf("%v: %w", r.rule, err)))
+			if e.Subject != "" {
+				missed[len(missed)-1].Subject = e.Subject
+			}
+		case by != nil:
 			e.ID, e.Key = dst[base].ID+"-"+r.rule.Name, dst[base].Key
-			if r.compiled.subject == nil {
+			if by.subject == nil {
 				e.Subject = dst[base].Subject
 			}
 			e.Attribute(ev, t.source)
 			markErased(&e, ev)
 			t.noteContractProblem(&e, ev)
-			e.Place.Index = index
+			e.Place.Index = len(dst) - base
 			dst = append(dst, e)
 		}
 	}
-	return dst, nil
+	return dst, missed, nil
+}
+
+// applyBound makes the event of a change with the oldest predecessor that was in force after it, or else with the rule
+// itself. It returns the one that has made the event, or nil if there is no event. If a predecessor fails, a later rule
+// may make the event, because no file can correct the predecessor.
+func (t *Translator) applyBound(ctx context.Context, b *boundRule, ev *event.Event, variables map[string]any) (e event.Envelope, by *compiledRule, failure error) {
+	for _, c := range append(slices.Clip(b.replaced), b.compiled) {
+		if c == nil {
+			if failure == nil && slices.Contains(b.rule.Ops, ev.Op) {
+				failure = b.broken
+			}
+			break
+		}
+		isReplaced := c != b.compiled
+		if isReplaced && !ev.Transaction.CommitTime.Before(c.until) {
+			continue
+		}
+		if !slices.Contains(c.Ops, ev.Op) {
+			break
+		}
+		made, holds, err := t.apply(ctx, c, ev, variables)
+		_, passing := errors.AsType[*passingError](err)
+		switch {
+		case holds:
+			return made, c, nil
+		case err == nil:
+			return e, nil, failure
+		case passing || !isReplaced:
+			return made, nil, err
+		case !errors.Is(err, ErrUnfit): // otherwise a table of its with has changed, and its successor reads that
+			e, failure = made, err
+		}
+	}
+	return e, nil, failure
 }
 
 // passingError is a failure that is not the rule's: the same event can be translated later.
@@ -168,15 +185,19 @@ func (t *Translator) Others(ctx context.Context, ev *event.Event, f func(*row.Sc
 	if ev.Schema == nil {
 		return nil
 	}
-	for _, r := range t.meaning(ev.Schema).rules {
-		if r.broken != nil || !slices.Contains(r.rule.Ops, ev.Op) {
+	var compiled []*compiledRule
+	for _, b := range t.meaning(ev.Schema).rules {
+		compiled = append(append(compiled, b.replaced...), b.compiled)
+	}
+	for _, c := range compiled {
+		if c == nil || !slices.Contains(c.Ops, ev.Op) {
 			continue
 		}
-		for i, w := range r.compiled.with {
-			rows, err := t.others(ctx, w, r.compiled.ours[i], ev)
+		for i, w := range c.with {
+			rows, err := t.others(ctx, w, c.ours[i], ev)
 			var passing *passingError
 			if errors.As(err, &passing) {
-				return fmt.Errorf("%v: event %s: %w", r.rule, ev.Offset, passing.cause)
+				return fmt.Errorf("%v: event %s: %w", c.Rule, ev.Offset, passing.cause)
 			}
 			for _, other := range rows { // none after an error, by which the rule makes no event
 				if err := f(other.schema, other.row); err != nil {
@@ -236,9 +257,9 @@ func appendPart(dst, part []byte) []byte {
 
 // boundData is a rule's template for rows of one version of another table, or why it cannot be compiled.
 type boundData struct {
-	data   *compiledData
+	data   *compiledData // nil: the rule does not read this table
 	broken error
-	now    *row.Schema // the table as it was then
+	stamp  stamp
 }
 
 type withVersion struct {
@@ -246,18 +267,22 @@ type withVersion struct {
 	schema *row.Schema
 }
 
-// rowData compiles the template for a row, once for each version of its table. If that failed, or if the table has
-// an enum, it tries again when the table has changed.
+// rowData compiles the template for a row, once for each version of its table. It returns nil for a table that w does
+// not name. After a failure, or if the table has an enum, it tries again when the tables have changed.
 func (t *Translator) rowData(w *withRows, s *row.Schema) (*compiledData, error) {
 	if known, ok := t.withData.Load(withVersion{w, s}); ok {
 		bound := known.(*boundData) // nothing else is stored there
-		if bound.broken == nil && !hasEnum(s) || bound.now == t.now(s) {
+		if bound.broken == nil && !hasEnum(s) || bound.stamp == t.stampOf(s) {
 			return bound.data, bound.broken
 		}
 	}
-	now := t.now(s)
-	data, mistakes := w.compile(s, now)
-	bound := &boundData{data, mistaken(mistakes), now}
+	bound := &boundData{stamp: t.stampOf(s)}
+	v := tableVersions{then: s, now: bound.stamp.now, all: t.versions(s.OID)}
+	named, err := t.isNamed(v, w.table, w.former)
+	if bound.broken = err; named {
+		data, mistakes := w.compile(v)
+		bound.data, bound.broken = data, v.misfit(mistakes, w.fits)
+	}
 	t.withData.Store(withVersion{w, s}, bound)
 	return bound.data, bound.broken
 }

@@ -31,9 +31,8 @@ type compiledData struct {
 	members []*compiledData
 }
 
-// compile compiles the rule for a version of its table. now is the present definition, when that is known.
-func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
-	versions := tableVersions{then, now}
+// compile compiles the rule for a version of its table.
+func (r *Rule) compile(versions tableVersions) (*compiledRule, []ruleMistake) {
 	s := newScope(map[string]tableVersions{"before": versions, "after": versions}, map[string]*cel.Type{"changed": cel.ListType(cel.StringType)}, true)
 	c := &compiledRule{Rule: r}
 	var mistakes []ruleMistake
@@ -41,7 +40,7 @@ func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
 		if e.text == "" {
 			return nil
 		}
-		p, found := s.compile(e, what)
+		p, found := s.compileRule(e, what)
 		if p != nil && p.typ.Kind() != wanted && p.typ.Kind() != types.DynKind {
 			found = append(found, ruleMistake{e.line, fmt.Sprintf("%s must be %s, and is %s", what, want, expr.TypeName(p.typ))})
 		}
@@ -59,7 +58,7 @@ func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
 			column := versions.column(on.ours)
 			if column == nil {
 				mistakes = append(mistakes, ruleMistake{on.line, fmt.Sprintf("with.%s.on: %s has no column %q%s",
-					w.name, r.Table, on.ours, suggest.Hint(on.ours, columnNames(then)))})
+					w.name, r.Table, on.ours, suggest.Hint(on.ours, columnNames(versions.then)))})
 			}
 			columns = append(columns, column)
 		}
@@ -75,7 +74,7 @@ func (s *scope) template(t *template, what string) (*compiledData, []ruleMistake
 		if t.text == "" {
 			return d, nil
 		}
-		p, mistakes := s.compile(t.expression, what)
+		p, mistakes := s.compileRule(t.expression, what)
 		d.program = p
 		return d, mistakes
 	}
@@ -89,8 +88,7 @@ func (s *scope) template(t *template, what string) (*compiledData, []ruleMistake
 }
 
 // compile compiles the template for rows of the other table, for one version of it.
-func (w *withRows) compile(then, now *row.Schema) (*compiledData, []ruleMistake) {
-	versions := tableVersions{then, now}
+func (w *withRows) compile(versions tableVersions) (*compiledData, []ruleMistake) {
 	s := newScope(map[string]tableVersions{"row": versions}, nil, true)
 	of := w.data
 	if !of.object && of.text == "" {
@@ -100,7 +98,7 @@ func (w *withRows) compile(then, now *row.Schema) (*compiledData, []ruleMistake)
 	for _, on := range w.on {
 		if versions.column(on.theirs) == nil {
 			mistakes = append(mistakes, ruleMistake{on.line, fmt.Sprintf("with.%s.on: %s has no column %q%s",
-				w.name, w.table, on.theirs, suggest.Hint(on.theirs, columnNames(then)))})
+				w.name, w.table, on.theirs, suggest.Hint(on.theirs, columnNames(versions.then)))})
 		}
 	}
 	return d, mistakes
@@ -118,12 +116,17 @@ func mistaken(mistakes []ruleMistake) error {
 	return errors.New(strings.Join(texts, "; "))
 }
 
-// CheckRules checks rules that ParseRules could read against the present tables. The error is views.Problems.
-func CheckRules(rules []*Rule, tables []*row.Schema) error {
-	known := map[string]*row.Schema{}
+// CheckRules checks rules that ParseRules could read against the present tables. versions is Config.Versions, and may
+// be nil. The error is views.Problems.
+func CheckRules(rules []*Rule, tables []*row.Schema, versions func(oid uint32) []*row.Schema) error {
+	known := map[string]tableVersions{}
 	var names []string
 	for _, s := range tables {
-		known[s.QualifiedName()] = s
+		v := tableVersions{then: s}
+		if versions != nil {
+			v.all = versions(s.OID)
+		}
+		known[s.QualifiedName()] = v
 		names = append(names, s.QualifiedName())
 	}
 	slices.Sort(names)
@@ -137,15 +140,15 @@ func CheckRules(rules []*Rule, tables []*row.Schema) error {
 		missing := func(line int, table string) {
 			note([]ruleMistake{{line, fmt.Sprintf("table %s is not captured%s; source.tables names those that are", table, suggest.Hint(table, names))}})
 		}
-		if s := known[r.Table]; s != nil {
-			_, mistakes := r.compile(s, nil)
+		if v, ok := known[r.Table]; ok {
+			_, mistakes := r.compile(v)
 			note(mistakes)
 		} else if r.Table != "" {
 			missing(r.line, r.Table)
 		}
 		for _, w := range r.with {
-			if s := known[w.table]; s != nil {
-				_, mistakes := w.compile(s, nil)
+			if v, ok := known[w.table]; ok {
+				_, mistakes := w.compile(v)
 				note(mistakes)
 			} else if w.table != "" {
 				missing(w.line, w.table)

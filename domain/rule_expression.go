@@ -21,8 +21,9 @@ import (
 
 // scope has the variables that expressions can name.
 type scope struct {
-	env  *expr.Env
-	rows map[string]tableVersions // by variable
+	env    *expr.Env
+	rows   map[string]tableVersions // by variable
+	others map[string]*cel.Type
 }
 
 // newScope returns the scope of rows and of other variables. With asSQL, expressions compare values by their types in
@@ -39,7 +40,7 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type, asSQL 
 	if asSQL {
 		cfg.Columns = &expr.Columns{Origin: provider.origin}
 	}
-	return &scope{env: expr.NewEnv(cfg), rows: rows}
+	return &scope{env: expr.NewEnv(cfg), rows: rows, others: others}
 }
 
 // program is a compiled expression. It is safe for concurrent use.

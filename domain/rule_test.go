@@ -26,7 +26,7 @@ func rules(t testing.TB, text string) []*domain.Rule {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := domain.CheckRules(parsed, store); err != nil {
+	if err := domain.CheckRules(parsed, store, nil); err != nil {
 		t.Fatal(err)
 	}
 	return parsed
@@ -214,7 +214,7 @@ func TestMistakesInRules(t *testing.T) {
 	if !errors.As(err, &found) {
 		t.Fatal(err)
 	}
-	if !errors.As(domain.CheckRules(parsed, store), &more) {
+	if !errors.As(domain.CheckRules(parsed, store, nil), &more) {
 		t.Fatal("the check finds nothing")
 	}
 	text := found.Error() + "\n" + more.Error()

@@ -22,9 +22,19 @@ type rowTypes struct {
 	tables map[string]tableVersions // by the names of their types, which cannot be written in CEL
 }
 
-// tableVersions has the definition of a table that the rows have, and the present one, which has
-// columns that were added later.
-type tableVersions struct{ then, now *row.Schema }
+// tableVersions has the definitions of a table.
+type tableVersions struct {
+	then   *row.Schema   // that the rows have
+	now    *row.Schema   // the present one, which has columns that were added later; may be nil
+	all    []*row.Schema // the oldest first; may be nil
+	absent []string      // names of missing columns that are null
+}
+
+// exact returns the versions without the columns that were added later.
+func (v tableVersions) exact() tableVersions { return tableVersions{then: v.then, all: v.all} }
+
+// isPast reports whether the table has changed since the rows were written.
+func (v tableVersions) isPast() bool { return v.now != nil && v.now.ID > v.then.ID }
 
 // rowType returns the name of the type that a table's rows have.
 func rowType(s *row.Schema) string { return "row(" + s.QualifiedName() + ")" }
@@ -114,6 +124,9 @@ type placedColumn struct {
 func (v tableVersions) column(name string) *placedColumn {
 	if at := v.then.Column(name); at >= 0 {
 		return &placedColumn{typ: v.then.Columns[at].Type, at: at}
+	}
+	if slices.Contains(v.absent, name) {
+		return &placedColumn{typ: row.Type{Class: row.JSON}, at: -1, otherwise: row.Value{Kind: row.Null}} // JSON fits every use
 	}
 	if v.now == nil {
 		return nil

@@ -27,7 +27,7 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 	} {
 		rule := &Rule{when: expression{text: when}}
 		rule.data.text = "after.owner"
-		compiled, mistakes := rule.compile(then, &now)
+		compiled, mistakes := rule.compile(tableVersions{then: then, now: &now})
 		if len(mistakes) > 0 {
 			t.Fatal(mistakes)
 		}
@@ -60,7 +60,7 @@ func TestRuleComparesCitextInAnyCase(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		compiled, _ := rules[0].compile(users, nil)
+		compiled, _ := rules[0].compile(tableVersions{then: users})
 		_, made, err := (&Translator{}).apply(t.Context(), compiled, ev, variablesOf(ev))
 		warnings := rules[0].Warnings([]*row.Schema{users})
 		if made != c.made || err != nil || len(warnings) > 0 {

@@ -16,12 +16,12 @@ func (r *Rule) Warnings(tables []*row.Schema) (warnings views.Problems) {
 	var programs []*program
 	for _, s := range tables {
 		if s.QualifiedName() == r.Table {
-			c, _ := r.compile(s, nil)
+			c, _ := r.compile(tableVersions{then: s})
 			programs = c.data.appendPrograms(append(programs, c.when, c.subject))
 		}
 		for _, w := range r.with {
 			if s.QualifiedName() == w.table {
-				data, _ := w.compile(s, nil)
+				data, _ := w.compile(tableVersions{then: s})
 				programs = data.appendPrograms(programs)
 			}
 		}

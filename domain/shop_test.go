@@ -27,7 +27,7 @@ func TestRulesOfTheShop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := domain.CheckRules(rules, tables{orders, items, payments}); err != nil {
+	if err := domain.CheckRules(rules, tables{orders, items, payments}, nil); err != nil {
 		t.Fatal(err)
 	}
 	order := func(status, total string) []any { return []any{42, 7, nil, status, total, nil, "NO"} }

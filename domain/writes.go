@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -43,8 +44,8 @@ type transactionWrites struct {
 
 	mu     sync.Mutex
 	read   bool
-	err    error // why it never can be read
-	tables map[string]*tableWrites
+	err    error                   // why it never can be read
+	tables map[uint32]*tableWrites // by OID
 	joined map[*withRows]map[string][]writtenRow
 }
 
@@ -64,7 +65,7 @@ func (w *writes) rows(ctx context.Context, t *Translator, of *withRows, key stri
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
 	if !tx.read {
-		tx.tables, tx.joined = map[string]*tableWrites{}, map[*withRows]map[string][]writtenRow{}
+		tx.tables, tx.joined = map[uint32]*tableWrites{}, map[*withRows]map[string][]writtenRow{}
 		err := tx.gather(ctx, t, ev)
 		var lasting *lastingError
 		if err != nil && !errors.As(err, &lasting) {
@@ -170,14 +171,13 @@ func awaitNext(ctx context.Context, j *journal.Journal, b *journal.Batch) error 
 
 // write notes what a change did to its row, and returns how many bytes that takes.
 func (tx *transactionWrites) write(t *Translator, ev *event.Event) int {
-	if ev.Schema == nil || !t.writes.tables[ev.Schema.QualifiedName()] {
+	if ev.Schema == nil || !t.meaning(ev.Schema).joined {
 		return 0
 	}
-	name := ev.Schema.QualifiedName()
-	of := tx.tables[name]
+	of := tx.tables[ev.Schema.OID]
 	if of == nil || ev.Op == event.Truncate {
 		of = &tableWrites{place: map[string]int{}}
-		tx.tables[name] = of
+		tx.tables[ev.Schema.OID] = of
 	}
 	if ev.Before != nil {
 		if key, ok := keyOf(ev.Schema, ev.Before); ok {
@@ -211,13 +211,19 @@ func keyOf(s *row.Schema, r row.Row) (string, bool) {
 	return string(key), ok
 }
 
-// join groups the rows of a table by the values that they are joined on.
+// join groups the rows of a rule's other table by the values that they are joined on.
 func (tx *transactionWrites) join(t *Translator, of *withRows) (map[string][]writtenRow, error) {
 	joined := map[string][]writtenRow{}
-	written := tx.tables[of.table]
-	if written == nil {
-		return joined, nil
+	for _, oid := range slices.Sorted(maps.Keys(tx.tables)) {
+		if err := tx.tables[oid].join(t, of, joined); err != nil {
+			return nil, err
+		}
 	}
+	return joined, nil
+}
+
+// join adds the rows to joined, if the rule names their table.
+func (written *tableWrites) join(t *Translator, of *withRows, joined map[string][]writtenRow) error {
 	var columns []*placedColumn // of the version that the row before had
 	var schema *row.Schema
 rows:
@@ -226,12 +232,17 @@ rows:
 			continue
 		}
 		if w.schema != schema {
+			if data, err := t.rowData(of, w.schema); err != nil {
+				return err
+			} else if data == nil {
+				continue
+			}
 			schema, columns = w.schema, nil
-			versions := tableVersions{w.schema, t.now(w.schema)}
+			versions := tableVersions{then: w.schema, now: t.stampOf(w.schema).now}
 			for _, on := range of.on {
 				column := versions.column(on.theirs)
 				if column == nil {
-					return nil, fmt.Errorf("%s has no column %q", of.table, on.theirs)
+					return fmt.Errorf("%s has no column %q", of.table, on.theirs)
 				}
 				columns = append(columns, column)
 			}
@@ -240,7 +251,7 @@ rows:
 		var key []byte
 		for i, column := range columns {
 			if err := checkStored(r, of.on[i].theirs); err != nil {
-				return nil, err
+				return err
 			}
 			value := column.value(r)
 			if !value.IsText() {
@@ -250,5 +261,5 @@ rows:
 		}
 		joined[string(key)] = append(joined[string(key)], w)
 	}
-	return joined, nil
+	return nil
 }

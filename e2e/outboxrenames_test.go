@@ -58,12 +58,12 @@ func TestOutboxChangesAreReported(t *testing.T) {
 	t.Parallel()
 	f := startWithOutbox(t, "evolve")
 	f.database.Exec("ALTER TABLE ob RENAME payload TO body")
-	f.reports(`is now "body", so events lack their payload`)
+	f.reports(`is now "body", and the events stay the same`)
 	f.want(t, 0, "write `payload: body`", "check")
 	f.database.Exec("ALTER TABLE ob DROP body")
 	f.reports(`no longer has the column "payload"`)
 	f.database.Exec("ALTER TABLE ob RENAME TO sent")
-	f.reports("its rows arrive as row events")
+	f.reports("write public.sent in events.outbox")
 	f.d.stop()
 }
 

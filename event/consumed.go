@@ -36,6 +36,9 @@ type Envelope struct {
 	// Recovered reports that a comparison with the source has found the event. Time and Transaction are then those of
 	// the comparison.
 	Recovered bool
+	// Failure is why the event could not be made. Such an envelope has no data. The daemon turns it into a dead letter, and
+	// never delivers it.
+	Failure error
 }
 
 // TransactionInfo describes an envelope's transaction.

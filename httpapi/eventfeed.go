@@ -31,7 +31,7 @@ type feed struct {
 // feed returns the feed that a request asks for. begin must be called before it is read.
 func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error) {
 	f := &feed{
-		translator: s.translator,
+		translator: s.translator.Latest(),
 		filter:     domain.Filter{Tables: in.Table, Types: in.Type, Subject: in.Subject, Key: in.Key, CorrelationID: in.CorrelationID},
 		cloud:      strings.Contains(in.Accept, cloudEvents),
 	}
@@ -60,16 +60,24 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 // begin sets the cursor after which the feed begins, and the span of the journal that it reads.
 func (f *feed) begin(s *eventRoutes, from domain.Cursor, span stream.Span) {
 	f.Reader = domain.Resume(s.translator, s.journal, from, span, f.filter)
+	var wants func(string) bool
+	if f.consumer != nil {
+		wants = f.consumer.Wants
+	}
+	f.PassOverNothing(wants)
 }
 
 // Read reads events like domain.Reader, without the types that the consumer does not read.
 func (f *feed) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelope, error) {
 	envelopes, err := f.Reader.Read(ctx, bounds)
 	if f.consumer != nil {
-		envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !f.translator.Gives(&e, f.consumer.Wants) })
+		envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !f.translator.Latest().Gives(&e, f.consumer.Wants) })
 	}
 	return envelopes, err
 }
+
+// isAtEnd reports whether the feed must wait before it can read more.
+func (f *feed) isAtEnd(head event.Offset) bool { return f.At() >= head || f.Unfit() != nil }
 
 // append appends an event as the client sees it.
 func (f *feed) append(dst []byte, e *event.Envelope) []byte {

@@ -70,7 +70,7 @@ type eventsBody struct {
 	Done   bool              `json:"done,omitempty" doc:"There are no more events up to to=."`
 	Head   string            `json:"head" doc:"Offset of the newest event in the journal."`
 	Source string            `json:"source,omitempty" doc:"Where the page is from, when source= was given."`
-	Notes  []string          `json:"notes,omitempty" doc:"Names in the request that may be misspelt."`
+	Notes  []string          `json:"notes,omitempty" doc:"Names in the request that may be misspelt, and why the next event waits."`
 	// Refused is only set if the page is from the audit index.
 	Refused int `json:"refused,omitempty" doc:"With source=audit: events that Elasticsearch has refused. They are dead letters, and may be missing here."`
 
@@ -146,6 +146,13 @@ func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsO
 	events, done, err := page.read(ctx)
 	if err != nil {
 		return nil, s.journalProblem(ctx, in.From, err)
+	}
+	if feed.Unfit() != nil && len(events) == 0 {
+		const waits = "the next event waits, because an event rule or an outbox no longer fits its table; see: lanternist status"
+		if in.To != "" { // the client would ask again at once
+			return nil, problem(codeUnavailable, waits).retryAfter(time.Second)
+		}
+		feed.notes = append(feed.notes, waits)
 	}
 	body := eventsBody{Events: events, Done: done && in.To != ""}
 	if in.Source != "" {
@@ -269,7 +276,7 @@ func (p *eventsPage) read(ctx context.Context) (page []json.RawMessage, done boo
 		if len(envelopes) > 0 || done {
 			return p.fit(envelopes), done, nil
 		}
-		if p.feed.At() < p.server.journal.Head().Offset {
+		if !p.feed.isAtEnd(p.server.journal.Head().Offset) {
 			if time.Now().After(enough) {
 				return []json.RawMessage{}, false, nil
 			}

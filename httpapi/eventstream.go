@@ -128,7 +128,7 @@ func (st *eventStream) run(ctx context.Context, envelopes []event.Envelope) erro
 				return err
 			}
 			told = time.Now()
-		} else if st.feed.At() >= st.server.journal.Head().Offset {
+		} else if st.feed.isAtEnd(st.server.journal.Head().Offset) {
 			if err := st.wait(ctx, left); err != nil {
 				return err
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 )
 
-// Object is something deployed that is neither a table nor a view: a consumer, a relay, a queue or a process.
+// Object is something deployed that is neither a table nor a view: a consumer, a process or an event rule, for example.
 type Object struct {
 	Name     string    `json:"name" doc:"The kind and the name, such as relay.hook."`
 	Settings []Setting `json:"settings" doc:"What the object is built from. Secrets are masked. Null if that is not known."`
@@ -19,6 +19,9 @@ type Object struct {
 	Kept     bool      `json:"kept,omitempty" doc:"The object was removed, and its data was kept."`
 	// Secrets has digests of what Settings do not show, by the names of the settings. It is nil if they are not known.
 	Secrets map[string]string `json:"-"`
+	// Rules is a digest of the event rules, outboxes and contracts that the object uses. A change replaces the object,
+	// but is no change of it in a plan.
+	Rules string `json:"-"`
 	// Succeeds names an object whose work this one continues if the one is removed, or its data was kept.
 	Succeeds string `json:"-"`
 	// OnChange says what a change does to the object. Default: it continues where it is.
@@ -42,9 +45,25 @@ type ObjectChange struct {
 	Summary string  `json:"summary" doc:"What happens, in words."`
 }
 
-// Same reports whether two objects are built from the same settings and secrets.
+// declaresEvents reports whether the object is an event rule, an outbox or a contract.
+func (c ObjectChange) declaresEvents() bool {
+	kind, _, _ := strings.Cut(c.Name, ".")
+	return slices.Contains([]string{"rule", "outbox", "contract", "contracts"}, kind)
+}
+
+// WaitingRules returns the changes of event rules, outboxes and contracts as the plan of a preparation lists them.
+func (p *Plan) WaitingRules() (all []Awaited) {
+	for _, c := range p.Objects {
+		if c.declaresEvents() {
+			all = append(all, Awaited{Name: c.Name, Summary: "stays as it is until the next apply"})
+		}
+	}
+	return all
+}
+
+// Same reports whether two objects are built from the same settings, secrets and rules.
 func (o *Object) Same(other *Object) bool {
-	return slices.Equal(o.Settings, other.Settings) && maps.Equal(o.Secrets, other.Secrets)
+	return slices.Equal(o.Settings, other.Settings) && maps.Equal(o.Secrets, other.Secrets) && o.Rules == other.Rules
 }
 
 // hiddenChange is the text of a setting whose masked values are the same.
@@ -105,7 +124,7 @@ func (d *Deployment) object(name string) *Object {
 }
 
 // changeable has the sections and settings that belong to objects, with all below them.
-var changeable = []string{"events.consumers", "events.folds", "events.processes", "processes"}
+var changeable = []string{"events.consumers", "events.rules", "events.outbox", "events.contracts", "events.folds", "events.processes", "processes"}
 
 // isOfObject reports whether a setting belongs to an object of the deployment, or to a section of objects.
 func (d *Deployment) isOfObject(setting string) bool {

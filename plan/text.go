@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,7 +44,8 @@ func (p *Plan) Text() string {
 			p.Views[i].rows(row)
 		}
 	})
-	objectSection(&b, "Consumers and processes", p.Objects)
+	objectSection(&b, "Event rules, outboxes and contracts", slices.DeleteFunc(slices.Clone(p.Objects), func(c ObjectChange) bool { return !c.declaresEvents() }))
+	objectSection(&b, "Consumers and processes", slices.DeleteFunc(slices.Clone(p.Objects), ObjectChange.declaresEvents))
 	objectSection(&b, "Access", p.Access)
 	objectSection(&b, "Searches", p.Searches)
 	section(&b, "Waiting for a migration, or for a corrected file", len(p.Waiting), func(row func(cells ...string)) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -214,17 +215,19 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		if err != nil {
 			return err
 		}
-		translator, err := events.NewTranslator(cfg, types, source, s, s.Registry.Tables)
+		translator, err := events.NewTranslator(ctx, cfg, source, s, s.Registry.Tables)
 		if err != nil {
 			return err
 		}
 		write := func(dst []byte, e *event.Envelope) []byte { return append(e.AppendJSON(dst), '\n') }
+		var wants func(string) bool
 		if c.Consumer != "" {
-			if write, err = c.consumer(cfg, translator); err != nil {
+			if write, wants, err = c.consumer(cfg, translator); err != nil {
 				return err
 			}
 		}
 		reader := domain.NewReader(translator, s.Journal, span, c.filter())
+		reader.PassOverNothing(wants)
 		var line []byte
 		for found := false; ; {
 			envelopes, err := reader.Read(ctx, stream.Bounds{Events: 1000, Bytes: 4 << 20, Batches: 64})
@@ -236,7 +239,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 				return nil
 			}
 			if err == nil && len(envelopes) == 0 {
-				err = context.Cause(ctx)
+				err = cmp.Or(reader.Unfit(), context.Cause(ctx))
 			}
 			if err != nil {
 				return err
@@ -253,21 +256,21 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 
 // consumer returns a function that appends an event as the consumer receives it. It appends nothing if the consumer
 // does not read the event.
-func (f *eventsFilter) consumer(cfg *config.Config, t *domain.Translator) (write func(dst []byte, e *event.Envelope) []byte, err error) {
+func (f *eventsFilter) consumer(cfg *config.Config, t *domain.Translator) (write func(dst []byte, e *event.Envelope) []byte, wants func(string) bool, err error) {
 	all, err := storedConsumers(cfg)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	consumer, err := all.Get(f.Consumer)
 	if err != nil {
-		return nil, badInput(err)
+		return nil, nil, badInput(err)
 	}
 	return func(dst []byte, e *event.Envelope) []byte {
 		if !t.Gives(e, consumer.Wants) {
 			return dst
 		}
 		return append(consumer.Append(dst, *e), '\n')
-	}, nil
+	}, consumer.Wants, nil
 }
 
 // Run follows the journal of the running daemon.

@@ -16,10 +16,8 @@ import (
 
 // Set has the texts of a configuration. A nil field means that those files are read at each use.
 type Set struct {
-	Views, Folds, Processes *List // an apply replaces these
-
-	Rules     *List // only a start reads rules and contracts
-	Contracts *Contracts
+	Views, Folds, Processes, Rules *List
+	Contracts                      *Contracts
 }
 
 // File is a file with its text, or with the error of reading it.

@@ -29,7 +29,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores, n.host.TablesNow)
+	translator, err := n.host.rules.NewTranslator(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -39,23 +39,23 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	if err := folds.Register(registry, n.folds); err != nil {
 		return nil, err
 	}
-	// A table may have changed since a rule was written. This does not stop the daemon. If the rule cannot make an event,
-	// the metadata of the change's event lists the problem.
+	// A table may have changed since a rule was written. This does not stop the daemon, but its consumers wait.
 	current, _ := follow.OutboxesOf(n.cfg, n.stores.Registry).Current(n.cfg, n.state.get().tables.captured())
-	if err := events.Check(current, n.contracts, n.state.get().tables.captured()); err != nil {
+	if err := events.Check(current, n.host.rules.Contracts(), n.state.get().tables.captured()); err != nil {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
 	cfg := roleConfig(n.cfg, n.options, n.source.Lineage())
 	cfg.Reopens = n.reopens
 	parts := httpapi.Parts{
-		Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
+		Schemas: &schemaAPI{cfg: n.cfg, rules: n.host.rules, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Changes: n, Source: n.capture, Outages: n.capture,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store, Folds: n.folds,
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
 		Warnings: func() []string {
 			now := n.state.get()
-			return slices.Concat(events.OutboxWarnings(n.cfg, n.stores.Registry, now.tables.captured()), waitWarnings(now, n.reconciler.pauses), n.folds.Warnings())
+			return slices.Concat(events.RuleWarnings(translator, now.tables.captured()), events.OutboxWarnings(now.config, n.stores.Registry, now.tables.captured()),
+				waitWarnings(now, n.reconciler.pauses), n.folds.Warnings())
 		},
 	}
 	parts.Claims, parts.WithheldClaims, parts.Preparation = n.state.claimsSource, n.withheldClaims, n.reconciler.describePreparation

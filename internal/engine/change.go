@@ -34,7 +34,7 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
-	memory := memoryOf(n.cfg, now, n.stores.Registry)
+	memory := memoryOf(cmp.Or(now.config, n.cfg), now, n.stores.Registry)
 	memory.Withheld = n.source.Config().Columns.Saved()
 	deployed.Names = memory.Text()
 	return deployed

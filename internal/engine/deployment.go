@@ -168,7 +168,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	lineage := d.source.Lineage()
 	d.host = &host{
 		Host: &kind.Host{
-			Stores: d.Stores, Config: d.cfg, Logger: d.log, Contracts: d.contracts, State: d.state.forKinds, Guard: capture.GuardOf(d.source),
+			Stores: d.Stores, Config: d.cfg, Logger: d.log, State: d.state.forKinds, Guard: capture.GuardOf(d.source),
 			Source: lineage.Source, Epoch: lineage.Epoch, Deployments: lineage.Deployments,
 		},
 		version: d.options.Version, state: d.state, embedders: d.options.embedders,

@@ -17,7 +17,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -38,14 +37,14 @@ func (p *Process) NewFollowerViews(cfg *config.Config, open *stores.Stores, duty
 }
 
 // NewAPI creates the API for the views of this node. Call it once, before Epoch and NewProjector.
-func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, types *contracts.Registry, node httpapi.Node, claims viewclaims.Finder) (*httpapi.Server, error) {
+func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, node httpapi.Node, claims viewclaims.Finder) (*httpapi.Server, error) {
 	rs := f.runners
 	rs.lineage, rs.vectors = feed.Lineage(), f.vectors.forProjectors()
 	source, err := capture.OpenSource(ctx, rs.cfg, rs.stores, rs.state, rs.log)
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(rs.cfg, types, rs.lineage.Source, rs.stores, feed.Tables)
+	translator, err := events.NewTranslator(ctx, rs.cfg, rs.lineage.Source, rs.stores, feed.Tables)
 	if err != nil {
 		return nil, err
 	}

@@ -131,11 +131,9 @@ func (m *consumerModel) start(t modelConsumers, killAt int) *modelDaemon {
 	m.openObjects = func(p *modelDaemon) (err error) {
 		h := p.host
 		h.Config, h.Sealing.Schemas = m.load(t), m.registry
-		h.Contracts, err = events.LoadContracts(h.Config)
+		h.rules, err = events.OpenRules(p.ctx, h.Host)
 		m.check(err)
-		h.rules, err = events.ReadRules(h.Config, h.Contracts)
-		m.check(err)
-		h.consumers, err = events.NewConsumers(h.Config, h.Contracts)
+		h.consumers, err = events.NewConsumers(h.Config, h.rules.Contracts())
 		m.check(err)
 		s, err := events.OpenConsumers(h.Host, h.rules, h.consumers)
 		m.check(err)

@@ -142,6 +142,13 @@ func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []
 	if err != nil {
 		return err
 	}
+	for _, k := range s.kinds {
+		if k.Record != nil {
+			if err := k.Record(ctx, cfg); err != nil {
+				return err
+			}
+		}
+	}
 	now := s.host.state.get()
 	changed := slices.DeleteFunc(slices.Clone(next), func(o deployedObject) bool { return o.intent == now.object(o.name).intent })
 	if err := s.storeIntents(ctx, changed...); err != nil {

@@ -23,8 +23,7 @@ func describeWanted(cfg *config.Config) ([]plan.Object, error) {
 	return all, errors.Join(errs...)
 }
 
-// describeDefinitions returns wanted objects, ordered by name. Unlike describeWanted, it has the folds with the contracts
-// of the start.
+// describeDefinitions returns wanted objects, ordered by name.
 func describeDefinitions(wanted []deployedObject) []plan.Object {
 	all := []plan.Object{}
 	for _, o := range wanted {

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -35,9 +36,9 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 		return problems, err
 	}
 	usable := slices.Concat(t.tables, now.tables.ofFolds())
-	errs := []error{views.CheckNames(t.defs), checkNewTenants(&next, now.tables, t.tables, n.stores.Registry)}
+	errs := []error{views.CheckNames(t.defs), events.CheckDeclarations(file), checkNewTenants(&next, now.tables, t.tables, n.stores.Registry)}
 	if !capture.SameExclusions(n.cfg, &next) {
-		errs = append(errs, n.checkReopen(n.withExclusions(&next), t.tables, usable))
+		errs = append(errs, n.checkReopen(n.withExclusions(&next), usable), n.host.rules.CheckFit(now.config, t.tables))
 	}
 	for _, def := range withPrecedents(now, n.stores.Registry, t.defs...) {
 		list, err := CompileViews(&next, []*views.Definition{def}, usable)
@@ -80,7 +81,7 @@ func (n *Daemon) planPreparation(t *target) *plan.Plan {
 	p := &plan.Plan{
 		Stage: plan.StagePrepare, Exclusions: whole.Exclusions, Columns: whole.Columns, Warnings: t.warnings, Files: t.hash,
 		Tables:  slices.DeleteFunc(whole.Tables, func(c plan.TableChange) bool { return c.Action == plan.Remove }),
-		Indexes: []plan.IndexChange{}, Views: []plan.ViewChange{}, Restart: []plan.SettingChange{},
+		Indexes: []plan.IndexChange{}, Views: []plan.ViewChange{}, Restart: []plan.SettingChange{}, Waiting: whole.WaitingRules(),
 	}
 	isPrepared := func(def *views.Definition) bool {
 		v := now.view(def.Name).wanted

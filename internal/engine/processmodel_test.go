@@ -81,9 +81,7 @@ func (m *processModel) start(all modelProcesses, killAt int) *modelDaemon {
 	m.openObjects = func(p *modelDaemon) (err error) {
 		h := p.host
 		h.Config, h.Sealing.Schemas = m.load(all), m.registry
-		h.Contracts, err = events.LoadContracts(h.Config)
-		m.check(err)
-		h.rules, err = events.ReadRules(h.Config, h.Contracts)
+		h.rules, err = events.OpenRules(p.ctx, h.Host)
 		m.check(err)
 		objects := processes.ObjectKinds(h.Host, h.rules, m.executor, func() bool { return true })
 		h.objects, err = openObjects(p.ctx, h, objects)

@@ -57,7 +57,6 @@ func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	readers := used.ReadersOf(t.config)
-	readers.Rules = u.readers.Rules // they change only at a start
 	now := r.state.get()
 	users, _ := now.columnUsers()
 	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry, append(now.comingFiles(), t.waiting.files()...)...))

@@ -80,6 +80,9 @@ type capturedTables interface {
 	Look()
 }
 
+// ConfigInForce implements capture.Deployed.
+func (s *stateStore) ConfigInForce() *config.Config { return s.get().config }
+
 // CapturedNames implements capture.Deployed.
 func (s *stateStore) CapturedNames() []string {
 	tables := s.get().tables

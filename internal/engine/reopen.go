@@ -9,8 +9,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 )
@@ -113,15 +111,13 @@ func (o Options) carriedApply() *begunApply {
 	return o.carried.Load()
 }
 
-// checkReopen returns what keeps the deployment from being opened with other excluded columns. tables and usable lack
-// these columns; the latter has the tables of folds, too.
-func (n *Daemon) checkReopen(cfg *config.Config, tables, usable []*row.Schema) error {
-	if n.options.carried == nil || len(n.host.rules.ChangedFiles(cfg)) > 0 {
-		return errors.New("source.exclude_columns cannot change together with the files of event rules or contracts, " +
-			"or outside `lanternist run`; restart the daemon, which also applies the other changes")
+// checkReopen returns what keeps the deployment from being opened with other excluded columns. usable has the captured
+// tables without these columns, and those of folds.
+func (n *Daemon) checkReopen(cfg *config.Config, usable []*row.Schema) error {
+	if n.options.carried == nil {
+		return errors.New("source.exclude_columns cannot change outside `lanternist run`; restart the daemon, which also applies the other changes")
 	}
-	current, _ := follow.OutboxesOf(cfg, n.stores.Registry).Current(cfg, tables)
-	return errors.Join(CheckPrivacy(cfg, usable, n.stores.Registry), events.Check(current, n.contracts, tables))
+	return CheckPrivacy(cfg, usable, n.stores.Registry)
 }
 
 // isReloading reports whether a plan changes the excluded columns, and a table is not loaded yet.

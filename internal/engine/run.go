@@ -19,7 +19,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
 // How long each stage may take to stop, in this order.
@@ -41,11 +40,10 @@ var ErrStuck = errors.New("did not stop in time")
 
 // Daemon is a running deployment.
 type Daemon struct {
-	cfg       *config.Config
-	log       *slog.Logger
-	options   Options
-	contracts *contracts.Registry
-	folds     *folds.Set
+	cfg     *config.Config
+	log     *slog.Logger
+	options Options
+	folds   *folds.Set
 
 	stores     *stores.Stores
 	disks      stores.Disks
@@ -72,14 +70,17 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 		return nil, err
 	}
 	n := &Daemon{
-		cfg: d.cfg, log: d.log, options: d.options, contracts: d.contracts, folds: d.folds, reopen: make(chan struct{}),
+		cfg: d.cfg, log: d.log, options: d.options, folds: d.folds, reopen: make(chan struct{}),
 		stores: d.Stores, disks: d.disks, source: d.source, capture: c, state: d.state, reconciler: d.reconciler, host: d.host,
 	}
 	n.life, n.end = context.WithCancelCause(context.Background())
 	n.reconciler.tables = c.Tables
 	d.host.past.SetKeepalive(c.Reader.RequestKeepalive)
 	d.host.pump, d.host.folds, d.host.thisSource, d.host.deployed = c.Pump, d.folds, d.source.PinnedConfig, n.Deployed
-	if n.host.consumers, err = events.NewConsumers(d.cfg, d.contracts); err != nil {
+	if n.host.rules, err = events.OpenRules(context.Background(), n.host.Host); err != nil {
+		return nil, err
+	}
+	if n.host.consumers, err = events.NewConsumers(d.cfg, n.host.rules.Contracts()); err != nil {
 		return nil, badinput.Mark(err)
 	}
 	n.host.warnOfConsumers(context.Background())

@@ -5,7 +5,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/past"
@@ -28,8 +27,9 @@ func kinds() []kindEntry {
 		alertKind(),
 		{open: func(_ context.Context, h *host) (kind.Service, error) { return past.ArchiveService(h.Host), nil }},
 		{open: func(_ context.Context, h *host) (kind.Service, error) { return h.past.Service(), nil }},
+		{events.RuleKind(), func(_ context.Context, h *host) (kind.Service, error) { return h.rules.Service(), nil }},
 		{events.AuditKind(), func(_ context.Context, h *host) (s kind.Service, err error) {
-			s, h.audit, err = events.OpenAudit(h.Host)
+			s, h.audit, err = events.OpenAudit(h.Host, h.rules)
 			return s, err
 		}},
 		erasureKind(),
@@ -38,7 +38,7 @@ func kinds() []kindEntry {
 			return events.OpenConsumers(h.Host, h.rules, h.consumers)
 		}},
 		{events.FoldKind(), func(_ context.Context, h *host) (kind.Service, error) {
-			return events.FoldService(h.Host, h.folds), nil
+			return events.FoldService(h.folds), nil
 		}},
 		{processes.Kind(), func(_ context.Context, h *host) (kind.Service, error) {
 			return processes.Open(h.Host, h.rules)
@@ -59,9 +59,6 @@ type services struct {
 
 // openServices opens the objects of all kinds.
 func openServices(ctx context.Context, h *host) (all services, err error) {
-	if h.rules, err = events.ReadRules(h.Config, h.Contracts); err != nil {
-		return services{}, badinput.Mark(err)
-	}
 	var objects []*kind.ObjectKind
 	for _, k := range kinds() {
 		s, err := k.open(ctx, h)

@@ -17,14 +17,13 @@ import (
 	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
-	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
 // schemaAPI implements httpapi.Schemas.
 type schemaAPI struct {
 	cfg        *config.Config
-	contracts  *contracts.Registry
+	rules      *events.Rules
 	stores     *stores.Stores
 	state      *stateStore
 	reconciler *reconciler
@@ -69,7 +68,7 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 		derived = append(derived, processfile.Listing()...)
 	}
 	ofViews, viewErr := events.DocumentTypes(a.state.get().config, a.state.get().wantedViews())
-	return listing.Join(listing.Declared(a.contracts), derived, ofViews, listing.BuiltIn()), errors.Join(err, viewErr)
+	return listing.Join(listing.Declared(a.rules.Contracts()), derived, ofViews, listing.BuiltIn()), errors.Join(err, viewErr)
 }
 
 // SchemaOf returns a table with all of its versions.

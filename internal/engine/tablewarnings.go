@@ -42,7 +42,7 @@ func (h *host) logTableWarnings(ctx context.Context) {
 			if err := CheckPrivacy(&cfg, now.tables.usable(), h.Registry); err != nil {
 				lines = append(lines, line{"privacy.subjects no longer fits the tables; correct it before the next start", "detail", err.Error()})
 			}
-			for _, p := range events.CheckNames(&cfg, h.Contracts, tables) {
+			for _, p := range events.CheckNames(&cfg, h.rules.Contracts(), tables) {
 				lines = append(lines, line{"event type or column not known", "detail", p.What})
 			}
 			for _, w := range events.OutboxWarnings(&cfg, h.Registry, tables) {

@@ -33,7 +33,7 @@ type target struct {
 	compiled []*views.View // those of defs that do not wait
 	wanted   *plan.Deployment
 	sinks    *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
-	restart  []plan.SettingChange // changes of files and secrets, which the settings do not show
+	restart  []plan.SettingChange // changes of secrets, which the settings do not show
 	renewed  []string             // settings whose new login needs no restart
 	config   *config.Config       // for state.config
 	objects  []deployedObject
@@ -128,7 +128,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	add(err)
 	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
 	if !capture.SameExclusions(n.cfg, &merged) {
-		add(n.checkReopen(&merged, tables, usable))
+		add(n.checkReopen(&merged, usable))
 	}
 	compiled, served, err := n.compileFiles(ctx, t, usable)
 	add(err)
@@ -159,7 +159,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	for _, s := range hidden {
 		t.restart = append(t.restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
-	t.wanted, t.objects, t.restart = wanted, objects, append(t.restart, n.host.rules.ChangedFiles(running)...)
+	t.wanted, t.objects = wanted, objects
 	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
 		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))

@@ -49,6 +49,6 @@ func TestDefinitionsComeFromAcceptedTexts(t *testing.T) {
 	declare("edited")
 
 	want(started, "started started order.started type.started")
-	want(applied, "applied applied order.started type.started")
+	want(applied, "applied applied order.applied type.applied")
 	want(file, "edited edited order.edited type.edited")
 }

@@ -103,6 +103,15 @@ func (e *Env) Compile(text string) (*Program, []Problem) {
 	return p, nil
 }
 
+// Parse returns the tree of an expression without checking it, or nil if its syntax is wrong.
+func Parse(text string) ast.Expr {
+	parsed, _ := fullLibrary().Parse(text) // Compile reports the problems
+	if parsed == nil {
+		return nil
+	}
+	return parsed.NativeRep().Expr()
+}
+
 var nullableType = regexp.MustCompile(`wrapper\((\w+)\)`)
 
 // withoutWrappers removes from a text that types can be null, because every value can.

@@ -127,7 +127,7 @@ func (q *Queue) lease(ctx context.Context, m *message, p *pull) (leased bool, er
 	switch {
 	case err != nil && !isUnreadable(err):
 		return false, err
-	case err == nil && m.Unrouted:
+	case err == nil && (m.Unrouted || e.Failure != nil):
 		var order relay.Order
 		order, err = q.route(&change, e)
 		selected = order.Key != ""

@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/journal"
@@ -33,8 +32,9 @@ const (
 
 // Config configures a Queue. Consumer and Route are required.
 type Config struct {
-	Consumer *consumers.Consumer // names the queue, and decides the types and versions of its events
-	Route    *relay.Route        // selects events and computes their keys
+	Consumer   *consumers.Consumer // names the queue, and decides the types and versions of its events
+	Translator relay.Translator    // makes the events
+	Route      *relay.Route        // selects events and computes their keys
 	// Lease is how long a worker has a message, unless it asks for another time. Default 30s.
 	Lease time.Duration
 	// Attempts is how often a message may fail before it becomes a dead letter. Default 3.
@@ -46,18 +46,17 @@ type Config struct {
 	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
 	// changes. Default: it keeps none.
 	KeepsCopy func() bool
-	// Documents replaces Parts.Translator for a consumer with a view. Default none.
+	// Documents replaces Translator for a consumer with a view. Default none.
 	Documents *documents.Feed
 }
 
 // Parts are the components that a Queue uses.
 type Parts struct {
-	Journal    *journal.Journal
-	Schemas    journal.Schemas // of the journal, with its sealer
-	Translator *domain.Translator
-	Control    control.Store
-	Letters    *deadletter.Store
-	Now        func() time.Time
+	Journal *journal.Journal
+	Schemas journal.Schemas // of the journal, with its sealer
+	Control control.Store
+	Letters *deadletter.Store
+	Now     func() time.Time
 }
 
 // Queue has the unacknowledged messages of one consumer. It is safe for concurrent use.
@@ -104,7 +103,7 @@ func Open(ctx context.Context, cfg Config, parts Parts, log *slog.Logger) (*Queu
 }
 
 func (q *Queue) configure(cfg Config) {
-	if q.cfg, q.events.translator = cfg.withDefaults(), q.parts.Translator; cfg.Documents != nil {
+	if q.cfg, q.events.translator = cfg.withDefaults(), cfg.Translator; cfg.Documents != nil {
 		q.events.translator = cfg.Documents
 	}
 }

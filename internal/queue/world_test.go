@@ -92,7 +92,8 @@ func newWorld(t *testing.T, cfg Config, rules relay.Rules) *world {
 	must(t, err)
 	w.config.Route, err = relay.NewRoute(rules)
 	must(t, err)
-	w.stores = Parts{Journal: j, Schemas: relaytest.Tables{}, Translator: translator, Control: store, Now: func() time.Time { return w.now }}
+	w.config.Translator = translator
+	w.stores = Parts{Journal: j, Schemas: relaytest.Tables{}, Control: store, Now: func() time.Time { return w.now }}
 	w.restart()
 	return w
 }

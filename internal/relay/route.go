@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr/pattern"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 // Rules select the events of a relay by content, and say where each goes.
@@ -112,6 +113,9 @@ func (r *Route) orderOf(change *Change, v *variables, key string) (Order, error)
 func (r *Route) selects(v *variables) (bool, error) {
 	if isGap(v.envelope) {
 		return true, nil
+	}
+	if v.envelope.Failure != nil {
+		return false, projectors.Permanentf("%w", v.envelope.Failure)
 	}
 	if r.when != nil {
 		ok, err := r.when.matches(v)

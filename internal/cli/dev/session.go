@@ -21,12 +21,11 @@ import (
 // session is one daemon with its state.
 type session struct {
 	*run
-	user      *config.Config // as the file had it at the start
-	contracts string         // contractsStamp at the start
-	folders   folders
-	conn      *pgx.Conn // to the source; it holds the advisory lock
-	catalog   settled
-	ready     bool // all views have had documents
+	user    *config.Config // as the file had it at the start
+	folders folders
+	conn    *pgx.Conn // to the source; it holds the advisory lock
+	catalog settled
+	ready   bool // all views have had documents
 }
 
 // outdatedError ends a session after a change that its daemon cannot apply.
@@ -39,7 +38,6 @@ func (s *session) open(ctx context.Context) (err error) {
 	if s.user, err = s.files.load(); err != nil {
 		return err
 	}
-	s.contracts = contractsStamp(s.user)
 	if err := s.listen(ctx, s.user); err != nil {
 		return err
 	}

@@ -206,8 +206,6 @@ func (w *watcher) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) 
 		return nil, err
 	case !slices.Equal(before, now):
 		return nil, outdatedError("the settings have changed")
-	case contractsStamp(user) != w.contracts:
-		return nil, outdatedError("the event types have changed")
 	}
 	change, err := w.daemon.Prepare(ctx, o)
 	if err != nil {

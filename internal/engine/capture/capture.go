@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -67,12 +68,12 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 func (s *Source) roleOf(table *row.Schema) ingest.Role {
 	name := table.QualifiedName()
 	isNamed := func(o config.Outbox) bool {
-		return o.Table == name || healing.Of(s.cfg).Follows && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
+		return o.Table == name || (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
 	}
 	switch {
 	case domain.IsEventStore(table):
 		return ingest.EventStore
-	case name == "lanternist.outbox" || slices.ContainsFunc(s.cfg.Events.Outbox, isNamed):
+	case name == "lanternist.outbox" || slices.ContainsFunc(cmp.Or(s.deployed.ConfigInForce(), s.cfg).Events.Outbox, isNamed):
 		return ingest.Outbox
 	}
 	return ingest.Ordinary

@@ -134,6 +134,7 @@ func (w *world) node(name string) *node {
 	return n
 }
 
+func (w *world) ConfigInForce() *config.Config   { return nil }
 func (w *world) CapturedNames() []string         { return qualified(w.tables...) }
 func (w *world) LiveGenerations() map[string]int { return nil }
 

@@ -32,6 +32,8 @@ import (
 type Deployed interface {
 	// CapturedNames returns the captured tables in the form of cdc.Config.Tables.
 	CapturedNames() []string
+	// ConfigInForce returns the settings with the changes of apply, or nil during the start.
+	ConfigInForce() *config.Config
 	// LiveGenerations returns the live generation of each projector of a view, or 0 if it is not known.
 	LiveGenerations() map[string]int
 }

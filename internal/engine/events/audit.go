@@ -6,11 +6,9 @@ import (
 	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -36,11 +34,11 @@ func AuditKind() kind.Kind {
 }
 
 // OpenAudit opens the index of events. The index is nil if none is configured.
-func OpenAudit(h *kind.Host) (kind.Service, *audit.Index, error) {
+func OpenAudit(h *kind.Host, rules *Rules) (kind.Service, *audit.Index, error) {
 	if h.Config.Events.Audit == nil {
 		return kind.Service{}, nil, nil
 	}
-	a, err := newAuditing(h)
+	a, err := newAuditing(h, rules)
 	if err != nil {
 		return kind.Service{}, nil, badinput.Mark(err)
 	}
@@ -61,22 +59,17 @@ func AuditConfig(c *config.Audit) audit.Config {
 }
 
 // newAuditing returns the index of events with its projector.
-func newAuditing(h *kind.Host) (*auditing, error) {
-	declared, err := DeclaredRules(h.Config)
-	if err != nil {
-		return nil, err
-	}
-	declared.Contracts, declared.Tables, declared.Versions = h.Contracts, h.TablesNow, follow.Versions(h.Config, h.Registry)
+func newAuditing(h *kind.Host, rules *Rules) (_ *auditing, err error) {
 	parts := audit.Parts{Client: h.Sinks.Elasticsearch(), Journal: h.Journal, Source: h.Source, Sealer: h.Sealing.Sealer}
-	if parts.Translator, err = domain.New(declared, parts.Source, h.Journal); err != nil {
+	if parts.Translator, err = rules.NewTranslator(nil); err != nil {
 		return nil, err
 	}
 	if parts.Sealer != nil {
-		declared.See = func(e event.Event) (event.Event, error) {
+		erased := func(e event.Event) (event.Event, error) {
 			left, _, err := parts.Sealer.Without(e)
 			return left, err
 		}
-		if parts.Erased, err = domain.New(declared, parts.Source, h.Journal); err != nil {
+		if parts.Erased, err = rules.NewTranslator(erased); err != nil {
 			return nil, err
 		}
 	}
@@ -84,6 +77,9 @@ func newAuditing(h *kind.Host) (*auditing, error) {
 	policy := h.Config.Projectors.Policy(auditor)
 	cfg := stream.Config{
 		Name: auditor, Source: parts.Source, Confirm: h.Confirm,
+		Admit: func(ev *event.Event) error {
+			return parts.Translator.Latest().For(func(string) bool { return true }).Admit(ev)
+		},
 		MaxAttempts: policy.MaxAttempts, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()},
 	}
 	if policy.OnPermanent == config.Park {

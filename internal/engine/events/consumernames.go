@@ -1,9 +1,11 @@
 package events
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/existing"
@@ -28,14 +30,14 @@ func AdmitNames(names *consumers.Names, ev *event.Event) error {
 }
 
 // selectEvents sets which events the projector of a consumer without a view hands on, and at which it waits.
-func (c *consumerObjects) selectEvents(cfg *stream.Config, spec *consumerSpec, consumer *consumers.Consumer, route *relay.Route, sender *existing.Sender) {
-	names := route.Follow(consumer, KnownTables(c.Host, spec.tables))
+func selectEvents(h *kind.Host, cfg *stream.Config, spec *consumerSpec, feed domain.Feed, consumer *consumers.Consumer, route *relay.Route, sender *existing.Sender) {
+	names := route.Follow(consumer, KnownTables(h, spec.tables))
 	wants := func(eventType string) bool {
 		return consumer.Wants(eventType) || slices.ContainsFunc(names.Synonyms(eventType), consumer.Wants)
 	}
-	cfg.Admit = func(ev *event.Event) error { return AdmitNames(names, ev) }
+	cfg.Admit = func(ev *event.Event) error { return cmp.Or(AdmitNames(names, ev), feed.Admit(ev)) }
 	cfg.Select = func() func(*event.Event) bool {
-		all, written := c.translator.Candidates(wants, true), c.translator.Candidates(wants, false)
+		all, written := feed.Candidates(wants, true), feed.Candidates(wants, false)
 		return func(ev *event.Event) bool {
 			if ev.Transaction != nil && ev.Transaction.Recovered && spec.GetsRecovered(sender.SendsRows()) {
 				return all(ev)

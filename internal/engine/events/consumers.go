@@ -76,6 +76,9 @@ func describeConsumer(cfg *config.Config, name string) (plan.Object, error) {
 		text, encoding := json.Marshal(c.Pattern)
 		o.Secrets["events.consumers."+name+".pattern"] = fmt.Sprint(string(text), encoding)
 	}
+	if c.View == "" {
+		o.Rules = DigestRules(cfg)
+	}
 	if c.To != nil {
 		o.Succeeds = queue.Prefix + name
 	} else if c.Queue != nil {
@@ -142,7 +145,7 @@ func (s *consumerSpec) keepsCopy(sender *existing.Sender) func() bool {
 
 // OpenConsumers returns the service that makes consumers, relays and queues. It updates the set when they change.
 func OpenConsumers(h *kind.Host, rules *Rules, set *consumers.Set) (kind.Service, error) {
-	translator, err := rules.NewTranslator(h)
+	translator, err := rules.NewTranslator(nil)
 	if err != nil {
 		return kind.Service{}, err
 	}
@@ -176,7 +179,7 @@ func OpenConsumers(h *kind.Host, rules *Rules, set *consumers.Set) (kind.Service
 
 // updateSet makes the API give events to consumers as a configuration says.
 func (c *consumerObjects) updateSet(cfg *config.Config) {
-	next, err := NewConsumers(cfg, c.Contracts)
+	next, err := NewConsumers(cfg, c.rules.Contracts())
 	if err != nil { // validate has accepted each of them
 		c.Logger.Error("consumers not changed", "error", err)
 		return
@@ -217,7 +220,7 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 					def.Warnings = append(def.Warnings, t.File.Problem("events.consumers."+name, warning).Error())
 				}
 			}
-			def.Warnings = append(def.Warnings, c.removedTableWarnings(t, name, changes)...)
+			def.Warnings = append(def.Warnings, removedTableWarnings(c.Host, t, name, changes)...)
 		}
 		if consumer.View != "" { // the same apply may add the sink
 			def.Ready = func(kind.State) bool { return c.Sinks.Postgres() != nil }
@@ -232,9 +235,10 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 // validate returns the problems of a consumer that apply adds or changes. It connects to no target.
 func (c *consumerObjects) validate(ctx context.Context, t kind.Target, name string) (warnings []string, err error) {
 	cfg, consumer := onlyConsumer(t.File, name), t.File.Events.Consumers[name]
-	errs := []error{c.rules.checkNeeds(cfg, name, t.Tables), checkSinkOfViews(ctx, cfg)}
-	if errs[0] == nil {
-		_, errs[0] = NewConsumers(cfg, c.Contracts)
+	types, invalid := LoadContracts(cfg) // the kind of rules reports the error
+	errs := []error{nil, checkSinkOfViews(ctx, cfg)}
+	if invalid == nil {
+		_, errs[0] = NewConsumers(cfg, types)
 	}
 	if consumer.Queue != nil {
 		_, err = consumerRoute(name, &consumer)
@@ -250,7 +254,7 @@ func (c *consumerObjects) validate(ctx context.Context, t kind.Target, name stri
 	if !t.Now.ObjectStatus(consumerObject(name, &consumer)).Wanted {
 		errs = append(errs, checkFromExisting(cfg, t.Tables))
 	}
-	for _, p := range CheckNames(cfg, c.Contracts, t.Tables) {
+	for _, p := range CheckNames(cfg, types, t.Tables) {
 		if p.Where == "consumers" {
 			warnings = append(warnings, p.What)
 		}
@@ -260,18 +264,18 @@ func (c *consumerObjects) validate(ctx context.Context, t kind.Target, name stri
 
 // removedTableWarnings warns of each event type that a consumer stops receiving because its table is removed or
 // renamed. If validated is set, it skips the types that validate has already reported.
-func (c *consumerObjects) removedTableWarnings(t kind.Target, name string, validated bool) (warnings []string) {
+func removedTableWarnings(h *kind.Host, t kind.Target, name string, validated bool) (warnings []string) {
 	for _, table := range t.Now.CapturedTables() {
 		names, why := []*row.Schema{table}, "is no longer captured"
 		if i := slices.IndexFunc(t.Tables, func(s *row.Schema) bool { return s.OID == table.OID }); i >= 0 {
 			present := t.Tables[i].QualifiedName()
-			names = slices.DeleteFunc(c.Registry.Versions(table.OID), func(s *row.Schema) bool { return s.QualifiedName() == present })
+			names = slices.DeleteFunc(h.Registry.Versions(table.OID), func(s *row.Schema) bool { return s.QualifiedName() == present })
 			why = "is now " + present
 		}
 		if len(names) == 0 {
 			continue
 		}
-		removed, left := typeNames{all: tableTypes(names)}, knownTypes(t.File, c.Contracts, t.Tables, nil)
+		removed, left := typeNames{all: tableTypes(names)}, knownTypes(t.File, contractsOf(t.File).Types, t.Tables, nil)
 		for _, typ := range slices.Sorted(maps.Keys(t.File.Events.Consumers[name].Types)) {
 			if removed.has(typ) && !left.has(typ) && (!validated || left.doubt(typ) == "") {
 				what := fmt.Sprintf("%s gets no more events of %s, because %s %s", name, typ, names[len(names)-1].QualifiedName(), why)

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -16,13 +17,12 @@ import (
 )
 
 // NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
-// rules of the configuration. tables returns the captured tables.
-func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, s *stores.Stores, tables func() []*row.Schema) (*domain.Translator, error) {
-	d, err := DeclaredRules(cfg)
+// rules of the configuration, and writes nothing. tables returns the captured tables.
+func NewTranslator(ctx context.Context, cfg *config.Config, source event.Source, s *stores.Stores, tables func() []*row.Schema) (*domain.Translator, error) {
+	d, _, err := readRules(ctx, cfg, s, tables)
 	if err != nil {
 		return nil, err
 	}
-	d.Contracts, d.Tables, d.Versions = types, tables, follow.Versions(cfg, s.Registry)
 	return domain.New(d, source, s.Journal)
 }
 
@@ -58,7 +58,7 @@ func Check(cfg *config.Config, types *contracts.Registry, tables []*row.Schema) 
 		errs = append(errs, err)
 	}
 	if len(tables) > 0 {
-		errs = append(errs, domain.CheckRules(d.Rules, tables), domain.CheckOutboxes(d.Outboxes, tables), checkFromExisting(cfg, tables))
+		errs = append(errs, domain.CheckRules(d.Rules, tables, nil), domain.CheckOutboxes(d.Outboxes, tables), checkFromExisting(cfg, tables))
 	}
 	return errors.Join(errs...)
 }
@@ -73,6 +73,14 @@ func OutboxWarnings(cfg *config.Config, registry *schemas.Registry, tables []*ro
 		for _, err := range kind.Flatten(domain.CheckOutboxes([]domain.Outbox{{Table: o.Table, Columns: o.Columns}}, tables)) {
 			warnings = append(warnings, err.Error())
 		}
+	}
+	return warnings
+}
+
+// RuleWarnings returns the rules in force that do not fit the captured tables, each with its fix. It does no I/O.
+func RuleWarnings(t *domain.Translator, tables []*row.Schema) (warnings []string) {
+	for _, reason := range t.Latest().Unfit(tables) {
+		warnings = append(warnings, reason+"; its consumers wait at the next change: "+domain.UnfitHint)
 	}
 	return warnings
 }

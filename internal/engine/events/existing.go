@@ -42,7 +42,7 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 	} else {
 		tables := func() []existing.Table {
 			now := c.State()
-			current, _ := follow.OutboxesOf(c.Config, c.Registry).Current(c.Config, now.CapturedTables())
+			current, _ := follow.OutboxesOf(c.ConfigInForce(), c.Registry).Current(c.ConfigInForce(), now.CapturedTables())
 			all := existingTables(current, now.CapturedTables())
 			for i := range all {
 				all[i].Problem = now.TableProblem(all[i].Schema)

@@ -36,8 +36,8 @@ func FoldKind() kind.Kind {
 }
 
 // FoldService returns the service that makes the objects of the folds in a set.
-func FoldService(h *kind.Host, set *folds.Set) kind.Service {
-	wanted := func(_ context.Context, t kind.Target) ([]*kind.Definition, error) { return foldDefinitions(h, set, t) }
+func FoldService(set *folds.Set) kind.Service {
+	wanted := func(_ context.Context, t kind.Target) ([]*kind.Definition, error) { return foldDefinitions(set, t) }
 	return kind.Service{Objects: []*kind.ObjectKind{{Name: strings.TrimSuffix(FoldPrefix, "."), Wanted: wanted}}}
 }
 
@@ -50,8 +50,12 @@ func describeFold(f *domain.Fold) plan.Object {
 }
 
 // foldDefinitions returns the folds of a target. Their instances do nothing: they show that the set has the fold.
-func foldDefinitions(h *kind.Host, set *folds.Set, t kind.Target) (all []*kind.Definition, err error) {
-	declared, err := DeclaredFolds(t.Config, h.Contracts, t.Tables)
+func foldDefinitions(set *folds.Set, t kind.Target) (all []*kind.Definition, err error) {
+	types, err := LoadContracts(t.Config)
+	if err != nil {
+		types = nil // the kind of rules reports the error
+	}
+	declared, err := DeclaredFolds(t.Config, types, t.Tables)
 	for _, f := range declared {
 		all = append(all, &kind.Definition{
 			Object: describeFold(f), Value: f, Ready: func(kind.State) bool { return set.Has(f) },

@@ -54,7 +54,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if err != nil {
 		return nil, err
 	}
-	translator, err := c.rules.NewTranslator(c.Host)
+	translator, err := c.rules.Feed(consumer.Wants)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		return nil, err
 	}
 	settings := queue.Config{
-		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
+		Consumer: consumer, Translator: translator, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
 	settings.Backoff.Min = spec.redelivery.D()
@@ -71,14 +71,14 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if reader != nil {
 		settings.Documents, settings.Route = reader.feed(&cfg, route, sender)
 	} else {
-		c.selectEvents(&cfg, spec, consumer, route, sender)
+		selectEvents(c.Host, &cfg, spec, translator, consumer, route, sender)
 	}
 	q := spec.previousParts().queue
 	if q != nil {
 		err = q.Reconfigure(ctx, settings)
 	} else {
 		q, err = queue.Open(ctx, settings, queue.Parts{
-			Journal: c.Journal, Schemas: c.Sealing.Schemas, Translator: translator, Control: c.Control, Letters: c.Letters, Now: time.Now,
+			Journal: c.Journal, Schemas: c.Sealing.Schemas, Control: c.Control, Letters: c.Letters, Now: time.Now,
 		}, c.Logger)
 	}
 	if err != nil {

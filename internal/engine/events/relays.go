@@ -88,15 +88,16 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	if err != nil {
 		return nil, err
 	}
+	feed := c.translator.Latest().For(consumer.Wants)
 	settings := relay.Config{
-		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
+		Consumer: consumer, Translator: feed, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
 		Tombstones: spec.To.Tombstones, KeepsCopy: spec.keepsCopy(sender),
 	}
 	r := &relaying{reader: readerOf(c, spec)}
 	if r.reader != nil {
 		settings.Translator, settings.Route = r.reader.feed(&cfg, route, sender)
 	} else {
-		c.selectEvents(&cfg, spec, consumer, route, sender)
+		selectEvents(c.Host, &cfg, spec, feed, consumer, route, sender)
 	}
 	r.relay = relay.New(settings, target)
 	r.relay.Configure(&cfg)

@@ -1,103 +1,156 @@
 package events
 
 import (
+	"context"
 	"crypto/sha256"
-	"errors"
+	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
+	"reflect"
+	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/internal/configtexts"
-	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/jsonrecord"
 	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
-// Rules has the rules and outboxes as the start has read them. Like contracts, they change only with a restart,
-// because all readers of the journal must see the same events.
+// keyRules is the key of domain.History in the control store.
+const keyRules = "deployment/event-rules"
+
+// Rules has the event rules, outboxes and contracts that are in force. Relays, queues and processes keep those with
+// which they were opened, and are replaced when they change. It is safe for concurrent use.
 type Rules struct {
+	host *kind.Host
+
+	mu        sync.Mutex
+	inForce   declarations
+	recorded  declarations // of the configuration that is about to be in force
+	followers []follower
+}
+
+// declarations are the rules, outboxes and contracts of a configuration.
+type declarations struct {
 	domain.Config
-	digests map[string]string // of the files of rules and contracts, by the setting that names them
+	digest string // see DigestRules
 }
 
-// ReadRules reads the rules of a configuration. types are its contracts.
-func ReadRules(cfg *config.Config, types *contracts.Registry) (*Rules, error) {
-	d, err := DeclaredRules(cfg)
-	d.Contracts = types
-	return &Rules{Config: d, digests: digestEventFiles(cfg)}, err
+// follower is a translator that gets a successor at each change.
+type follower struct {
+	*domain.Translator
+	see func(event.Event) (event.Event, error)
 }
 
-// digestEventFiles returns digests of the files of rules and contracts. The error of a file counts as its content.
-func digestEventFiles(cfg *config.Config) map[string]string {
-	digest := func(files []configtexts.File) string {
-		sum := sha256.New()
-		for _, f := range files {
-			fmt.Fprintf(sum, "%s %d %s %v", f.Path, len(f.Text), f.Text, f.Err)
-		}
-		return fmt.Sprintf("%x", sum.Sum(nil))
+// OpenRules puts the declarations of a start in force.
+func OpenRules(ctx context.Context, h *kind.Host) (*Rules, error) {
+	r := &Rules{host: h}
+	err := r.record(ctx, h.Config)
+	r.inForce = r.recorded
+	return r, err
+}
+
+// DigestRules returns a text that changes with the rules, outboxes and contracts of a configuration.
+func DigestRules(cfg *config.Config) string {
+	objects, _ := describeRules(cfg) // the kind of rules reports the error
+	text, _ := json.Marshal(objects) // they have only texts and numbers
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
+
+// record stores which rules a configuration replaces. A failed apply leaves a harmless entry: the next call sees its rules
+// as replaced.
+func (r *Rules) record(ctx context.Context, cfg *config.Config) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := declarations{digest: DigestRules(cfg)}
+	var stored domain.History
+	var err error
+	if next.Config, stored, err = readRules(ctx, cfg, r.host.Stores, r.host.TablesNow); err != nil {
+		return err
 	}
-	rules, _ := cfg.Texts.Rules.OrRead(cfg.RuleFiles) // a missing file changes the digest
-	return map[string]string{"events.rules": digest(rules), "events.contracts.dir": digest(contractsOf(cfg).Files)}
-}
-
-// ChangedFiles returns the settings whose files differ from those of the start. running is the configuration in force.
-func (r *Rules) ChangedFiles(running *config.Config) (changes []plan.SettingChange) {
-	onDisk := *running
-	onDisk.Texts = configtexts.Set{}
-	now := digestEventFiles(&onDisk)
-	for _, name := range slices.Sorted(maps.Keys(now)) {
-		if now[name] != r.digests[name] {
-			changes = append(changes, plan.SettingChange{Name: name, Deployed: "the files as of the start", Configured: "changed files"})
-		}
+	if next.digest == r.inForce.digest { // consumers and their streams then stay
+		next.Contracts = r.inForce.Contracts
 	}
-	return changes
-}
-
-// checkNeeds returns an error for each type of a consumer that only the changed rules or contracts of file have.
-func (r *Rules) checkNeeds(file *config.Config, consumer string, tables []*row.Schema) error {
-	next, _ := DeclaredRules(file) // "lanternist check" and the next start report these errors
-	nextTypes, _ := LoadContracts(file)
-	made := func(rules []*domain.Rule) *typeNames {
-		names := &typeNames{}
-		for _, rule := range rules {
-			names.all = append(names.all, rule.Event)
-		}
-		return names
-	}
-	now, then := made(r.Rules), made(next.Rules)
-	now.all = append(now.all, tableTypes(tables)...)
-	var errs []error
-	types := file.Events.Consumers[consumer].Types
-	for _, name := range slices.Sorted(maps.Keys(types)) {
-		needs := ""
-		if version := types[name]; version != 0 && !hasVersion(r.Contracts, name, version) && hasVersion(nextTypes, name, version) {
-			needs = fmt.Sprintf("version %d of %s is in a changed contract", version, name)
-		} else if !now.has(name) && then.has(name) {
-			needs = name + " is made by a new rule"
-		}
-		if needs != "" {
-			errs = append(errs, file.Problem("events.consumers."+consumer+".types",
-				needs+", which takes effect only at a start; restart the daemon, which also applies the other changes"))
+	if !reflect.DeepEqual(stored, next.History) {
+		if err := jsonrecord.Write(ctx, r.host.Control, keyRules, next.History); err != nil {
+			return fmt.Errorf("store the event rules: %w", err)
 		}
 	}
-	return errors.Join(errs...)
+	r.recorded = next
+	return nil
 }
 
-func hasVersion(types *contracts.Registry, name string, version int) bool {
-	t, err := types.Type(name)
+// readRules returns the declarations of a configuration with their predecessors, and the stored history.
+func readRules(ctx context.Context, cfg *config.Config, s *stores.Stores, tables func() []*row.Schema) (d domain.Config, stored domain.History, err error) {
+	if d, err = DeclaredRules(cfg); err == nil {
+		d.Contracts, err = LoadContracts(cfg)
+	}
 	if err == nil {
-		_, err = t.Version(version)
+		_, err = domain.New(d, event.Source{}, nil)
 	}
-	return err == nil
+	if err != nil {
+		return d, stored, badinput.Mark(err)
+	}
+	if _, err := jsonrecord.Read(ctx, s.Control, keyRules, jsonrecord.First, &stored); err != nil {
+		return d, stored, fmt.Errorf("read the stored event rules: %w", err)
+	}
+	d.Tables, d.Versions = tables, s.Registry.Lineage
+	d.History, err = stored.Next(d, time.Now())
+	return d, stored, err
 }
 
-// NewTranslator returns a translator with the rules of the start.
-func (r *Rules) NewTranslator(h *kind.Host) (*domain.Translator, error) {
-	cfg := r.Config
-	cfg.Tables, cfg.Versions = h.TablesNow, follow.Versions(h.Config, h.Registry)
-	return domain.New(cfg, h.Source, h.Journal)
+// adopt puts the recorded declarations in force.
+func (r *Rules) adopt(*config.Config) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.recorded.digest == r.inForce.digest {
+		return
+	}
+	r.inForce = r.recorded
+	for _, f := range r.followers {
+		if next, err := r.translator(f.see); err != nil { // record has accepted the declarations
+			r.host.Logger.Error("event rules not changed", "error", err)
+		} else {
+			f.Replace(next)
+		}
+	}
+}
+
+// InForce returns the declarations.
+func (r *Rules) InForce() domain.Config {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.inForce.Config
+}
+
+// Contracts returns the declared event types.
+func (r *Rules) Contracts() *contracts.Registry { return r.InForce().Contracts }
+
+// NewTranslator returns a translator of the declarations in force. Its method Latest follows their changes. see is
+// domain.Config.See, and may be nil. Call it only when a daemon is created.
+func (r *Rules) NewTranslator(see func(event.Event) (event.Event, error)) (*domain.Translator, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	t, err := r.translator(see)
+	if err == nil {
+		r.followers = append(r.followers, follower{t, see})
+	}
+	return t, err
+}
+
+// Feed returns a feed of its own for a consumer. It keeps the declarations that are in force now.
+func (r *Rules) Feed(wants func(eventType string) bool) (domain.Feed, error) {
+	t, err := domain.New(r.InForce(), r.host.Source, r.host.Journal)
+	return t.For(wants), err
+}
+
+// translator returns a new translator. The caller holds mu.
+func (r *Rules) translator(see func(event.Event) (event.Event, error)) (*domain.Translator, error) {
+	cfg := r.inForce.Config
+	cfg.See = see
+	return domain.New(cfg, r.host.Source, r.host.Journal)
 }

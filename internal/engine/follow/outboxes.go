@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 )
@@ -28,14 +27,6 @@ func OutboxesOf(cfg *config.Config, registry *schemas.Registry) Outboxes {
 	return all
 }
 
-// Versions returns domain.Config.Versions, which is nil unless names follow migrations.
-func Versions(cfg *config.Config, registry *schemas.Registry) func(uint32) []*row.Schema {
-	if !healing.Of(cfg).Follows {
-		return nil
-	}
-	return registry.Lineage
-}
-
 // Current returns the configuration with the names that outboxes use in some tables, and what migrations have changed.
 func (all Outboxes) Current(cfg *config.Config, tables []*row.Schema) (_ *config.Config, differences []Difference) {
 	next := *cfg
@@ -48,11 +39,9 @@ func (all Outboxes) Current(cfg *config.Config, tables []*row.Schema) (_ *config
 			}
 			now := o.Renamed(s, all[s.OID])
 			if now.Table == o.Table || !o.Names(tables) { // no edit is due for a table that was replaced
-				differences = slices.Concat(differences, renames(o, now, healing.Of(cfg).Follows), all.lostPayload(o, now, s))
+				differences = slices.Concat(differences, renames(o, now), all.lostPayload(o, now, s))
 			}
-			if healing.Of(cfg).Follows {
-				next.Events.Outbox = append(next.Events.Outbox, config.Outbox{Table: now.Table, Columns: now.Columns})
-			}
+			next.Events.Outbox = append(next.Events.Outbox, config.Outbox{Table: now.Table, Columns: now.Columns})
 		}
 		if len(next.Events.Outbox) == before {
 			next.Events.Outbox = append(next.Events.Outbox, configured)
@@ -61,20 +50,16 @@ func (all Outboxes) Current(cfg *config.Config, tables []*row.Schema) (_ *config
 	return &next, differences
 }
 
-func renames(was, now *domain.Outbox, follows bool) (list []Difference) {
-	add := func(change, loss, edit string) {
-		if follows {
-			list = append(list, Difference{change + ", and the events stay the same", edit})
-		} else {
-			list = append(list, Difference{change + ", so " + loss, edit + ", and restart the daemon"})
-		}
+func renames(was, now *domain.Outbox) (list []Difference) {
+	add := func(change, edit string) {
+		list = append(list, Difference{change + ", and the events stay the same", edit})
 	}
 	if now.Table != was.Table {
-		add(fmt.Sprintf("outbox %s is now %s", was.Table, now.Table), "its rows arrive as row events", fmt.Sprintf("write %s in events.outbox", now.Table))
+		add(fmt.Sprintf("outbox %s is now %s", was.Table, now.Table), fmt.Sprintf("write %s in events.outbox", now.Table))
 	}
 	for _, part := range domain.OutboxColumns {
 		if name := now.Column(part); name != was.Column(part) {
-			add(fmt.Sprintf("column %q of outbox %s is now %q", was.Column(part), now.Table, name), "events lack their "+part,
+			add(fmt.Sprintf("column %q of outbox %s is now %q", was.Column(part), now.Table, name),
 				fmt.Sprintf("write `%s: %s` in events.outbox.columns", part, name))
 		}
 	}
@@ -93,6 +78,6 @@ func (all Outboxes) lostPayload(configured, o *domain.Outbox, now *row.Schema) [
 	}
 	return []Difference{{
 		fmt.Sprintf("outbox %s no longer has the column %q, so events lack their payload", o.Table, o.Column("payload")),
-		"name another column in events.outbox.columns, and restart the daemon",
+		"name another column in events.outbox.columns, and run: lanternist apply",
 	}}
 }

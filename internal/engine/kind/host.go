@@ -1,6 +1,7 @@
 package kind
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -12,16 +13,14 @@ import (
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
 
 // Host has what kinds use of a deployment.
 type Host struct {
 	*stores.Stores
-	Config    *config.Config // of the start
-	Logger    *slog.Logger
-	Contracts *contracts.Registry
+	Config *config.Config // of the start
+	Logger *slog.Logger
 	// State returns the present state of the deployment.
 	State     func() State
 	OwnTables OwnTables
@@ -53,6 +52,9 @@ type SourceGuard interface {
 	// Timeline returns the timeline that the journal follows.
 	Timeline() int32
 }
+
+// ConfigInForce returns the settings of the start, with the changes of apply.
+func (h *Host) ConfigInForce() *config.Config { return cmp.Or(h.State().ConfigInForce(), h.Config) }
 
 // TablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of
 // all tables. These may be older, and include tables that no longer exist.

@@ -1,7 +1,6 @@
 package kind
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -22,7 +21,7 @@ import (
 // and tries again, as configured. After a refused login it waits for another secret in any case.
 // The status of the projector has the error.
 func (h *Host) ServeStream(ctx context.Context, projector string, serve func(context.Context) error) {
-	policy := cmp.Or(h.State().ConfigInForce(), h.Config).Projectors.Policy(projector)
+	policy := h.ConfigInForce().Projectors.Policy(projector)
 	waits := backoff.New(backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()})
 	for ctx.Err() == nil {
 		if err := serve(ctx); projectors.Class(err) == projectors.Fatal && policy.OnFatal == config.Stop && !secret.AwaitChange(ctx, err) {

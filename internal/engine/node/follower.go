@@ -25,7 +25,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
 // follower is the role of a node that does not lead. Its mirror follows the journal, so that it can take over at once.
@@ -40,11 +39,10 @@ type follower struct {
 // standby has the open parts of a follower.
 type standby struct {
 	*stores.Stores
-	contracts *contracts.Registry
-	capture   *capture.Follower
-	local     *engine.FollowerViews
-	indexes   *standbyIndexes
-	views     *viewHost
+	capture *capture.Follower
+	local   *engine.FollowerViews
+	indexes *standbyIndexes
+	views   *viewHost
 }
 
 // errSettingsChanged makes a follower open its stores again.
@@ -180,10 +178,11 @@ func (f *follower) runOnce(ctx context.Context) error {
 
 func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks stores.Disks) (err error) {
 	s := &standby{}
-	if s.contracts, err = events.LoadContracts(cfg); err != nil {
+	types, err := events.LoadContracts(cfg)
+	if err != nil {
 		return err
 	}
-	declared, err := events.DeclaredFolds(cfg, s.contracts, nil)
+	declared, err := events.DeclaredFolds(cfg, types, nil)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (h *viewHost) run(ctx context.Context) error {
 		return err
 	}
 	s, claims := h.standby, &hostedClaims{host: h}
-	api, err := s.local.NewAPI(ctx, s.capture, s.contracts, h.front, claims.source)
+	api, err := s.local.NewAPI(ctx, s.capture, h.front, claims.source)
 	if err != nil {
 		return err
 	}

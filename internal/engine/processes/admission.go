@@ -182,7 +182,8 @@ func (p *processObjects) checkChanged(
 ) (warnings []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	declared, _ := events.DeclaredFolds(t.Config, p.Contracts, t.Tables) // the kind of folds reports the error
+	types, _ := events.LoadContracts(t.Config)                     // the kind of rules reports the error
+	declared, _ := events.DeclaredFolds(t.Config, types, t.Tables) // the kind of folds reports the error
 	problems := slices.Concat(checkFunctions(ctx, p.executor, one), definitionWarnings(one), checkProcessTypes(t.Config, []*process.Process{one}, all),
 		checkTablesOf(t.Config, one, slices.Concat(t.Tables, folds.Definitions(declared))))
 	if isNew {

@@ -125,7 +125,7 @@ type outbox struct {
 
 func outboxesOf(h *kind.Host) (all []outbox) {
 	tables := h.State().CapturedTables()
-	current, _ := follow.OutboxesOf(h.Config, h.Registry).Current(h.Config, tables)
+	current, _ := follow.OutboxesOf(h.ConfigInForce(), h.Registry).Current(h.ConfigInForce(), tables)
 	configured := append(slices.Clip(current.Events.Outbox), config.Outbox{Table: "lanternist.outbox"})
 	for _, table := range tables {
 		if at := slices.IndexFunc(configured, func(o config.Outbox) bool { return o.Table == table.QualifiedName() }); at >= 0 {

@@ -60,7 +60,7 @@ type processFeed struct {
 	rewound         bool // the checkpoint was lost, so the projector begins with the oldest event
 
 	// These are set by open.
-	translator    *domain.Translator
+	translator    domain.Feed
 	projector     *stream.Projector
 	prepared      chan struct{} // closed when the inputs were recovered for the first time
 	redoer        *redoer       // nil if the daemon exits at a gap
@@ -73,11 +73,11 @@ const batchEvents = 4000
 
 // open stores the record and creates the projector. A new process begins after an offset.
 func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) {
-	h := f.host
-	if f.translator, err = f.rules.NewTranslator(h); err != nil {
+	h, types := f.host, f.process.Types()
+	if f.translator, err = f.rules.Feed(func(name string) bool { return slices.Contains(types, name) }); err != nil {
 		return err
 	}
-	f.storeHasRules = slices.ContainsFunc(f.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
+	f.storeHasRules = slices.ContainsFunc(f.rules.InForce().Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
 	cfg := stream.Config{Name: f.name(), Source: h.Source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
 	cfg.Confirm, cfg.Prepare, f.prepared = h.Confirm, f.prepare, make(chan struct{})
 	cfg.BatchEvents, cfg.Admit, cfg.OnRefusal, cfg.MaxAttempts = batchEvents, f.admit, stream.Park, 1
@@ -210,8 +210,8 @@ func (f *processFeed) retry(ctx context.Context, task string, work func(context.
 
 // admit implements stream.Config.Admit. A recovered change is no input.
 func (f *processFeed) admit(ev *event.Event) error {
-	if ev.Transaction.Recovered {
-		return nil
+	if err := f.translator.Admit(ev); err != nil || ev.Transaction.Recovered {
+		return err
 	}
 	return events.AdmitNames(f.names, ev)
 }
@@ -250,6 +250,9 @@ func (f *processFeed) handle(ctx context.Context, events []event.Event, omits fu
 		case !f.skips(ev):
 			first := len(envelopes)
 			envelopes, err = f.translator.Append(ctx, envelopes, ev)
+			for last := len(envelopes) - 1; last >= first && envelopes[last].Failure != nil; last-- {
+				reasons[i], envelopes = errors.Join(envelopes[last].Failure, reasons[i]), envelopes[:last]
+			}
 			for n := first; n < len(envelopes); n++ {
 				envelopes[n], origins[envelopes[n].ID] = *f.names.Rename(ev, &envelopes[n]), i
 			}

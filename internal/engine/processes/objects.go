@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
@@ -50,7 +49,7 @@ func describeService(cfg *config.Config, name string) (plan.Object, error) {
 func describeProcess(cfg *config.Config, p *process.Process) (plan.Object, error) {
 	o, err := kind.DescribeObject(cfg, Prefix+p.Name)
 	o.Settings = append(o.Settings, plan.Setting{Name: "definition", Value: p.Hash()})
-	o.OnChange = "open instances continue with it"
+	o.OnChange, o.Rules = "open instances continue with it", events.DigestRules(cfg)
 	o.Backlog.Note = removedWithProcess
 	return o, err
 }
@@ -101,8 +100,9 @@ func (p *processObjects) wantedServices(_ context.Context, t kind.Target) (all [
 // instances.
 func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind.Definition, err error) {
 	declared, invalid := events.DeclaredProcesses(t.Config)
-	if errors.Join(invalid, processfile.UseContracts(p.Contracts, declared...)) != nil {
-		return nil, nil //nolint:nilerr // the kind of folds reports it
+	types, err := events.LoadContracts(t.Config)
+	if errors.Join(invalid, err) != nil || processfile.UseContracts(types, declared...) != nil {
+		return nil, nil //nolint:nilerr // the kinds of rules and folds report it
 	}
 	if p.executor == nil {
 		if t.File != nil && len(declared) > 0 && !t.File.Events.Store.URL.IsZero() { // otherwise the configuration is invalid
@@ -133,7 +133,7 @@ func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind
 		if t.File != nil && t.Changes(&def.Object) {
 			var refused error
 			def.Warnings, refused = p.checkChanged(ctx, t, one, declared, !slices.Contains(deployed.Names, one.Name))
-			errs = append(errs, p.checkNewRules(t.File, one), refused)
+			errs = append(errs, refused)
 		}
 		warnings, refused := p.admitChange(ctx, t, one)
 		def.Warnings = append(def.Warnings, warnings...)
@@ -147,21 +147,6 @@ func hasServices(now kind.State, p *process.Process) bool {
 	return !slices.ContainsFunc(p.Uses(), func(use process.Use) bool {
 		return use.Service != "" && !now.ObjectStatus(servicePrefix+use.Service).Current
 	})
-}
-
-// checkNewRules refuses a process that reads events which only the changed rules of file make. It would miss them until
-// the next start.
-func (p *processObjects) checkNewRules(file *config.Config, one *process.Process) error {
-	next, _ := events.DeclaredRules(file) // "lanternist check" and the next start report the error
-	var errs []error
-	for _, typ := range one.Types() {
-		makes := func(r *domain.Rule) bool { return r.Event == typ }
-		if slices.ContainsFunc(next.Rules, makes) && !slices.ContainsFunc(p.rules.Rules, makes) {
-			errs = append(errs, one.Problemf(0, "%s reads %s, which a new rule makes. Rules take effect only at a start; "+
-				"restart the daemon, which also applies the other changes", one.Name, typ))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 // open opens the feed of a process, and makes the executor use its definition.

@@ -127,16 +127,18 @@ func digestOf(cfg *config.Config, ofRules ...string) (Digest, error) {
 	return d, nil
 }
 
-// FilesHash returns a hash of the texts that apply reads: the configuration, and its views, folds and processes. It
+// FilesHash returns a hash of the texts that apply reads: the configuration, and the files that it names. It
 // depends neither on the paths of these files nor on the environment.
 func FilesHash(cfg *config.Config) (string, error) {
 	views, viewsErr := cfg.Texts.Views.OrRead(cfg.ViewFiles)
 	folds, foldsErr := cfg.Texts.Folds.OrRead(cfg.FoldFiles)
 	processes, processesErr := cfg.Texts.Processes.OrRead(cfg.ProcessFiles)
+	rules, rulesErr := cfg.Texts.Rules.OrRead(cfg.RuleFiles)
+	contracts, contractsErr := hashContracts(cfg)
 	text, err := os.ReadFile(cfg.File)
 	own := []configtexts.File{{Text: text, Err: err}}
-	hashes, err := hashFiles(slices.Concat(own, views, folds, processes), errors.Join(viewsErr, foldsErr, processesErr))
-	return hashLines(hashes), err
+	hashes, err := hashFiles(slices.Concat(own, views, folds, processes, rules), errors.Join(viewsErr, foldsErr, processesErr, rulesErr, contractsErr))
+	return hashLines(append(hashes, contracts...)), err
 }
 
 // Sum returns one hash of all sections, or "" for a nil digest.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/base/tablename"
@@ -21,8 +20,6 @@ import (
 
 // Readers has what reads tables besides views.
 type Readers struct {
-	Rules []*domain.Rule
-
 	types   []string // of events, or patterns that end in *
 	tables  []string
 	privacy privacy.Rules
@@ -32,7 +29,9 @@ type Readers struct {
 func ReadersOf(cfg *config.Config) (r Readers) {
 	declared, _ := events.DeclaredRules(cfg)
 	processes, _ := events.DeclaredProcesses(cfg)
-	r.Rules = declared.Rules
+	for _, rule := range declared.Rules {
+		r.tables = append(r.tables, rule.Tables()...)
+	}
 	for _, o := range declared.Outboxes {
 		r.tables = append(r.tables, o.Table)
 	}
@@ -70,8 +69,7 @@ func (r Readers) needAll(s *row.Schema) bool {
 			return true
 		}
 	}
-	return s.Namespace == "lanternist" || folds.Owns(s.OID) || tablename.IsLedger(s.Name) || slices.Contains(r.tables, s.QualifiedName()) ||
-		slices.ContainsFunc(r.Rules, func(rule *domain.Rule) bool { return rule.Reads(s.QualifiedName()) })
+	return s.Namespace == "lanternist" || folds.Owns(s.OID) || tablename.IsLedger(s.Name) || slices.Contains(r.tables, s.QualifiedName())
 }
 
 // With returns the columns that the readers and some views use, and those that files may use once they can be compiled.
