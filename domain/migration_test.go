@@ -200,6 +200,15 @@ func TestRuleStaysWithTheNameOfASwappedTable(t *testing.T) {
 	d.read(r, "3")
 }
 
+func TestRuleWithoutItsTableIsReported(t *testing.T) {
+	d := newDeployment(t)
+	d.define(1, "orders", "id")
+	d.apply("on: public.orders, data: after.id")
+	if reasons := d.translator.Unfit(nil); len(reasons) != 1 || !strings.Contains(reasons[0], "public.orders, which is not captured") {
+		t.Errorf("the reasons are %q", reasons)
+	}
+}
+
 func TestRuleWithBothNames(t *testing.T) {
 	for _, rule := range []string{
 		"when: has(after.total) && after.total > 4 || has(after.amount) && after.amount > 4, data: after.id + 4",

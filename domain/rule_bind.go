@@ -84,19 +84,29 @@ func (v tableVersions) misfit(mistakes []ruleMistake, fits func(tableVersions) b
 	return fmt.Errorf("%w: %w", ErrUnfit, err)
 }
 
-// Unfit returns why rules cannot read the next changes of some tables. It does no I/O.
+// Unfit returns why rules cannot read the next changes of the captured tables, and the tables that they miss. It does no
+// I/O.
 func (t *Translator) Unfit(tables []*row.Schema) (reasons []string) {
+	for _, r := range t.rules {
+		for _, name := range r.Tables() {
+			if !slices.ContainsFunc(tables, func(s *row.Schema) bool {
+				return s.QualifiedName() == name || (&Outbox{Table: name}).Names(t.versions(s.OID))
+			}) {
+				reasons = append(reasons, fmt.Sprintf("%v reads %s, which is not captured", r, name))
+			}
+		}
+	}
 	for _, s := range tables {
 		m := t.meaning(s)
 		for _, b := range m.rules {
 			if errors.Is(b.broken, ErrUnfit) {
-				reasons = append(reasons, fmt.Sprintf("%v %v", b.rule, b.broken))
+				reasons = append(reasons, fmt.Sprintf("%v %v; its consumers wait at the next change", b.rule, b.broken))
 			}
 		}
 		for i := 0; m.joined && i < len(t.rules); i++ {
 			for _, w := range t.rules[i].with {
 				if _, err := t.rowData(w, s); errors.Is(err, ErrUnfit) {
-					reasons = append(reasons, fmt.Sprintf("%v %v", t.rules[i], err))
+					reasons = append(reasons, fmt.Sprintf("%v %v; its consumers wait at the next change", t.rules[i], err))
 				}
 			}
 		}

@@ -80,7 +80,7 @@ func OutboxWarnings(cfg *config.Config, registry *schemas.Registry, tables []*ro
 // RuleWarnings returns the rules in force that do not fit the captured tables, each with its fix. It does no I/O.
 func RuleWarnings(t *domain.Translator, tables []*row.Schema) (warnings []string) {
 	for _, reason := range t.Latest().Unfit(tables) {
-		warnings = append(warnings, reason+"; its consumers wait at the next change: "+domain.UnfitHint)
+		warnings = append(warnings, reason+": "+domain.UnfitHint)
 	}
 	return warnings
 }
