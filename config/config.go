@@ -66,7 +66,7 @@ type Config struct {
 	Dir string `yaml:"-"`
 	// File is the path the configuration was read from, for messages.
 	File string `yaml:"-"`
-	// Texts is set by a running daemon: the files that it has accepted. Load leaves it empty, and no method uses it.
+	// Texts has the files that a daemon has accepted. Load sets only the text of this one, and no method uses it.
 	Texts configtexts.Set `yaml:"-"`
 
 	lines    map[string]int     // of the file: dotted path of a key → its line

@@ -39,7 +39,7 @@ func TestEditionChangesNothing(t *testing.T) {
 	}
 	for _, text := range []string{"edition: 2027", "values: sql", "environments: {a: {edition: 2027}, b: {edition: 2027}}"} {
 		got, err := Parse("l.yaml", []byte(minimal+text), env)
-		if err != nil || !reflect.DeepEqual(got, want) {
+		if want.Texts.Config = []byte(minimal + text); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s gives %+v, %v", text, got, err)
 		}
 	}

@@ -79,6 +79,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	root, unselected := p.selectEnvironment(p.document(data))
 	if root != nil {
 		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines, settings: p.settings}
+		c.Texts.Config = data
 		p.decode(root, c)
 		c.SetDefaults()
 		p.reportEmptyReferences(c)

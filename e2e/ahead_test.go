@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -67,17 +66,20 @@ func keepReading(c *claimant, nodes ...*installation) (stop func()) {
 	}
 }
 
-// redesignCrews runs the migration. The first answer with its token must have the new claims and the new document.
+// redesignCrews runs the migration, and applies the files.
 func (in *installation) redesignCrews(c *claimant, last string) {
 	in.t.Helper()
-	in.choresAfter(crewRedesign+last, c, http.StatusOK, `{"id":2,"crew":9007199254740992,"kind":"any","title":"redesigned"}`)
+	in.database.Exec(crewRedesign + last)
+	in.applyRedesign(c)
+}
+
+// applyRedesign applies the files. The next answer must have the new claims and the new document.
+func (in *installation) applyRedesign(c *claimant) {
+	in.t.Helper()
+	in.want(in.t, 0, "Done", "apply", "--wait")
+	check(in.t, in.viewAnswers(c.key, http.StatusOK, `{"id":2,"crew":9007199254740992,"kind":"any","title":"redesigned"}`, "chore/search"))
 	in.awaitViewAnswers(in.credential, http.StatusOK, "crew", "duty/1")
-	devstack.Eventually(in.t, reachWithin, func() error {
-		if _, plan, errs := in.run("apply", "--dry-run"); !strings.Contains(plan, "are as configured") {
-			return errors.New(plan + errs)
-		}
-		return nil
-	})
+	in.want(in.t, 0, "are as configured", "apply", "--dry-run")
 }
 
 func TestRedesignUnderTraffic(t *testing.T) {
@@ -87,11 +89,9 @@ func TestRedesignUnderTraffic(t *testing.T) {
 	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
 	stop := keepReading(c, in)
 	in.putRedesign()
-	in.put("chore", strings.Replace(redesignedChore, "'hand'", "'cook'", 1))
-	in.want(t, 2, "rule hand of view chore is new or has changed, and uses the field crews of view sailor", "apply")
-	in.put("chore", redesignedChore)
-	in.want(t, 0, "switches as soon as its file fits", "apply", "--wait")
-	in.want(t, 0, "view duty is not built until", "status")
+	in.want(t, 2, "public.hires does not exist; if a migration is still to run, use `lanternist apply --prepare`", "apply")
+	in.want(t, 0, "prepared as soon as its file fits", "apply", "--prepare", "--wait")
+	in.want(t, 0, "duty: waiting", "status")
 	in.choresAfter("ALTER TABLE chores RENAME kind TO sort; UPDATE chores SET title = 'still served'", c, http.StatusOK, "still served")
 	in.choresAfter("ALTER TABLE chores RENAME sort TO kind", c, http.StatusOK, "still served")
 	in.redesignCrews(c, dropOldCrews+"; CREATE TABLE berths (crew bigint, sailor uuid PRIMARY KEY)") // the old view would fit it
@@ -127,9 +127,25 @@ func TestRedesignInACluster(t *testing.T) {
 	stop := keepReading(user, a.installation, b.installation)
 	a.putRedesign()
 	b.putRedesign()
-	b.want(t, 0, "switches as soon as its file fits", "apply", "--wait")
+	b.want(t, 0, "prepared as soon as its file fits", "apply", "--prepare", "--wait")
 	b.redesignCrews(user, dropOldCrews)
 	stop()
+}
+
+// The migration comes first, and nothing was prepared. End users keep their last claims until the switch.
+func TestRedesignAfterItsMigration(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	c := newSailor()
+	in, d := startCrews(t, c)
+	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
+	stop := keepReading(c, in)
+	in.database.Exec(crewRedesign + dropOldCrews)
+	in.awaitState("sailor", "paused", "no longer exists")
+	in.putRedesign()
+	in.applyRedesign(c)
+	stop()
+	d.stop()
 }
 
 // The migration comes first. The last claims hold for access.max_staleness, and never for a newer token.

@@ -152,7 +152,6 @@ type move struct {
 // The ways to deploy a release.
 const (
 	wayPrepared = iota // --prepare, migrations, apply
-	wayEarly           // apply, migrations
 	wayLate            // migrations, apply, rollback, apply
 )
 
@@ -166,8 +165,6 @@ func (o *rollout) planRelease(way int, from, to shopRelease) (moves []move) {
 	switch way {
 	case wayPrepared:
 		moves = append([]move{checkOut(to), {do: o.prepare, isCommand: true}, add, fill}, end...)
-	case wayEarly:
-		moves = append([]move{checkOut(to), apply, add, fill}, end...)
 	case wayLate: // a recovery or a failover after the switch can make the earlier generation unusable
 		moves = []move{add, fill, checkOut(to), {do: o.apply, calm: true}, {do: func(func()) { o.rollBack(from) }, calm: true}}
 		moves = slices.Concat(moves, anyOf(o.r, nil, []move{checkOut(from), apply, checkOut(to)}), []move{apply, drop})
@@ -189,12 +186,12 @@ func (o *rollout) playRound(round int) {
 	if round > 0 {
 		o.standby, o.disturbed = o.primary.Standby(o.t), true
 	}
-	ways := []int{wayPrepared, wayPrepared, wayEarly, wayLate}
+	ways := []int{wayPrepared, wayPrepared, wayPrepared, wayLate}
 	order, abandoned := o.r.Perm(len(ways)), o.r.IntN(len(ways))
 	var moves []move
 	last := o.files
 	for _, i := range order {
-		next := last.next(o.r, i == 0 || ways[i] == wayEarly || ways[i] == wayLate && o.r.IntN(2) == 0) // apply refuses new rules for files that wait
+		next := last.next(o.r, i == 0 || ways[i] == wayLate && o.r.IntN(2) == 0)
 		o.model.add(next)
 		if i == abandoned {
 			moves = append(moves, move{do: o.prepareDraft})
@@ -240,7 +237,7 @@ func (o *rollout) finish() {
 	o.t.Log(o.counts)
 	least := map[string]int{countedReads: 200, countedReadsBetween: 100, countedEvents: 100, countedWrites: 100}
 	for _, kind := range []string{
-		stepFiles, stepPrepare, stepAbandoned, stepApply, stepEarly, stepRollback, stepAdd, stepFill, stepDrop,
+		stepFiles, stepPrepare, stepAbandoned, stepApply, stepRollback, stepAdd, stepFill, stepDrop,
 		stepDraft, stepRefused, stepKill, stepLostSlot, stepFailover, stepInside,
 	} {
 		least[kind] = 1

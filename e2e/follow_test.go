@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
@@ -149,34 +147,6 @@ func TestCorrectedNameAfterAWiderType(t *testing.T) {
 	f.shows("1", "later")
 	f.want(t, 0, "Done", "apply", "--wait")
 	f.wantGeneration(1)
-}
-
-// The stored definition is served with the rules of the file, until the migration has run.
-func TestFileAheadOfItsMigration(t *testing.T) {
-	testplan.Subject(t, "migrations")
-	t.Parallel()
-	const rule = "access: [{rule: r, rows: all, fields: all}]\n"
-	admin, user := access.NewKey(), access.NewKey()
-	f := startFollowing(t, "follow", followedTables, followedView+rule, "public.*")
-	f.configure(f.configuration(), "views: [", fmt.Sprintf(
-		"access:\n  keys:\n    admin: {sha256: [%x], scopes: [admin]}\n    user: {sha256: [%x], claims: {color: red}}\nviews: [",
-		sha256.Sum256([]byte(admin)), sha256.Sum256([]byte(user))))
-	f.put("v", strings.NewReplacer("a: ,", "color: , a: ,", "rows: all", "rows: {color: user.color}").Replace(followedView+rule))
-	for n := range 2 {
-		f.credential = admin
-		f.restart(fmt.Sprint("UPDATE items SET a = ", n))
-		f.shows("1", fmt.Sprintf(`{"a":%d,`, n))
-		if a, err := f.ask(http.MethodGet, "/v1/status", nil); err != nil || !strings.Contains(string(a.body), "keeps its earlier definition") {
-			t.Errorf("status: %s, %v", a.body, err)
-		}
-		f.credential = user
-		if a, err := f.ask(http.MethodGet, "/v1/views/v/1", nil); err != nil || a.status != http.StatusServiceUnavailable {
-			t.Errorf("an end user gets %s, %v", a.body, err)
-		}
-	}
-	f.database.Exec("ALTER TABLE items ADD color text DEFAULT 'red'")
-	f.shows("1", `{"color":"red","a":1,`)
-	f.d.stop()
 }
 
 func TestFailedAckNamesWhatStillBlocks(t *testing.T) {

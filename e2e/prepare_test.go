@@ -99,7 +99,7 @@ func TestPreparedRelease(t *testing.T) {
 	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
 	stop := readOwnChore(c, in)
 	in.putShips()
-	in.want(t, 2, "run `lanternist apply --prepare` before the migration", "apply")
+	in.want(t, 2, "use `lanternist apply --prepare` before it", "apply")
 	in.want(t, 2, "removes and promotes nothing", "apply", "--prepare", "--keep-data")
 	in.want(t, 0, "prepared as soon as its file fits", "apply", "--prepare", "--wait")
 	in.want(t, 0, `chore: waiting: views/chore.yaml:3: column "ship" is not in public.chores`, "status")
@@ -126,7 +126,7 @@ func TestPreparedRelease(t *testing.T) {
 	d.stop()
 }
 
-// The old files cancel a preparation. So does a start with them; one with the new files completes it.
+// Only an apply of the old files cancels a preparation.
 func TestPreparationEnds(t *testing.T) {
 	testplan.Subject(t, "deployments")
 	t.Parallel()
@@ -158,15 +158,10 @@ func TestPreparationEnds(t *testing.T) {
 	restore()
 	d.Kill()
 	d = in.start()
+	in.awaitOutput("status", "chore: prepared")
+	in.want(t, 0, "this cancels the preparation", "apply", "--wait")
 	in.awaitQuery(fmt.Sprintf(tables, 1))
 	in.awaitViewAnswers(c.key, http.StatusOK, `{"id":1,"crew":9007199254740993`, chorePaths...)
-	prepare()
-	d.Kill()
-	d = in.start()
-	in.awaitViewAnswers(c.key, http.StatusOK, `{"id":1,"crew":9007199254740992`, chorePaths...)
-	if _, out, _ := in.run("status"); strings.Contains(out, "prepare") {
-		t.Errorf("the preparation has outlasted a start:\n%s", out)
-	}
 	d.stop()
 }
 
@@ -231,29 +226,6 @@ func TestPreparedReleaseInACluster(t *testing.T) {
 	stop()
 }
 
-// Without a preparation, the claims fit one migration before the documents. They wait for those, also after a restart.
-func TestGroupSwitchesTogether(t *testing.T) {
-	t.Parallel()
-	c := newSailor()
-	in, d := startCrews(t, c)
-	in.choresAfter(hireSailor+"; CREATE TABLE hands AS SELECT sailor, crew # 1 AS ship FROM berths; ALTER TABLE hands ADD PRIMARY KEY (sailor, ship)",
-		c, http.StatusOK, `"total":1,`)
-	stop := readOwnChore(c, in)
-	in.putShipsAsCrews()
-	in.want(t, 0, "it switches together with chore", "apply", "--wait")
-	in.want(t, 0, "run `lanternist apply --prepare` before the migrations", "apply", "--wait")
-	stop()
-	d.Kill()
-	d = in.start()
-	stop = readOwnChore(c, in)
-	in.want(t, 0, "it switches together with chore", "status")
-	in.wantLive(map[string]int{"sailor.cache": 1})
-	in.choresAfter("ALTER TABLE chores ADD ship bigint; UPDATE chores SET ship = crew # 1", c, http.StatusOK, `{"id":1,"crew":9007199254740992`)
-	stop()
-	in.wantLive(map[string]int{"chore.postgres": 2, "sailor.cache": 2})
-	d.stop()
-}
-
 // A followed rename, and a field that is no claim, do not concern end users, however long the build takes.
 func TestChangesBesideClaims(t *testing.T) {
 	testplan.Subject(t, "deployments")
@@ -278,23 +250,6 @@ func TestChangesBesideClaims(t *testing.T) {
 	d.stop()
 }
 
-func TestTokenWaitsForWaitingFile(t *testing.T) {
-	t.Parallel()
-	f := startFollowing(t, "follow", followedTables, "view: v\nfrom: items\nfields: [a]\npostgres:\n", "public.*")
-	f.put("v", "view: v\nfrom: items\nfields: [a, weight]\npostgres:\n")
-	f.put("w", "view: w\nfrom: crates\nfields: [size]\npostgres:\n")
-	f.want(t, 0, "switches as soon as its file fits", "apply", "--wait")
-	f.firstAnswers(f.commitWithToken("UPDATE items SET a = 4"), http.StatusOK, `{"a":4}`, "v/1")
-	f.firstAnswers(f.position(), http.StatusNotFound, "there is no view", "w/1")
-	f.firstAnswers(f.commitWithToken("ALTER TABLE items ADD weight int; UPDATE items SET weight = 7"), http.StatusOK, `"weight":7`, "v/1")
-	f.firstAnswers(f.commitWithToken("CREATE TABLE crates (id int PRIMARY KEY, size int); INSERT INTO crates VALUES (1, 3)"), http.StatusOK, `"size":3`, "w/1")
-
-	f.put("v", "view: v\nfrom: items\nfields: {a: , weight: {column: mass}}\npostgres:\n")
-	f.setInSource("exclude_columns: [public.items.weight]")
-	f.want(t, 2, "which view v reads while its file waits", "apply", "--wait")
-	f.d.stop()
-}
-
 // The columns of the ships take the names of those of the crews, so no file of a claim or a rule changes.
 func TestColumnsOfClaimsAreReplaced(t *testing.T) {
 	testplan.Subject(t, "deployments")
@@ -310,7 +265,7 @@ func TestColumnsOfClaimsAreReplaced(t *testing.T) {
 		stop := readOwnChore(c, in)
 		in.put("chore", strings.Replace(choreView, "crew: ,", "crew: , legacy: ,", 1))
 		in.want(t, 0, "", "apply", "--prepare", "--wait")
-		in.want(t, 2, "run its migrations first", "apply", "--wait")
+		in.want(t, 2, "if a migration is still to run", "apply", "--wait")
 		for table, view := range map[string]string{"berths": "sailor", "chores": "chore"} {
 			in.database.Exec(swap(table))
 			in.awaitState(view, "paused", "")

@@ -276,19 +276,23 @@ func (n *node) wantGenerated(v *viewgen.View) {
 	}
 }
 
-// The first migration runs after an apply, and the second while the daemon is stopped.
+// The first migration runs during a preparation, and the second while the daemon is stopped.
 func TestWaitingFilesUseColumns(t *testing.T) {
 	testplan.Subject(t, "columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used")
 	n.put("titles", "view: titles\nfrom: public.posts\nfields: {id: , title: , weight: , size: {cel: row.depth * 2}}\npostgres: {}\n")
-	n.want(t, 0, "as soon as its file fits", "apply")
+	n.want(t, 0, "as soon as its file fits", "apply", "--prepare")
 	c.database.Exec(`ALTER TABLE posts ADD weight int, ADD token text`, `UPDATE posts SET weight = 7, title = 'weighed'`)
 	n.wantDocument("titles/1", http.StatusOK, "weighed")
 	n.awaitUnused(`"public.posts.body","public.posts.hits","public.posts.pin","public.posts.token"`)
 	n.stop()
 	log := n.last.Log()
 	c.database.Exec(`ALTER TABLE posts ADD depth int`, `UPDATE posts SET depth = 4`)
+	n.start().ready()
+	n.want(t, 0, "Done", "apply", "--wait")
+	n.stop()
+	log += n.last.Log()
 	n.put("later", "view: later\nfrom: public.posts\nfields: {id: , color: , shade: }\npostgres: {}\n")
 	c.database.Exec(`ALTER TABLE posts ADD color text`, `UPDATE posts SET color = 'red'`)
 	n.start().ready()

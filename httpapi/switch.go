@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // admission is how a restricted caller was authenticated.
@@ -19,8 +18,8 @@ type admission struct {
 type admissionKey struct{}
 
 // asOneVersion runs a read so that a restricted caller's principal, claims, rules and documents are those of one version
-// of the files. It authenticates and reads again after a change of access. A read that fails while views are being
-// switched waits for the end of that, for at most a wait.
+// of the files. It authenticates and reads again after a change of access. During a switch, it waits for the
+// promotions, and after a failure for the end.
 func asOneVersion[T any](ctx context.Context, s *servedViews, wait string, read func(context.Context) (*T, error)) (*T, error) {
 	admitted, restricted := ctx.Value(admissionKey{}).(admission)
 	if !restricted {
@@ -28,6 +27,7 @@ func asOneVersion[T any](ctx context.Context, s *servedViews, wait string, read 
 	}
 	began := time.Now()
 	for range regrantsMax {
+		s.awaitPromotions(ctx, began, wait)
 		out, err := read(ctx)
 		if !s.mustRepeat(ctx, admitted.changed, err, began, wait) {
 			return out, err
@@ -49,11 +49,7 @@ func (s *servedViews) mustRepeat(ctx context.Context, changed <-chan struct{}, f
 	p, failed := errors.AsType[*Problem](failure)
 	// The end of a switch closes the channel, so this order misses none.
 	if failed && authority != nil && authority.IsSwitching() && (p.Status == http.StatusServiceUnavailable || p.Code == codeViewNotFound.name) {
-		limit, err := s.cfg.waitTime(wait)
-		if wait == "" || err != nil {
-			limit = reopenPatience
-		}
-		ctx, cancel := context.WithDeadline(ctx, began.Add(limit))
+		ctx, cancel := context.WithDeadline(ctx, began.Add(s.switchPatience(wait)))
 		defer cancel()
 		select {
 		case <-changed:
@@ -66,28 +62,24 @@ func (s *servedViews) mustRepeat(ctx context.Context, changed <-chan struct{}, f
 	return isClosed(changed)
 }
 
-// expecter is a Confirmer that knows the views whose files wait for a migration.
-type expecter interface {
-	// Expects reports whether a view that is not served yet is about to be. It first looks for migrations.
-	Expects(ctx context.Context, view string) bool
+// awaitPromotions waits while the rules of a switch are in force and not all of its documents, for at most a wait.
+func (s *servedViews) awaitPromotions(ctx context.Context, began time.Time, wait string) {
+	authority, _ := s.cfg.Access.(*access.Authority)
+	if authority == nil || !authority.IsSwitching() {
+		return
+	}
+	ctx, cancel := context.WithDeadline(ctx, began.Add(s.switchPatience(wait)))
+	defer cancel()
+	select {
+	case <-authority.Promoted():
+	case <-ctx.Done(): // the rules still refuse documents that they do not fit
+	}
 }
 
-// awaitView lets a request with a token wait for a new view whose migration has run. Its error is a Problem.
-func (s *servedViews) awaitView(ctx context.Context, name string, f Freshness) error {
-	if f.After == "" || s.wait == nil || s.get(name) != nil {
-		return nil
+// switchPatience returns how long a read with a wait, which may be "", waits for a switch.
+func (s *servedViews) switchPatience(wait string) time.Duration {
+	if limit, err := s.cfg.waitTime(wait); wait != "" && err == nil {
+		return limit
 	}
-	confirmer, ok := s.wait.confirmer.(expecter)
-	wait, err := s.cfg.waitTime(f.Wait)
-	if !ok || err != nil {
-		return nil // the read reports a missing view first
-	}
-	ctx, cancel := context.WithTimeout(ctx, max(wait, confirmGrace))
-	defer cancel()
-	for confirmer.Expects(ctx, name) && s.get(name) == nil {
-		if delay.For(ctx, repeatPauseMax) != nil {
-			return problem(codeTokenNotReached, "the view has not reached the position in time").retryAfter(time.Second)
-		}
-	}
-	return nil
+	return reopenPatience
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
@@ -48,9 +49,31 @@ func TestReadIsRepeatedWithNewPrincipal(t *testing.T) {
 	}
 }
 
+func promotedAlready() <-chan struct{} {
+	promoted := make(chan struct{})
+	close(promoted)
+	return promoted
+}
+
+// In the middle of a switch, the new rules would meet old documents.
+func TestReadWaitsForPromotions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, promoted := newSwitching(t), make(chan struct{})
+		defer s.BeginSwitch(promoted)()
+		go func() {
+			synctest.Wait()
+			close(promoted)
+		}()
+		got, err := asOneVersion(s.ctx, s.views, "30m", func(context.Context) (*bool, error) { return new(isClosed(promoted)), nil })
+		if err != nil || !*got {
+			t.Errorf("read before the promotions: %v", err)
+		}
+	})
+}
+
 func TestFailedReadWaitsForSwitch(t *testing.T) {
 	s := newSwitching(t)
-	end, reads := s.BeginSwitch(), 0
+	end, reads := s.BeginSwitch(promotedAlready()), 0
 	_, err := asOneVersion(s.ctx, s.views, "30m", func(context.Context) (*string, error) {
 		if reads++; reads > 1 {
 			return new("document"), nil
@@ -63,10 +86,10 @@ func TestFailedReadWaitsForSwitch(t *testing.T) {
 	}
 }
 
-// A view that is about to appear must not look missing. A missing document need not wait.
+// A view that is about to appear must not look missing.
 func TestSwitchThatOutlastsTheWait(t *testing.T) {
 	s := newSwitching(t)
-	defer s.BeginSwitch()()
+	defer s.BeginSwitch(nil)()
 	for refusal, want := range map[*Problem]int{problem(codeViewNotFound, ""): http.StatusServiceUnavailable, problem(codeNotFound, ""): http.StatusNotFound} {
 		_, err := asOneVersion(s.ctx, s.views, "0s", func(context.Context) (*string, error) { return nil, refusal })
 		if p, ok := errors.AsType[*Problem](err); !ok || p.Status != want {

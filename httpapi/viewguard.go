@@ -148,6 +148,9 @@ func (r *viewReader) checkPosition(ctx context.Context, p Projector, lsn func() 
 	if r.views.clock != nil && time.Since(r.scope().currentAt(p, r.views.mirror, time.Now())) <= bound && r.views.clock.within(ctx, bound, lsn) {
 		return nil
 	}
+	if p != nil && p.Status().State == projectors.StateStarting { // as after a move to this node
+		return r.unavailable(reasonUnknown)
+	}
 	r.views.warn("restricted reads refused until the view has caught up; see: lanternist status", r.name(), reasonStale)
 	return r.unavailable(reasonStale)
 }

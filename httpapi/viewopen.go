@@ -28,14 +28,11 @@ func readViewAfter[T any](ctx context.Context, views *servedViews, name string, 
 		if err := views.awaitClaims(ctx, access.FromContext(ctx), f, least); err != nil {
 			return nil, err
 		}
-		if err := views.awaitView(ctx, name, f); err != nil {
-			return nil, err
-		}
 		return readWithPresentGrant(ctx, views, name, began, read)
 	})
 }
 
-// readWithPresentGrant is the part of readViewAfter that follows the waits for claims and view.
+// readWithPresentGrant is the part of readViewAfter that follows the wait for claims.
 func readWithPresentGrant[T any](ctx context.Context, views *servedViews, name string, began time.Time, read func(*viewReader) (*T, error)) (*T, error) {
 	var failed time.Time // when read has first returned a problem that may pass
 	for regrants := 0; regrants <= regrantsMax; {

@@ -15,6 +15,8 @@ type Drift struct {
 	// Shown has the paths of the other definition's values that this one does not show, or defines differently. With
 	// Documents, it has all their paths.
 	Shown []string
+	// Added has the paths that only this definition shows.
+	Added []string
 }
 
 // Declared returns the definition that the view was compiled from.
@@ -46,6 +48,9 @@ func (d *Definition) Drift(other *Definition) Drift {
 				}
 			}
 		}
+	}
+	for _, now := range own {
+		drift.Added = append(drift.Added, slices.DeleteFunc(shownPaths("", now.fields), func(path string) bool { return slices.Contains(all, path) })...)
 	}
 	if drift.Documents {
 		drift.Shown = all

@@ -22,6 +22,7 @@ type Authority struct {
 	now      atomic.Pointer[credentials]
 	together sync.RWMutex // held for writing during Together
 	switches atomic.Int32 // that have begun and not ended
+	promoted atomic.Value // the channel of Promoted
 }
 
 // credentials is the content of an Authority. It is immutable.
@@ -84,8 +85,10 @@ func (a *Authority) Together(change func()) {
 	change()
 }
 
-// BeginSwitch marks the time in which views are promoted one after another. end closes the channel of Changed.
-func (a *Authority) BeginSwitch() (end func()) {
+// BeginSwitch marks the time in which views are promoted one after another, and then resume. The caller closes promoted
+// between the two. end closes the channel of Changed.
+func (a *Authority) BeginSwitch(promoted <-chan struct{}) (end func()) {
+	a.promoted.Store(promoted)
 	a.switches.Add(1)
 	return func() {
 		a.Notify() // for the requests that have failed, and no longer find the switch
@@ -93,6 +96,9 @@ func (a *Authority) BeginSwitch() (end func()) {
 		a.Notify() // for those that wait
 	}
 }
+
+// Promoted returns the channel of the last BeginSwitch. There must have been one.
+func (a *Authority) Promoted() <-chan struct{} { return a.promoted.Load().(<-chan struct{}) }
 
 // IsSwitching reports whether a switch has begun and not ended.
 func (a *Authority) IsSwitching() bool { return a.switches.Load() > 0 }

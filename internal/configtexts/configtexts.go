@@ -16,6 +16,8 @@ import (
 
 // Set has the texts of a configuration. A nil field means that those files are read at each use.
 type Set struct {
+	Config []byte // has no secrets, only references to them
+
 	Views, Folds, Processes, Rules *List
 	Contracts                      *Contracts
 }
@@ -61,8 +63,17 @@ type Contracts struct {
 
 // ReadContracts reads a folder of event types. dir may be "".
 func ReadContracts(dir, compatibility string) *Contracts {
-	c, folder := &Contracts{}, os.DirFS(dir)
-	c.Types, c.Err = contracts.Load(contracts.Config{Dir: dir, Compatibility: contracts.Mode(compatibility)})
+	var folder fs.FS
+	if dir != "" {
+		folder = os.DirFS(dir)
+	}
+	return LoadContracts(folder, dir, compatibility)
+}
+
+// LoadContracts is ReadContracts with the content of the folder.
+func LoadContracts(folder fs.FS, dir, compatibility string) *Contracts {
+	c := &Contracts{}
+	c.Types, c.Err = contracts.Load(contracts.Config{Dir: dir, Files: folder, Compatibility: contracts.Mode(compatibility)})
 	for _, t := range c.Types.Types() {
 		_ = fs.WalkDir(folder, filepath.ToSlash(t.Name), func(path string, entry fs.DirEntry, err error) error { // Files has the errors
 			if err != nil {

@@ -93,6 +93,18 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 	return nil
 }
 
+// forget deletes the acceptance of a removed view. The caller holds lockViews.
+func (c *compiler) forget(ctx context.Context, view string) error {
+	if c.state.get().view(view).accepted.Source == "" {
+		return nil
+	}
+	if err := c.stores.Control.Delete(ctx, keyAccepted+view); err != nil {
+		return fmt.Errorf("remove view %s: %w", view, err)
+	}
+	c.state.update(func(next *state) { next.changeView(view, func(v *deployedView) { v.accepted = acceptance{} }) })
+	return nil
+}
+
 // readAcceptances returns what is stored, by name of view.
 func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
 	accepted := map[string]acceptance{}
@@ -106,8 +118,9 @@ func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, 
 }
 
 // compileAccepted adds the configured views to the state, compiled with the present tables. If that fails, or would
-// change the documents without a person's consent, it uses the earlier definitions, and the view is paused.
-func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition) error {
+// change the documents without a person's consent, it uses the earlier definitions, and the view is paused. prepared are
+// the files of a preparation, which may be among defs.
+func (c *compiler) compileAccepted(ctx context.Context, defs, prepared []*views.Definition) error {
 	accepted, err := c.readAcceptances(ctx)
 	if err != nil {
 		return err
@@ -117,13 +130,17 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 	var list []deployedView
 	var errs []error
 	for _, def := range defs {
-		v, err := c.compileAtStart(def, accepted[def.Name], catalog)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
+		isPrepared := slices.ContainsFunc(prepared, func(p *views.Definition) bool { return p.Source() == def.Source() })
+		v, err := c.compileAtStart(def, accepted[def.Name], catalog, isPrepared)
+		list, errs = append(list, v), append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return errors.Join(err, views.CheckNames(defs))
+	}
+	list = append(list, c.missingViews(list, accepted)...)
+	for i := range list {
+		v := &list[i]
 		if v.wanted == nil {
-			list = append(list, v)
 			continue
 		}
 		for _, s := range v.wanted.Schemas() {
@@ -134,27 +151,42 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 		v.sinks = slices.DeleteFunc(slices.Clone(sinks.Configured(c.cfg).Of(v.wanted)), func(sink string) bool {
 			return v.rejected.Source != "" && !slices.Contains(v.rejected.Sinks, sink)
 		})
-		list = append(list, v)
 	}
-	if len(errs) > 0 {
-		return errors.Join(append(errs, views.CheckNames(defs))...)
-	}
-	c.state.update(func(next *state) {
-		next.tables, next.views = tables, list
-		next.keepTables()
-	})
+	c.state.update(func(next *state) { next.tables, next.views = tables, list })
 	return nil
 }
 
-// compileAtStart compiles a configured view. If its file has changed and does not fit the tables, or was rolled back,
-// the view keeps its accepted definition. The rules of the file are in force nevertheless. A new view that waits for
-// a migration has no wanted definition.
-func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
+// missingViews returns the deployed views of a single daemon that are not among some, and that no apply has removed. One
+// that does not fit the other settings only keeps its documents.
+func (c *compiler) missingViews(found []deployedView, accepted map[string]acceptance) (list []deployedView) {
+	for _, left := range c.state.get().removed {
+		was, isKnown := accepted[left.View], func(v deployedView) bool { return v.name == left.View }
+		if c.cfg.Cluster != nil || was.Source == "" || slices.ContainsFunc(found, isKnown) || slices.ContainsFunc(list, isKnown) {
+			continue
+		}
+		earlier := follow.Accepted(shared.Acceptance(was), nil, c.stores.Registry)
+		v := deployedView{name: left.View, fit: fit{accepted: was}, origin: origin{atStart: earlier, missing: true}}
+		if earlier != nil && c.checkStandIn(earlier, earlier.Declared()) == nil {
+			v.wanted, v.startNames = earlier, follow.PrecedentOf(earlier, healing.Of(c.cfg).Follows, c.stores.Registry).Names
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+// compileAtStart compiles a view whose file is in force. If that was rolled back, or has changed and is prepared or does
+// not fit the tables, the view keeps its accepted definition. The rules of the file are in force nevertheless. A new view
+// that waits has no wanted definition.
+func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema, isPrepared bool) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
 	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).Follows, c.stores.Registry)
-	v = deployedView{name: def.Name, accepted: was, atStart: earlier, startNames: p.Names}
+	v = deployedView{name: def.Name, fit: fit{accepted: was}, origin: origin{atStart: earlier, startNames: p.Names}}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
+		return v, nil
+	}
+	if isPrepared && was.Source != def.Source() && (earlier == nil || c.checkStandIn(earlier, def) == nil) {
+		v.wanted, v.prepared = earlier, &preparedView{file: def}
 		return v, nil
 	}
 	if earlier != nil && slices.ContainsFunc(earlier.Schemas(), c.stores.Registry.Ended) { // as after a dump and restore
@@ -173,7 +205,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		return v, nil
 	}
 	if was.Source == "" && healing.Of(c.cfg).Follows && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
-		v.ahead = &follow.Ahead{File: def, Problem: err.Error()}
+		v.prepared = &preparedView{file: def, problem: err.Error()}
 		return v, nil
 	}
 	if earlier == nil || was.Source == def.Source() {
@@ -185,7 +217,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	if unsafe := c.checkStandIn(earlier, def); unsafe != nil {
 		return v, errors.Join(err, unsafe)
 	}
-	v.wanted, v.ahead = earlier, &follow.Ahead{File: def, Problem: err.Error()}
+	v.wanted, v.prepared = earlier, &preparedView{file: def, problem: err.Error()}
 	return v, nil
 }
 

@@ -46,7 +46,7 @@ func (c changedTable) open(s *row.Schema) (*reconciler, *views.View) {
 	r.state.update(func(next *state) {
 		next.tables = tableSet{names: []string{"public.orders"}}.with(s)
 	})
-	if err := r.compiler.compileAccepted(c.t.Context(), c.defs); err != nil {
+	if err := r.compiler.compileAccepted(c.t.Context(), c.defs, nil); err != nil {
 		c.t.Fatal(err)
 	}
 	return r, r.state.get().view("order").wanted
@@ -150,7 +150,7 @@ func TestAcceptanceOfAReleaseIsKept(t *testing.T) {
 			t.Errorf("%s: the view is paused for %q", column, reasons)
 		}
 		r.cfg.Source.SchemaChange = "follow"
-		mustSucceed(t, r.compiler.compileAccepted(t.Context(), defs))
+		mustSucceed(t, r.compiler.compileAccepted(t.Context(), defs, nil))
 		for _, v := range []*views.View{evolving, r.state.get().view("order").wanted} {
 			if root := v.Root(); root.Version != 1 || root.Columns[1].Type.Collation.Locale != "en_US.UTF-8" {
 				t.Errorf("%s: the view has the table %+v", column, root)

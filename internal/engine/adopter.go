@@ -26,20 +26,16 @@ func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string
 	former := follow.TablesOf(a.registry)
 	now := a.state.update(func(next *state) {
 		names, _ = former.Current(next.tables.configured, all)
-		if t := &next.tables; len(t.kept) > 0 {
-			renamed, _ := former.Current(t.kept, all)
-			t.kept = follow.Union(t.kept, renamed)
-		}
 		next.tables.awaited = follow.Unmatched(names, all)
 		prepared, _ := former.Current(next.tables.prepared, all)
 		names = follow.Union(names, prepared)
-		next.tables.names, next.tables.current = follow.Union(follow.Union(next.tables.names, names), next.tables.kept), names
+		next.tables.names = follow.Union(next.tables.names, names)
 	})
 	needed := slices.DeleteFunc(slices.Concat(now.tables.configured, now.tables.prepared), func(name string) bool { return strings.Contains(name, "*") })
-	for _, file := range now.comingFiles() {
+	for _, file := range now.waiting().files() {
 		needed = append(needed, file.Uses()...)
 	}
-	return former.Wanted(names, needed, all), follow.Union(names, now.tables.kept)
+	return former.Wanted(names, needed, all), names
 }
 
 // Revision changes with each apply, because a table may have been created while that was prepared.

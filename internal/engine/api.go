@@ -55,7 +55,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		Warnings: func() []string {
 			now := n.state.get()
 			return slices.Concat(events.RuleWarnings(translator, now.tables.captured()), events.OutboxWarnings(now.config, n.stores.Registry, now.tables.captured()),
-				waitWarnings(now, n.reconciler.pauses), n.folds.Warnings())
+				waitWarnings(now), n.folds.Warnings())
 		},
 	}
 	parts.Claims, parts.WithheldClaims, parts.Preparation = n.state.claimsSource, n.withheldClaims, n.reconciler.describePreparation

@@ -93,36 +93,32 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 			}
 		}
 	}
-	for name := range t.waiting {
-		if now.view(name).wanted == nil { // a start must not serve a removed view of this name in its place
-			if err := r.stores.Control.Delete(ctx, keyAccepted+name); err != nil {
+	isGone := func(v deployedView) bool { return t.waiting[v.name] == nil && compiledOf(compiled, v.name) == nil }
+	for _, v := range now.filter(isGone) {
+		if !o.KeepData { // a start deletes the documents of a view only if it has no acceptance
+			if err := r.compiler.forget(ctx, v.name); err != nil {
 				return err
 			}
-			r.state.update(func(next *state) { next.changeView(name, func(v *deployedView) { v.accepted = acceptance{} }) })
 		}
 	}
 	sinks := r.stores.Sinks.Names()
 	r.steps.ForgetResults()
 	r.state.update(func(next *state) {
 		next.tables.names, next.tables.configured, next.keepData = follow.Union(t.names, t.awaited), t.sinks.Source.Tables, o.KeepData
-		next.tables.current, next.tables.awaited = nil, t.awaited
+		next.tables.awaited = t.awaited
 		next.tables.applies++
 		setPreparation(next, nil, nil)
-		next.group = t.group
 		t.endComing(next)
 		next.setUnfit(fresh)
-		for name, file := range t.waiting {
-			next.changeView(name, func(v *deployedView) {
-				if v.ahead = file; v.wanted != nil && v.wanted.Source() == file.File.Source() {
-					v.ahead = nil // it is paused, or has switched since
+		for _, v := range next.views {
+			next.changeView(v.name, func(v *deployedView) {
+				if v.missing = false; t.waiting[v.name] == nil {
+					v.rejected = shared.Rejected{}
+				}
+				if isGone(*v) {
+					v.wanted, v.sinks, v.switching = nil, nil, nil
 				}
 			})
-		}
-		for _, v := range next.filter(func(v deployedView) bool { return t.waiting[v.name] == nil }) {
-			next.changeView(v.name, func(v *deployedView) { v.ahead, v.rejected = nil, shared.Rejected{} })
-			if !slices.ContainsFunc(compiled, func(c *views.View) bool { return c.Name() == v.name }) {
-				next.changeView(v.name, func(gone *deployedView) { gone.wanted, gone.sinks, gone.switching = nil, nil, nil })
-			}
 		}
 		for _, v := range compiled {
 			next.changeView(v.Name(), func(now *deployedView) {
@@ -135,8 +131,10 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 				now.notPromoted, now.allowMissing = "", o.AllowMissing && next.applying && now.unfinished()
 			})
 		}
-		next.keepTables()
 	})
+	for _, v := range now.filter(func(v deployedView) bool { return v.phase() == phaseMissing && !isGone(v) }) {
+		r.runners.serving(v.name)
+	}
 	r.pauses.update()
 	if len(t.waiting)+len(t.awaited) > 0 {
 		r.tables.Look()

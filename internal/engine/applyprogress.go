@@ -228,12 +228,8 @@ func (a *applyProgress) filling() (bool, error) {
 	var errs []error
 	failures := a.steps.Failures()
 	now := a.state.get()
-	groupWaits, refusal := now.group.obstacle(now)
-	errs = append(errs, refusal)
 	for _, p := range now.projectors() {
-		if _, inGroup := now.group[p.view().Name()]; inGroup && groupWaits {
-			continue
-		} else if inGroup || a.steps.IsRunning(buildName(p.Name())) {
+		if a.steps.IsRunning(buildName(p.Name())) {
 			return true, nil
 		}
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }

@@ -84,9 +84,6 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 
 // planApply returns the plan for a target. Its error is a RefusedError.
 func (n *Daemon) planApply(t *target, o plan.Options) (*plan.Plan, error) {
-	if problems := t.unfitPrepared(n); len(problems) > 0 {
-		return nil, &httpapi.RefusedError{Problems: problems}
-	}
 	deployed := n.Deployed()
 	for _, kept := range deployed.Projectors {
 		if t.waiting[kept.View] != nil && n.state.get().projector(kept.Name) != nil {
@@ -94,7 +91,7 @@ func (n *Daemon) planApply(t *target, o plan.Options) (*plan.Plan, error) {
 		}
 	}
 	p := plan.New(deployed, t.wanted, o)
-	p.Files, p.Waiting = t.hash, t.describeWaiting(n.state.get(), n.reconciler.pauses)
+	p.Files, p.Waiting = t.hash, append(t.describeAwaited(), t.waiting.describe("stays paused", n.reconciler.pauses)...)
 	if n.switchesLater(t, p) {
 		p.Stage, t.claimWarnings = plan.StageSwitch, nil
 		t.markPrepared(n, p)
@@ -103,8 +100,8 @@ func (n *Daemon) planApply(t *target, o plan.Options) (*plan.Plan, error) {
 	}
 	p.Restart = slices.DeleteFunc(append(p.Restart, t.restart...), func(s plan.SettingChange) bool { return slices.Contains(t.renewed, s.Name) })
 	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
-	p.Warnings = slices.Concat(p.Warnings, undoneRollbacks(n.state.get(), t), t.warnings, t.claimWarnings, t.accessWarnings(n.state.get()))
-	if n.state.get().preparation != nil && len(p.Views)+len(p.Waiting) == 0 && slices.ContainsFunc(n.state.get().views, func(v deployedView) bool { return v.prepared != nil }) {
+	p.Warnings = slices.Concat(p.Warnings, undoneRollbacks(n.state.get(), t), t.warnings, t.claimWarnings)
+	if n.state.get().preparation != nil && len(p.Views) == 0 && len(n.state.get().waiting()) > 0 {
 		p.Warnings = append(p.Warnings, "this cancels the preparation, because the files do not have its views")
 	}
 	if n.options.access.Authority() != nil && t.sinks.Access == nil {
@@ -133,8 +130,7 @@ func (a *begunApply) accept(ctx context.Context, n *Daemon) (err error) {
 	return err
 }
 
-// beginApply ends the preparation, and calls begin with the columns and the group of the target. The caller holds
-// accessMu.
+// beginApply ends the preparation, and calls begin with the columns of the target. The caller holds accessMu.
 func (a *begunApply) beginApply(ctx context.Context, n *Daemon) error {
 	t := a.target
 	if n.state.get().preparation != nil {
@@ -142,11 +138,10 @@ func (a *begunApply) beginApply(ctx context.Context, n *Daemon) error {
 			return err
 		}
 	}
-	t.setStandIns(n.state.get(), n.options.access, t.compiled) // a group may have switched since the plan
-	n.state.update(func(next *state) { next.coming, next.group = t, next.group.with(t.group) })
+	n.state.update(func(next *state) { next.coming = t })
 	err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, a.plan) })
 	if err != nil {
-		n.state.update(func(next *state) { t.endComing(next) })
+		n.state.update(t.endComing)
 	}
 	return err
 }
@@ -154,10 +149,10 @@ func (a *begunApply) beginApply(ctx context.Context, n *Daemon) error {
 // begin puts keys, issuers and rules in force, and sets the target of objects. A single daemon changes access first,
 // because that needs no store. A leader stores the change, and then applies the stored settings like any other node.
 func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
-	leader := n.options.leader
+	leader, standIns := n.options.leader, callers.StandInsOf(t.sinks.Access, t.compiled, n.state.get().servedViews())
 	if leader == nil {
 		n.options.access.SetOrigins(t.sinks.HTTP.CORS)
-		if err := n.options.access.Set(t.sinks.Access, t.defs, t.standIns); err != nil {
+		if err := n.options.access.Set(t.sinks.Access, t.defs, standIns); err != nil {
 			return err
 		}
 		n.logAccess(p)
@@ -168,12 +163,11 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 		}
 		return err
 	}
-	n.applied.Store(&accepted{t.sinks, p.KeepData})
-	if leader == nil {
-		return nil
+	if err := n.setApplied(ctx, t.sinks, p.KeepData); err != nil || leader == nil {
+		return err
 	}
 	stored := *t.files.Target
-	stored.KeepData, stored.StandIns = p.KeepData, t.standIns
+	stored.KeepData, stored.StandIns = p.KeepData, standIns
 	if err := leader.Settings.Store(ctx, n.stores.Control, t.sinks, &stored); err != nil {
 		return err
 	}

@@ -88,7 +88,7 @@ func claimsOf(p *runner, reasons []string) (viewclaims.Source, error) {
 	source := viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}
 	switch {
 	case len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now):
-	case keepsLastClaims(now, p.access, source.View.Name()) && wasIntactRecently(p):
+	case now.preparation != nil && wasIntactRecently(p): // the files for the migration are known
 		source.Stored = func(ctx context.Context, id string) ([]byte, error) { return readLast(ctx, p, id) }
 	default:
 		return viewclaims.Source{}, fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
@@ -103,13 +103,6 @@ func isPausedForOtherFields(p *runner) bool {
 		return len(reasons) > 0
 	}
 	return p.access != nil && misfits(p.view()) && !misfits(p.access.OnlyClaims(p.view()))
-}
-
-// keepsLastClaims reports whether the last documents of a view give the claims if a migration pauses it, because the
-// files for that migration are known. access may be nil.
-func keepsLastClaims(now *state, access *callers.Control, view string) bool {
-	v := now.view(view)
-	return access != nil && (now.preparation != nil || access.HasStandIn(view) && (v.ahead != nil || v.switching != nil))
 }
 
 // wasIntactRecently reports whether a projector's pause began within access.max_staleness. No removal reaches the claims
@@ -139,8 +132,7 @@ func readLast(ctx context.Context, p *runner, id string) ([]byte, error) {
 // hasLastRows reports whether tables of a projector were dropped within access.max_staleness, and the mirror can still
 // compose its documents from their last rows.
 func hasLastRows(p *runner, now *state) bool {
-	v := p.view()
-	return healing.Of(p.owner.cfg).Follows && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(v, p.registry, p.access.StandsIn(v.Declared()))
+	return healing.Of(p.owner.cfg).Follows && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(p.view(), p.registry)
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.

@@ -15,34 +15,46 @@ type deployedView struct {
 	name string
 
 	// wanted is the view that all of its projectors are to follow. Readers may still see documents of an earlier one. It
-	// is nil if the view was removed, or is new and waits for a migration.
-	wanted *views.View
-	sinks  []string // that are to have its documents
+	// is nil if the view was removed, or is new and waits.
+	wanted     *views.View
+	sinks      []string // that are to have its documents
+	indexed    bool     // the mirror has the indexes of wanted
+	projectors []*runner
+
+	build
+	fit
+	origin
+
+	prepared *preparedView // nil unless another definition than wanted waits for a migration or an apply
+	standbys []*runner     // build it in the sinks that have no projector; the API does not know them
+}
+
+// build is the move of a view's projectors to the wanted view.
+type build struct {
 	// switching has the tables that wanted was compiled with, while the projectors are being moved to it. It is nil when
 	// they follow it, or when a build has failed.
 	switching *tableSet
-	recompile bool // a table has changed, and the view is to be compiled again
 	// allowMissing is set while an apply runs that changes the view, and may promote generations that lack documents.
 	allowMissing bool
 	// notPromoted is the result of tableVersions when the last generation was refused for missing documents; else "".
 	notPromoted string
+}
 
-	projectors []*runner
-	indexed    bool // the mirror has the indexes of wanted
-	// accepted is the stored acceptance of the view; the zero value if nothing is stored.
-	accepted acceptance
-	refusal  follow.Pauses // why the view cannot be compiled with its tables as they are; nil if it can
-	checked  string        // the result of tableSet.definitions when its tables were last checked
+// fit is how a view fits its tables.
+type fit struct {
+	accepted  acceptance        // the zero value if nothing is stored
+	checked   string            // the result of tableSet.definitions when its tables were last checked
+	recompile bool              // a table has changed since
+	refusal   follow.Pauses     // why the view cannot be compiled with its tables as they are; nil if it can
+	unfit     map[string]string // see views.View.Unfit
+}
 
-	unfit      map[string]string // see views.View.Unfit
-	atStart    *views.View       // the definition that was accepted before the start; may be nil
-	startNames views.Names       // of atStart
-	ahead      *follow.Ahead     // nil unless its file waits for a migration
-	awaited    string            // the text of the last file that has waited, once it fits
-	rejected   shared.Rejected   // the definition of the file, while wanted is an older one
-
-	prepared *preparedView // nil unless a preparation has another definition than wanted
-	standbys []*runner     // build it in the sinks that have no projector; the API does not know them
+// origin is where the definition of a view comes from, besides its file.
+type origin struct {
+	atStart    *views.View     // the definition that was accepted before the start; may be nil
+	startNames views.Names     // of atStart
+	rejected   shared.Rejected // the definition of the file, while wanted is an older one
+	missing    bool            // see phaseMissing
 }
 
 // want sets the wanted view.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 
 	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/config"
@@ -40,6 +42,9 @@ type Deployment struct {
 	state      *stateStore
 	reconciler *reconciler
 	host       *host
+
+	preparation *shared.Preparation // that the start continues; may be nil
+	prepared    []*views.Definition // its views
 
 	shared shared.Config // of a cluster, as of the start
 	stored bool          // the tables and views are the stored ones of a cluster, not those of the files
@@ -81,14 +86,14 @@ func (d *Deployment) open(ctx context.Context) error {
 			return badinput.Mark(err)
 		}
 	}
-	d.state.update(func(next *state) { next.keepData = o.keepData })
+	d.state.update(func(next *state) { next.keepData = o.applied != nil && o.applied.keepData })
 	if cfg.Cluster == nil {
 		if defs, err = ParseViews(cfg); err != nil {
 			return badinput.Mark(err)
 		}
 	}
 	if o.embedders == nil {
-		o.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
+		o.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, d.cfg) })
 	}
 	if d.contracts, err = events.LoadContracts(cfg); err != nil {
 		return badinput.Mark(err)
@@ -115,11 +120,16 @@ func (d *Deployment) open(ctx context.Context) error {
 // becomeWriter runs the steps of a start that write. Each looks at what is stored, so after a crash the next start
 // repeats them. Their order matters: the source is recorded before a journal exists, and an accepted gap stays pending
 // until everything that depends on it is stored.
-func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) error {
-	if d.options.leader == nil { // a node follows the stored views
-		d.options.access.SetRules(defs, nil)
-	}
+func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) (err error) {
 	if err := d.Migrate(ctx); err != nil {
+		return err
+	}
+	if d.cfg.Cluster == nil && d.options.applied == nil && d.options.slot == nil {
+		if defs, err = d.chooseFiles(ctx, defs); err != nil {
+			return err
+		}
+	}
+	if d.preparation, d.prepared, err = d.storedPreparation(ctx); err != nil {
 		return err
 	}
 	if err := d.setUpSource(ctx, defs); err != nil {
@@ -158,7 +168,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 	return d.source.SetUp(ctx, capture.SetUpOptions{
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
 		OnNames:         func(names []string) { d.state.update(func(next *state) { next.tables.names = names }) },
-		OnTables:        func(tables []*row.Schema) { d.declareFirstColumns(defs, tables) },
+		OnTables:        func(tables []*row.Schema) { d.declareFirstColumns(slices.Concat(defs, d.prepared), tables) },
 		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
 	})
 }
@@ -191,16 +201,20 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := d.openFolds(ctx); err != nil {
 		return err
 	}
-	if err := r.compiler.compileAccepted(ctx, defs); err != nil {
+	if err := r.compiler.compileAccepted(ctx, defs, d.prepared); err != nil {
 		return badinput.Mark(err)
 	}
-	if err := d.restoreStandIns(ctx, defs); err != nil {
-		return err
-	}
-	if err := d.restorePreparation(ctx); err != nil {
+	if err := d.setFirstRules(ctx, defs); err != nil {
 		return err
 	}
 	now := d.state.get()
+	d.host.files = slices.Clip(defs)
+	for _, v := range now.filter(func(v deployedView) bool { return v.phase() == phaseMissing && v.wanted != nil }) {
+		d.host.files = append(d.host.files, v.wanted.Declared())
+	}
+	if d.preparation != nil {
+		d.state.update(func(next *state) { setPreparation(next, d.preparation, d.prepared) })
+	}
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
 		d.log.Error("callers with claims from a view get 503", "error", err)
@@ -222,7 +236,28 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := past.CheckFrozen(ctx, d.host.Host); err != nil {
 		return err
 	}
-	return d.OpenSinks()
+	return d.OpenSinks(d.cfg)
+}
+
+// setFirstRules puts the rules of the views in force. A node has the stored ones already, but these may name stand-ins
+// that have ended.
+func (d *Deployment) setFirstRules(ctx context.Context, defs []*views.Definition) error {
+	now := d.state.get()
+	var accepted []*views.View
+	for _, v := range now.filter(func(v deployedView) bool { return v.atStart != nil }) {
+		accepted = append(accepted, v.atStart)
+	}
+	standIns := callers.StandInsOf(d.cfg.Access, now.wantedViews(), accepted)
+	if d.options.leader == nil {
+		d.options.access.SetRules(defs, standIns)
+		return nil
+	}
+	if !d.stored || maps.Equal(d.shared.Target.StandIns, standIns) {
+		return nil
+	}
+	d.shared.Target = new(*d.shared.Target)
+	d.shared.Target.StandIns = standIns
+	return d.shared.Write(ctx, d.Control)
 }
 
 // openJournal opens the journal, and prepares the mirror for folds and views.

@@ -152,5 +152,5 @@ func compileTarget(ctx context.Context, cfg *config.Config, open *stores.Stores,
 	names := slices.Concat(target.Tables, cdc.TableNames(tableSet{}.with(tables...).captured())) // a table may have a new name
 	c := &compiler{cfg: cfg, stores: open, state: &stateStore{}}
 	c.state.update(func(next *state) { next.tables = tableSet{names: names, configured: target.Tables}.with(tables...) })
-	return c.state, c.compileAccepted(ctx, defs)
+	return c.state, c.compileAccepted(ctx, defs, nil)
 }

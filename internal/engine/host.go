@@ -26,7 +26,8 @@ type host struct {
 	version   string // of the program
 	state     *stateStore
 	embedders *embedder.Set
-	leader    *Cluster // nil without a cluster
+	leader    *Cluster            // nil without a cluster
+	files     []*views.Definition // kind.Target.Views of the start
 
 	// These are set when a daemon is created.
 	pump       *ingest.Pump
@@ -69,25 +70,6 @@ func (s *state) CompiledView(name, sink string) (wanted, served *views.View) {
 		served = p.view()
 	}
 	return s.view(name).wanted, served
-}
-
-// viewFiles returns kind.Target.Views for the start.
-func (s *state) viewFiles() (files []*views.Definition, err error) {
-	for _, v := range s.views {
-		switch {
-		case v.ahead != nil:
-			files = append(files, v.ahead.File)
-		case v.rejected.Source != "":
-			rejected, err := views.ParseStored(storedFile, v.rejected.Source)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, rejected...)
-		case v.wanted != nil:
-			files = append(files, v.wanted.Declared())
-		}
-	}
-	return files, nil
 }
 
 // CapturedTables implements kind.State.

@@ -119,9 +119,10 @@ func (p PlacedView) NeedsLeader() bool {
 	changes := func(one *runner) bool {
 		return !v.wants(one) || len(one.Paused()) > 0 || now.tables.follows && len(one.Stale().Paused) > 0
 	}
-	_, inGroup := now.group[v.name]
-	switchesLater := v.prepared != nil || inGroup || now.preparation != nil && r.runners.access.RulesOf(v.name) != nil
-	return v.wanted == nil || switchesLater || !v.indexed || v.recompile || v.unfinished() || v.rejected.Source != "" ||
+	if phase := v.phase(); phase != phaseCurrent && phase != phaseBuilding || v.prepared != nil {
+		return true
+	}
+	return now.preparation != nil && r.runners.access.RulesOf(v.name) != nil || !v.indexed || v.recompile || v.unfinished() ||
 		slices.ContainsFunc(v.projectors, changes) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
 		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !r.stores.Mirror.Loaded(s.OID) })

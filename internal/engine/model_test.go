@@ -244,7 +244,7 @@ func (p *modelDaemon) open(t modelTarget) error {
 	if err := p.loadCatalog(p.ctx); err != nil {
 		return err
 	}
-	if err := p.compiler.compileAccepted(p.ctx, p.model.parse(t)); err != nil {
+	if err := p.compiler.compileAccepted(p.ctx, p.model.parse(t), nil); err != nil {
 		return err
 	}
 	if err := p.definitions.openIndexes(p.ctx); err != nil {
@@ -326,8 +326,13 @@ func (p *modelDaemon) await(condition func() error) {
 	}
 }
 
-// reach waits until the deployment is the target, or the process has died.
+// reach waits until the deployment is the target, or the process has died. Only an apply deletes a view.
 func (p *modelDaemon) reach(t modelTarget) {
+	if slices.ContainsFunc(p.state.get().views, func(v deployedView) bool { return v.phase() == phaseMissing }) {
+		if _, err := p.applyTarget(t, plan.Options{}); p.ctx.Err() == nil {
+			p.model.check(err)
+		}
+	}
 	p.model.t.Helper()
 	p.await(func() error { return p.difference(t) })
 }

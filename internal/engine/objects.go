@@ -69,11 +69,7 @@ type objectSet struct {
 func openObjects(ctx context.Context, h *host, kinds []*kind.ObjectKind) (*objectSet, error) {
 	s := &objectSet{host: h, kinds: kinds, stopLimit: objectStopLimit}
 	h.OnClose(s.close)
-	files, err := h.state.get().viewFiles()
-	if err != nil {
-		return nil, err
-	}
-	wanted, err := s.wanted(ctx, kind.Target{Config: h.Config, Now: h.state.get(), Views: files})
+	wanted, err := s.wanted(ctx, kind.Target{Config: h.Config, Now: h.state.get(), Views: h.files})
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ func describeDefinitions(wanted []deployedObject) []plan.Object {
 // with its view files.
 func adoptSettings(now *state, next *config.Config) *config.Config {
 	merged := *now.config
-	merged.Views.Files, merged.Texts.Views = next.Views.Files, next.Texts.Views
+	merged.Views.Files, merged.Texts.Views, merged.Texts.Config = next.Views.Files, next.Texts.Views, next.Texts.Config
 	overrides := map[string]config.Policy{}
 	for name, policy := range merged.Projectors.Overrides {
 		if now.object(name).kind == nil {

@@ -35,7 +35,8 @@ func zeroAsNone(setting *int) int {
 func WithTexts(c *config.Config) *config.Config {
 	next, read := *c, configtexts.Read
 	next.Texts = configtexts.Set{
-		Views: read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles),
+		Config: c.Texts.Config,
+		Views:  read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles),
 		Contracts: configtexts.ReadContracts(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility),
 	}
 	return &next

@@ -132,9 +132,6 @@ func (ps *pauser) updateOne(r *runner) {
 			warnings = append(warnings, ps.shorten(d.Error()))
 		}
 	}
-	if deployed.ahead != nil {
-		warnings = append(warnings, ps.shorten(deployed.ahead.Warning()))
-	}
 	r.differences.Store(&warnings)
 	if reasons, hint := ps.pauseOf(v, now); len(reasons) > 0 {
 		r.Pause(reasons, hint)
@@ -164,10 +161,7 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (texts []string, hint strin
 // reasonsOf is pauseOf with the kinds of the reasons.
 func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, hint string) {
 	reasons, open := ps.conflicts(v)
-	switch deployed := now.view(v.Name()); {
-	case len(reasons) > 0 && deployed.leaves(v):
-		return follow.Pauses{{Kind: diag.Passing, Text: "its migration has run; the view continues when its new generation is built"}}, ""
-	case deployed.lacksCorrection(v) && healing.Of(ps.cfg).Follows:
+	if now.view(v.Name()).lacksCorrection(v) && healing.Of(ps.cfg).Follows {
 		return follow.Pauses{{Kind: diag.NeedsApply, Text: "its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}}, ""
 	}

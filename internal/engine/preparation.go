@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -41,22 +44,22 @@ func setPreparation(s *state, p *shared.Preparation, defs []*views.Definition) {
 	}
 }
 
-// restorePreparation continues the stored preparation. A start that applies its files ends it instead.
-func (d *Deployment) restorePreparation(ctx context.Context) error {
+// storedPreparation returns the preparation that a start continues, or nil, and its views. A node that replaces the stored
+// files of its cluster ends it.
+func (d *Deployment) storedPreparation(ctx context.Context) (*shared.Preparation, []*views.Definition, error) {
 	p, err := shared.ReadPreparation(ctx, d.Control)
 	if err != nil || p == nil {
-		return err
+		return nil, nil, err
 	}
-	if !d.stored && (d.cfg.Cluster != nil || !d.options.again) {
-		return shared.DeletePreparation(ctx, d.Control)
+	if d.cfg.Cluster != nil && !d.stored {
+		return nil, nil, shared.DeletePreparation(ctx, d.Control)
 	}
 	defs, err := p.Target.Definitions()
 	if err != nil { // another version has stored it
-		d.log.Warn("preparation not continued; the next apply builds its views", "error", err)
-		return nil
+		d.log.Warn("prepared views not built; the next apply builds them", "error", err)
+		return p, nil, nil
 	}
-	d.state.update(func(next *state) { setPreparation(next, p, defs) })
-	return nil
+	return p, defs, nil
 }
 
 // preparation returns what is stored while the target is prepared.
@@ -74,14 +77,41 @@ func (t *target) preparation(n *Daemon) (_ *shared.Preparation, err error) {
 	return p, nil
 }
 
-// exclusionsBefore returns source.exclude_columns for the time before a configuration is applied: the entries in force,
-// and those of its entries whose columns no view reads.
+// exclusionsBefore is the function of this name for a running daemon.
 func (n *Daemon) exclusionsBefore(next *config.Config) []string {
 	now := n.state.get()
-	readers := now.wantedViews()
-	for _, p := range now.projectors() {
-		readers = append(readers, p.view())
-	}
+	return exclusionsBefore(n.cfg, next, append(now.wantedViews(), now.servedViews()...))
+}
+
+// exclusionsBefore returns source.exclude_columns for the time before a configuration is applied: the entries in force,
+// and those of its entries whose columns none of some views reads.
+func exclusionsBefore(inForce, next *config.Config, readers []*views.View) []string {
 	unread := slices.DeleteFunc(slices.Clone(next.Source.ExcludeColumns), func(entry string) bool { return readerOf(entry, readers) != nil })
-	return follow.Union(n.cfg.Source.ExcludeColumns, unread)
+	return follow.Union(inForce.Source.ExcludeColumns, unread)
+}
+
+// readerOf returns one of some views that reads the column of an entry of source.exclude_columns, or nil.
+func readerOf(entry string, list []*views.View) (reader *views.View) {
+	name, err := columnname.Parse(entry)
+	if err != nil {
+		return nil // package config reports it
+	}
+	for _, v := range list {
+		v.EachColumn(func(_ string, table *row.Schema, c *row.Column) {
+			alias := v.Aliases()[table.QualifiedName()]
+			schema, present, _ := strings.Cut(alias.Last, ".")
+			if (name.MatchesTable(table.Namespace, table.Name) || name.MatchesTable(schema, present)) && (c.Name == name.Column || alias.Columns[c.Name].Last == name.Column) {
+				reader = v
+			}
+		})
+	}
+	return reader
+}
+
+// changedEmbedders returns the names of the embedders whose settings differ between two configurations.
+func changedEmbedders(was, next *config.Config) (names []string) {
+	for _, change := range embedderChanges(was, next) {
+		names = append(names, strings.TrimPrefix(change.Name, embedderPrefix))
+	}
+	return names
 }

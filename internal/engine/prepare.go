@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
@@ -43,7 +45,7 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 	for _, def := range withPrecedents(now, n.stores.Registry, t.defs...) {
 		list, err := CompileViews(&next, []*views.Definition{def}, usable)
 		if t.compiled = append(t.compiled, list...); err != nil && n.awaits(t) {
-			t.waiting[def.Name] = &follow.Ahead{File: def, Problem: follow.Reason(err, next.Source.Tables)}
+			t.waiting[def.Name] = &preparedView{file: def, problem: follow.Reason(err, next.Source.Tables)}
 		} else if err != nil {
 			errs = append(errs, fmt.Errorf("%w; a file can wait for its migration only with schema_change: follow", err))
 		}
@@ -67,10 +69,7 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 
 // withExclusions returns the configuration in force with the excluded columns of another one.
 func (n *Daemon) withExclusions(other *config.Config) *config.Config {
-	cfg := *n.cfg
-	if applied := n.applied.Load(); applied != nil {
-		cfg = *applied.cfg
-	}
+	cfg := *n.applied.Load().cfg
 	cfg.Source.ExcludeColumns = other.Source.ExcludeColumns
 	return &cfg
 }
@@ -93,15 +92,19 @@ func (n *Daemon) planPreparation(t *target) *plan.Plan {
 			p.Views = append(p.Views, c)
 		}
 	}
-	for _, name := range t.awaited {
-		p.Waiting = append(p.Waiting, plan.Awaited{Name: name, Summary: "captured as soon as it exists"})
-	}
-	for _, def := range slices.DeleteFunc(t.waiting.files(), func(def *views.Definition) bool { return !isPrepared(def) }) {
-		problems := strings.Split(n.reconciler.pauses.shorten(t.waiting[def.Name].Problem), "\n")
-		p.Waiting = append(p.Waiting, plan.Awaited{Name: def.Name, Summary: "prepared as soon as its file fits", Problems: problems})
-	}
+	changed := maps.Clone(t.waiting)
+	maps.DeleteFunc(changed, func(_ string, w *preparedView) bool { return !isPrepared(w.file) })
+	p.Waiting = append(t.describeAwaited(), changed.describe("prepared as soon as its file fits", n.reconciler.pauses)...)
 	t.markPrepared(n, p)
 	return p
+}
+
+// describeAwaited returns the tables that wait for a migration, for a plan.
+func (t *target) describeAwaited() (list []plan.Awaited) {
+	for _, name := range t.awaited {
+		list = append(list, plan.Awaited{Name: name, Summary: "captured as soon as it exists"})
+	}
+	return list
 }
 
 // markPrepared marks the views of a plan that are built.
@@ -115,22 +118,16 @@ func (t *target) markPrepared(n *Daemon, p *plan.Plan) {
 	}
 }
 
-// unfitPrepared returns why prepared files still wait. An apply would switch only the others, and report success.
-func (t *target) unfitPrepared(n *Daemon) (problems []string) {
-	for _, def := range t.waiting.files() {
-		if prepared := n.state.get().view(def.Name).prepared; prepared != nil && prepared.file.Source() == def.Source() {
-			problems = append(problems, n.reconciler.pauses.shorten(t.waiting[def.Name].Problem)+
-				"; the file is prepared, so run its migrations first, or correct it")
-		}
-	}
-	return problems
-}
-
-// switchesLater reports whether an apply begins only when its views are prepared. It does not if it must first open the
-// stores again, because new tables and views need its excluded columns.
+// switchesLater reports whether an apply begins only when its views are prepared. It does after a preparation, and if end
+// users read the last rows of a dropped table. It does not if it must first open the stores again, because new tables
+// and views need its excluded columns.
 func (n *Daemon) switchesLater(t *target, p *plan.Plan) bool {
-	inForce := n.cfg.Source.ExcludeColumns
-	return n.state.get().preparation != nil && len(p.Views) > 0 && len(n.exclusionsBefore(t.sinks)) == len(inForce) &&
+	inForce, now := n.cfg.Source.ExcludeColumns, n.state.get()
+	replacesLastRows := func(p *runner) bool {
+		next := compiledOf(t.compiled, p.view().Name())
+		return t.sinks.Access != nil && next != nil && next.Source() != p.view().Source() && hasLastRows(p, now)
+	}
+	return (now.preparation != nil || slices.ContainsFunc(now.projectors(), replacesLastRows)) && len(p.Views) > 0 && len(n.exclusionsBefore(t.sinks)) == len(inForce) &&
 		!slices.ContainsFunc(inForce, func(entry string) bool { return !slices.Contains(t.sinks.Source.ExcludeColumns, entry) })
 }
 
@@ -141,6 +138,9 @@ func (a *begunApply) beginPreparation(ctx context.Context, n *Daemon) error {
 		return errors.New("an apply is beginning; try again")
 	}
 	p, err := t.preparation(n)
+	if err == nil {
+		err = shared.WriteFiles(ctx, n.stores.Control, n.applied.Load().cfg)
+	}
 	if err == nil {
 		err = p.Write(ctx, n.stores.Control)
 	}
@@ -231,10 +231,21 @@ func (a *begunApply) switchPrepared(ctx context.Context, n *Daemon, progress *ap
 	if err := a.prepare(ctx, n, progress); err != nil {
 		return fmt.Errorf("nothing was switched: %w", err)
 	}
-	defer n.options.access.BeginSwitch()()
+	prepared := n.state.get().preparedViews()
+	promoting, promoted := context.WithCancel(ctx)
+	defer n.options.access.BeginSwitch(promoting.Done())()
+	defer promoted()
 	if err := a.beginSwitch(ctx, n); err != nil {
 		return err
 	}
+	go func() {
+		defer promoted()
+		for !n.state.get().hasSwitched(prepared) {
+			if delay.For(promoting, switchPoll) != nil {
+				return
+			}
+		}
+	}()
 	err := n.reconciler.apply(ctx, a.target, a.options, progress)
 	n.reconciler.accessMu.Lock()
 	defer n.reconciler.accessMu.Unlock()
@@ -243,6 +254,17 @@ func (a *begunApply) switchPrepared(ctx context.Context, n *Daemon, progress *ap
 		n.options.carried.Store(a)
 	}
 	return err
+}
+
+// switchPoll is the interval between checks that a switch has ended. A promotion makes no new state.
+const switchPoll = 2 * time.Millisecond
+
+// hasSwitched reports whether the target of an apply is set, and readers see those of its views that were prepared.
+func (s *state) hasSwitched(prepared []*views.View) bool {
+	return s.coming == nil && !slices.ContainsFunc(prepared, func(def *views.View) bool {
+		v := s.view(def.Name())
+		return v.phase() == phaseBuilding && v.unfinished()
+	})
 }
 
 // beginSwitch begins an apply, unless a later one was accepted.

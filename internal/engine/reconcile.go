@@ -18,20 +18,17 @@ const (
 var rules = []func(*reconciler, *state) []schedule.Step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
-	compileAhead,                   // when tables have changed, and a file waits; its earlier definition need not follow then
 	(*reconciler).compileChanged,   // when a table of the view has changed
-	compilePrepared,                // when tables have changed, and a file is prepared
+	compilePrepared,                // when tables have changed, and a file is prepared or waits
 	keepStandbys,                   // when a prepared view fits the tables, or is no longer prepared
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
 	(*reconciler).addProjectors,    // when the mirror has the view's indexes
 	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view
 	(*reconciler).buildGenerations, // when the mirror has the view's indexes
 	buildPrepared,                  // when a prepared view fits the tables
-	switchGroup,                    // when all views that must switch together are built
 	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
 	(*reconciler).retireRemoved,    // when the projector has stopped
-	releaseKept,                    // when no view is served by an earlier definition than its file has
 	(*reconciler).releaseTables,    // when no document is made of the tables
 	removeFolds,                    // when no process has the fold, and no document is made of its table
 	(*reconciler).forgetReplaced,   // when no document is made of the table

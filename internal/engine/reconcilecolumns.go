@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -59,7 +58,7 @@ func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 	readers := used.ReadersOf(t.config)
 	now := r.state.get()
 	users, _ := now.columnUsers()
-	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry, append(now.comingFiles(), t.waiting.files()...)...))
+	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry, append(now.waiting().files(), t.waiting.files()...)...))
 	r.tables.Look()
 	u.declared, u.released = "", ""
 	err := begin()
@@ -76,26 +75,8 @@ func (u *columnUse) endApply() {
 	u.coming, u.declared, u.released = nil, "", ""
 }
 
-// comingFiles returns the files that wait or are prepared, and whose columns are stored all the same. A column that a
-// migration adds for them then needs no load.
-func (s *state) comingFiles() []*views.Definition {
-	files := s.waiting().files()
-	for _, v := range s.filter(func(v deployedView) bool { return v.prepared != nil }) {
-		files = append(files, v.prepared.file)
-	}
-	return files
-}
-
-// files returns the definitions in the order of their names.
-func (w waitingFiles) files() (list []*views.Definition) {
-	for _, name := range slices.Sorted(maps.Keys(w)) {
-		list = append(list, w[name].File)
-	}
-	return list
-}
-
 // columnUsers returns the wanted, prepared and served views. version changes with them, their generations and tables, and with
-// comingFiles.
+// the waiting files.
 func (s *state) columnUsers() (list []*views.View, version string) {
 	list, version = append(s.wantedViews(), s.preparedViews()...), s.tables.version()
 	for _, p := range s.projectors() {
@@ -109,7 +90,7 @@ func (s *state) columnUsers() (list []*views.View, version string) {
 	for _, v := range list {
 		version += v.Hash() + v.Binding()
 	}
-	for _, def := range s.comingFiles() {
+	for _, def := range s.waiting().files() {
 		version += def.Source()
 	}
 	return list, version
@@ -117,7 +98,9 @@ func (s *state) columnUsers() (list []*views.View, version string) {
 
 // isAtRest reports whether no view or object is changing, and the generations of all projectors are known.
 func (s *state) isAtRest() bool {
-	return !s.applying && !slices.ContainsFunc(s.views, func(v deployedView) bool { return v.switching != nil || v.ahead != nil }) &&
+	return !s.applying && !slices.ContainsFunc(s.views, func(v deployedView) bool {
+		return v.switching != nil || v.phase() == phaseWaiting && s.preparation == nil
+	}) &&
 		!slices.ContainsFunc(s.objects, func(o deployedObject) bool { return !o.isSettled() }) &&
 		!slices.ContainsFunc(s.projectors(), func(p *runner) bool { return p.Status().Generation == 0 })
 }
@@ -133,7 +116,7 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 		defer u.mu.Unlock()
 		now := r.state.get()
 		users, version := now.columnUsers()
-		files := now.comingFiles()
+		files := now.waiting().files()
 		if u.coming != nil {
 			users, files = append(users, u.coming.compiled...), append(files, u.coming.waiting.files()...)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
@@ -16,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// preparedView is the definition that a preparation has for a view. It is immutable.
+// preparedView is the file of a view that is not in force yet. It is immutable.
 type preparedView struct {
 	file    *views.Definition
 	view    *views.View // nil while the file does not fit
@@ -54,7 +55,7 @@ func (r *reconciler) builders(v deployedView) (list []*runner, missing []string)
 }
 
 // compilePrepared compiles the prepared files whenever tables have changed. A definition stays if it still makes the
-// same documents.
+// same documents. Only a new view whose file a start has put in force needs no apply: it becomes wanted when it fits.
 func compilePrepared(r *reconciler, now *state) (due []schedule.Step) {
 	for _, v := range now.filter(func(v deployedView) bool { return v.prepared != nil }) {
 		was := v.prepared
@@ -65,8 +66,8 @@ func compilePrepared(r *reconciler, now *state) (due []schedule.Step) {
 			made := &preparedView{file: was.file, tried: now.tables.version()}
 			switch view, err := r.compileFile(now, was.file); {
 			case err != nil:
-				made.problem = r.pauses.shorten(follow.Reason(err, now.tables.prepared))
-			case view.Embedding() != nil && slices.Contains(now.preparation.Embedders, view.Embedding().Embedder):
+				made.problem = r.pauses.shorten(follow.Reason(err, follow.Union(now.tables.prepared, now.tables.configured)))
+			case view.Embedding() != nil && now.preparation != nil && slices.Contains(now.preparation.Embedders, view.Embedding().Embedder):
 				made.problem = "its embedder changes with the next apply"
 			case was.view != nil && view.Continues(was.view):
 				made.view = was.view
@@ -74,9 +75,16 @@ func compilePrepared(r *reconciler, now *state) (due []schedule.Step) {
 				made.view = view
 			}
 			r.state.update(func(next *state) {
-				if next.view(v.name).prepared == was {
-					next.changeView(v.name, func(v *deployedView) { v.prepared = made })
-				}
+				next.changeView(v.name, func(v *deployedView) {
+					switch {
+					case v.prepared != was:
+					case made.view != nil && v.wanted == nil && next.preparation == nil && next.coming == nil:
+						v.want(made.view)
+						v.prepared, v.unfit, v.sinks, v.switching = nil, made.view.Unfit(), r.stores.Sinks.Names().Of(made.view), new(now.tables)
+					default:
+						v.prepared = made
+					}
+				})
 			})
 			return nil
 		}})
@@ -101,6 +109,24 @@ func needsGeneration(p *runner, def *views.View) bool {
 
 // prepareName returns the name of the step that builds the prepared definition of a projector.
 func prepareName(projector string) string { return "prepare " + projector }
+
+// mayPromote is projectors.Config.Switch. A standby waits until an apply has adopted it.
+func mayPromote(p *runner, def *views.View) (open bool, changed <-chan struct{}) {
+	now, changed := p.state.watch()
+	v := now.view(def.Name())
+	dismissed := p.held.Load() == def && (v.wanted == nil || !v.wanted.Same(def)) // its step is about to be canceled
+	if !slices.Contains(v.projectors, p) || dismissed {
+		p.held.Store(def)
+		return false, changed
+	}
+	if claimsWait(now, p, def) {
+		later := make(chan struct{})
+		time.AfterFunc(claimsPoll, func() { close(later) })
+		return false, later
+	}
+	p.held.Store(nil)
+	return true, changed
+}
 
 // buildPrepared builds the prepared definitions beside the live generations. A standby builds its first one by itself.
 func buildPrepared(r *reconciler, now *state) (due []schedule.Step) {
@@ -220,7 +246,7 @@ func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.
 				err = w.Refusal
 			}
 		case hasDocuments(p) && !needsGeneration(p, v.prepared.view):
-		case errors.Is(built, projectors.ErrNotRunning):
+		case errors.Is(built, projectors.ErrNotRunning), !hasDocuments(p) && len(p.Paused()) > 0:
 			status.State, status.Why = preparedWaiting, "projector "+p.Name()+" does not run, so the next apply builds it"
 		default:
 			status.State, status.Why, err = preparedBuilding, p.Status().Error, built

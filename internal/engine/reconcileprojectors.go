@@ -84,7 +84,7 @@ func (r *reconciler) retireRemoved(now *state) (due []schedule.Step) {
 		if _, missing := r.builders(now.view(p.View)); slices.Contains(append(missing, now.view(p.View).sinks...), p.Sink) {
 			continue // it is being added again
 		}
-		if !isHeld(r.runners.dutyOf(p.View)) {
+		if now.view(p.View).phase() == phaseMissing || !isHeld(r.runners.dutyOf(p.View)) {
 			continue
 		}
 		due = append(due, schedule.Step{

@@ -27,7 +27,7 @@ type reconciler struct {
 	tables  capturedTables // set before reconcile runs
 	host    *host          // of the objects other than views; set before reconcile runs
 
-	// accessMu is held while rules, stand-ins, the group or the preparation are changed.
+	// accessMu is held while rules or the preparation are changed.
 	accessMu sync.Mutex
 
 	columns  columnUse

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/tablename"
-	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
@@ -40,7 +39,7 @@ func (r *reconciler) captureTables(ctx context.Context, t *target) error {
 // newNames returns the wanted names that are not captured, and the patterns that match a table which is not captured.
 func (r *reconciler) newNames(t *target) (names []string, err error) {
 	held, known := r.tables.Names(), r.state.get().tables.latest
-	for _, name := range follow.Union(t.names, t.waiting.tablesBeside(t.sinks.Source.Tables, r.state.get())) {
+	for _, name := range t.names {
 		matches, err := cdc.Captures([]string{name})
 		if err != nil {
 			return nil, err

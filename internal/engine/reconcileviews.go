@@ -57,7 +57,7 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 			continue // onTables marks the view again
 		}
 		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
-		if err == nil && keepsLastClaims(now, r.runners.access, v.name) {
+		if err == nil && now.preparation != nil && r.runners.access != nil {
 			err = r.runners.access.CheckDropped(compiled) // the last documents have the claims
 		}
 		served := v.projectors[0].view()
@@ -173,14 +173,13 @@ func buildName(projector string) string { return "build " + projector }
 func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedule.Step {
 	return schedule.Step{
 		Name: buildName(p.Name()), Locks: []string{generationsLock(p.Name())}, Pause: buildPause, Version: to.Hash() + to.Binding(),
-		Background: r.state.get().group.holds(to), // the others may wait for a migration; see applyProgress.filling
 		Obsolete: func() bool {
 			now := r.state.get().view(v.name)
 			return p.removed.Load() || now.switching != nil && !now.wanted.Same(to)
 		},
 		Run: func(ctx context.Context) error {
 			defer r.pauses.update(p)
-			for !r.state.get().group.holds(to) && claimsWait(r.state.get(), p, to) { // a group needs it built
+			for claimsWait(r.state.get(), p, to) {
 				if err := delay.For(ctx, claimsPoll); err != nil {
 					return err
 				}

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/resources"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -55,9 +56,9 @@ type Daemon struct {
 	services   services
 	api        *httpapi.Server
 
-	applied atomic.Pointer[accepted] // nil before the first apply
-	reopen  chan struct{}            // closed by an apply that changes the excluded columns
-	life    context.Context          // ends, with the cause, when the daemon begins to stop
+	applied atomic.Pointer[accepted]
+	reopen  chan struct{}   // closed by an apply that changes the excluded columns
+	life    context.Context // ends, with the cause, when the daemon begins to stop
 	end     context.CancelCauseFunc
 	resumed atomic.Pointer[begunApply] // what the next Prepare returns; usually nil
 	latest  *begunApply                // that was accepted; guarded by reconciler.accessMu
@@ -90,7 +91,16 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 	if n.api, err = newAPI(n); err != nil {
 		return nil, err
 	}
-	return n, nil
+	return n, n.setApplied(context.Background(), d.cfg, d.state.get().keepData)
+}
+
+// setApplied records what is in force. A cluster needs the stored files only during a preparation.
+func (n *Daemon) setApplied(ctx context.Context, cfg *config.Config, keepData bool) error {
+	n.applied.Store(&accepted{cfg, keepData})
+	if cfg.Cluster != nil {
+		return nil
+	}
+	return shared.WriteFiles(ctx, n.stores.Control, cfg)
 }
 
 // run runs all parts until ctx ends or one of them fails. Then it stops them in the order of the data: receiving,

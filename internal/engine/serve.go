@@ -41,7 +41,7 @@ type Options struct {
 	lockWait  time.Duration    // see stores.Options
 	serving   bool             // set by prepare; commands do not wait for the source
 	again     bool             // see capture.Source.AllowOutage
-	keepData  bool             // the last apply keeps the documents of removed views
+	applied   *accepted        // what an earlier daemon of the process had in force; nil for the first
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
 
 	carried *atomic.Pointer[begunApply] // from one daemon of the process to the next; set by prepare
@@ -89,7 +89,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 			return err
 		}
 		if applied != nil {
-			cfg, o.keepData = applied.cfg, applied.keepData
+			cfg, o.applied = applied.cfg, applied
 		}
 		if o.again = true; !stores.AwaitState(ctx, cfg) {
 			return nil
@@ -102,13 +102,13 @@ func isNewSource(err error) bool {
 	return errors.Is(err, cdc.ErrPromoted) || errors.Is(err, capture.ErrUpgraded)
 }
 
-// accepted is what an apply has put in force.
+// accepted is what a start or an apply has put in force.
 type accepted struct {
 	cfg      *config.Config
 	keepData bool
 }
 
-// serveOnce is Serve until everything is opened again. applied is nil if this daemon has accepted no apply.
+// serveOnce is Serve until everything is opened again. applied is nil if this daemon has not started.
 func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entrance *httpapi.Entrance, o Options) (applied *accepted, err error) {
 	disks := stores.NewDisks(cfg, log)
 	entrance.Disks().Set(disks.Waiting)

@@ -50,9 +50,12 @@ func (s *servedViews) all() (list []*httpapi.View) {
 	return list
 }
 
-// view returns a view with the sinks that readers use, or nil if it has no projector on this node. A view that was
-// added to a sink is read from its other sinks until it has documents there.
+// view returns a view with the sinks that readers use, or nil if it has no file, or no projector on this node.
+// A view that was added to a sink is read from its other sinks until it has documents there.
 func (s *servedViews) view(v deployedView) (served *httpapi.View) {
+	if v.phase() == phaseMissing {
+		return nil
+	}
 	readable := slices.ContainsFunc(v.projectors, hasDocuments)
 	for _, p := range v.projectors {
 		if readable && p.added && !hasDocuments(p) || !isHeld(p.duty) {

@@ -26,7 +26,6 @@ type state struct {
 	// coming is the target of an apply whose rules are in force, until its views are the wanted ones; else nil.
 	coming      *target
 	preparation *shared.Preparation // nil unless `apply --prepare` has begun one
-	group       group
 
 	objects []deployedObject // ordered by name
 	// config has the settings of the start, and the wanted ones of objects. It is nil until the objects are opened.
@@ -59,6 +58,22 @@ func (s *state) wantedViews() (list []*views.View) {
 		}
 	}
 	return list
+}
+
+// servedViews returns the definitions of the documents that readers see, one for each projector.
+func (s *state) servedViews() (list []*views.View) {
+	for _, p := range s.projectors() {
+		list = append(list, p.view())
+	}
+	return list
+}
+
+// compiledOf returns the view with a name, or nil.
+func compiledOf(list []*views.View, name string) *views.View {
+	if i := slices.IndexFunc(list, func(v *views.View) bool { return v.Name() == name }); i >= 0 {
+		return list[i]
+	}
+	return nil
 }
 
 // preparedViews returns the prepared definitions that fit their tables.

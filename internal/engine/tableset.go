@@ -21,9 +21,7 @@ type tableSet struct {
 	// new name here.
 	names      []string
 	configured []string // source.tables
-	current    []string // configured and prepared, with the present names; nil until the source was checked
-	awaited    []string // those of current that match no table yet
-	kept       []string // those of names that only the earlier definitions of waiting views need
+	awaited    []string // those of configured that match no table yet
 	prepared   []string // source.tables of a preparation
 	applies    int      // how many targets were set
 	follows    bool     // source.schema_change is follow

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -40,10 +39,8 @@ type target struct {
 	files    *shared.NodeFiles // of the node that was asked; nil without a cluster
 	hash     string            // shared.FilesHash; in a cluster, of that node
 
-	awaited  []string // entries of source.tables that wait for a migration
-	waiting  waitingFiles
-	standIns callers.StandIns
-	group    group
+	awaited []string // entries of source.tables that wait for a migration
+	waiting waitingFiles
 
 	embedders     []string // whose settings change
 	warnings      []string // about keys, rules and sensitive columns
@@ -98,9 +95,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	parsed := err == nil
 	add(err)
 	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
-	for _, change := range embedderChanges(now.config, adopted) {
-		t.embedders = append(t.embedders, strings.TrimPrefix(change.Name, embedderPrefix))
-	}
+	t.embedders = changedEmbedders(now.config, adopted)
 	if files != nil {
 		t.hash = files.Hash
 	} else if t.hash, err = shared.FilesHash(cfg); parsed && len(problems) == 0 {
@@ -109,6 +104,11 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	var some []string
 	if !o.Prepare {
 		some, err = n.readTables(ctx, t)
+		for _, name := range t.awaited {
+			if !slices.Contains(now.tables.configured, name) {
+				add(cfg.Problem("source.tables", name+" does not exist; "+prepareFirst))
+			}
+		}
 	} else if len(problems) == 0 {
 		some, err = t.narrowToPreparation(ctx, n, cfg)
 	} else {
@@ -136,7 +136,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 		add(callers.CheckClaims(cfg, slices.Concat(compiled, served)))
 	}
 	add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
-	problems = slices.Concat(problems, callers.RefusedRules(slices.Concat(compiled, served)), t.setStandIns(now, n.options.access, compiled))
+	problems = append(problems, callers.RefusedRules(slices.Concat(compiled, served))...)
 	add(n.host.past.CheckNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))
 	if len(problems) > 0 {
@@ -160,7 +160,8 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 		t.restart = append(t.restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
 	t.wanted, t.objects = wanted, objects
-	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return t.standIns[d.Name] != "" })
+	standIns := callers.StandInsOf(cfg.Access, compiled, now.servedViews())
+	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return standIns[d.Name] != "" })
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
 		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))
 	t.claimWarnings = n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim)
@@ -188,28 +189,6 @@ func (n *Daemon) readTables(ctx context.Context, t *target) (problems []string, 
 	t.names = source.Tables
 	t.tables, problems, errs[3] = capturable(ctx, source)
 	return problems, errors.Join(errs[:]...)
-}
-
-// compileFiles compiles the views of a target, and sets those that wait. served has the views that take their place.
-func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Schema) (compiled, served []*views.View, err error) {
-	compile := func() ([]*views.View, error) {
-		return CompileViews(t.sinks, withPrecedents(n.state.get(), n.stores.Registry, t.waiting.fitting(t.defs)...), tables)
-	}
-	if compiled, err = compile(); err != nil && n.awaits(t) && views.CheckNames(t.defs) == nil {
-		ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
-		defer cancel()
-		if err := n.capture.Tables.CheckNow(ctx); err != nil { // it pauses the views of a recent migration
-			n.log.Warn("tables not checked before an apply", "error", err)
-		}
-		t.waiting, served = n.reconciler.compiler.findWaiting(t.sinks, t.defs, tables)
-		if compiled, err = compile(); err == nil {
-			t.setStandIns(n.state.get(), n.options.access, compiled) // for the group; the caller does it again
-			served = append(served, n.reconciler.compiler.addPartners(t)...)
-			compiled = slices.DeleteFunc(compiled, func(v *views.View) bool { return t.waiting[v.Name()] != nil })
-			err = t.checkExclusions(n.cfg, served)
-		}
-	}
-	return compiled, served, err
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.

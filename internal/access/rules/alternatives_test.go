@@ -97,6 +97,28 @@ func TestAlternativesOnAnEarlierDefinition(t *testing.T) {
 	}
 }
 
+// The earlier documents would show the caller neither the old field nor the new one.
+func TestRenamedFieldWaitsForItsDocuments(t *testing.T) {
+	rule := func(fields string) string { return "{rule: r, rows: all, fields: " + fields + "}" }
+	served, before := compileView(t, "[id, flag, text]", rule("[id, text]"))
+	for _, c := range []struct {
+		fields, shown string
+		refused       bool
+	}{
+		{"[id, flag, title: {column: text}]", "[id, title]", true},
+		{"[id, flag, text, code]", "[id, text, code]", false},
+		{"[id, text, code]", "[id, text, code]", false},
+	} {
+		next, _ := compileView(t, c.fields, rule(c.shown))
+		p := NewPolicy(next.Declared(), nil)
+		g, _ := p.Set().Grant(served, claims{})
+		was, _ := before.Grant(served, claims{})
+		if got := p.Misfit(g, served.Declared(), func() *Grant { return was }); (got != "") != c.refused {
+			t.Errorf("%+v: misfit %q", c, got)
+		}
+	}
+}
+
 func TestStoredFormats(t *testing.T) {
 	for rows, stored := range map[string]string{
 		"id: user.id": `{"definition":"d","rules":[{"Name":"r","When":"","AllRows":false,"Rows":[{"Field":"id","Expression":"user.id"}],` +

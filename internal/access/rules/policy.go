@@ -77,7 +77,7 @@ func (p *Policy) With(stored []Version) *Policy {
 	return NewPolicy(p.definition, slices.Concat(stored, p.versions)).WithStandIn(p.standIn)
 }
 
-// WithStandIn returns the policy with the digest of a definition that is served until a migration is complete, or "".
+// WithStandIn returns the policy with the digest of a definition whose compared fields only have other names, or "".
 func (p *Policy) WithStandIn(digest string) *Policy {
 	return &Policy{set: p.set, definition: p.definition, versions: p.versions, standIn: digest}
 }
@@ -107,12 +107,17 @@ func (p *Policy) Earlier(def *views.Definition) *Set {
 // what the rules of that definition have granted to the same caller, or nil.
 //
 // A field that the rule compares must be the same, except in the stand-in. Other documents and other values are shown
-// only to a caller who could see them before.
+// only to a caller who could see them before. A caller whose rule has exchanged one field for another would get neither.
 func (p *Policy) Misfit(g *Grant, served *views.Definition, earlier func() *Grant) string {
 	if p.definition == nil {
 		return ""
 	}
 	drift := p.compare(served).Drift
+	if i := slices.IndexFunc(drift.Added, g.rule.reveals); i >= 0 && len(drift.Shown) > 0 {
+		if was := earlier(); was != nil && slices.ContainsFunc(drift.Shown, func(path string) bool { return was.rule.reveals(path) && !g.rule.reveals(path) }) {
+			return fmt.Sprintf("rule %s shows the field %s in place of another, and that generation lacks it", g.rule.Name, drift.Added[i])
+		}
+	}
 	why, compared := g.rule.affectedBy(drift)
 	if why == "" || compared && !p.compare(served).standsIn {
 		return why

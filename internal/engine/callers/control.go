@@ -73,11 +73,16 @@ func NewControl(cfg *config.Config, log *slog.Logger) (*Control, error) {
 	a.claimed.Store(&map[string][]string{})
 	a.tunings.Store(&tunings{})
 	a.definitions.Store(&map[string]*views.Definition{})
-	a.SetOrigins(cfg.HTTP.CORS)
 	if cfg.Access != nil {
 		a.authority = access.NewAuthority()
 	}
-	return a, a.SetCallers(cfg.Access)
+	return a, a.Use(cfg)
+}
+
+// Use puts the origins, keys and issuers of a configuration in force.
+func (a *Control) Use(cfg *config.Config) error {
+	a.SetOrigins(cfg.HTTP.CORS)
+	return a.SetCallers(cfg.Access)
 }
 
 // Authority returns nil if the process has started without an access section.
@@ -159,12 +164,12 @@ func (a *Control) Set(section *config.Access, defs []*views.Definition, standIns
 	return err
 }
 
-// BeginSwitch makes the reads of end users that fail wait until end is called, and then repeats them.
-func (a *Control) BeginSwitch() (end func()) {
+// BeginSwitch makes the reads of end users wait until promoted is closed. Those that then fail wait until end is called.
+func (a *Control) BeginSwitch(promoted <-chan struct{}) (end func()) {
 	if a.authority == nil {
 		return func() {}
 	}
-	return a.authority.BeginSwitch()
+	return a.authority.BeginSwitch(promoted)
 }
 
 // RulesOf returns the rules of a view, or nil.

@@ -43,7 +43,7 @@ func (a *Control) LoadVersions(ctx context.Context, store control.Store) error {
 	return nil
 }
 
-// StoreVersions stores the rules of all policies, and deletes those of other views. It also stores the Grants.
+// StoreVersions stores the rules of all policies, and deletes those of other views.
 func (a *Control) StoreVersions(ctx context.Context, store control.Store) error {
 	stored := map[string][]byte{}
 	err := store.List(ctx, keyRules, func(key string, value []byte) error {
@@ -68,5 +68,5 @@ func (a *Control) StoreVersions(ctx context.Context, store control.Store) error 
 			return fmt.Errorf("delete %s: %w", key, err)
 		}
 	}
-	return a.storeGrants(ctx, store)
+	return nil
 }

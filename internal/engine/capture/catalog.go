@@ -69,7 +69,7 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 		}
 		names, awaited, err := s.WithoutAwaited(ctx, names)
 		if len(awaited) > 0 {
-			s.log.Warn("tables are captured as soon as they exist", "names", awaited, "fix", follow.AheadFix)
+			s.log.Warn("tables are captured as soon as they exist", "names", awaited, "fix", "run the migration, or correct source.tables")
 		}
 		return names, err
 	}

@@ -31,29 +31,12 @@ type Projector struct {
 	// Next is the definition that replaces View because a table has changed, or nil.
 	Next  *views.View
 	Local bool // this node runs it
-	// Leaving reports that a file which has waited for a migration replaces View, or may be about to.
-	Leaving bool
-	// While the view's file waits, Watched has the OIDs of the tables that it needs, and Missing the names of those that
-	// are not captured, without their schemas.
-	Watched []uint32
-	Missing []string
 }
-
-// Expectation is the state of a view that has no documents.
-type Expectation int
-
-// The expectations.
-const (
-	Unknown Expectation = iota // no file has the view
-	Waits                      // its file waits for a migration
-	Coming                     // the migration has run, or may have
-)
 
 // Deployment has the projectors. It must be safe for concurrent use.
 type Deployment interface {
 	ProjectorNames() []string
 	ProjectorState(name string) (Projector, bool)
-	Expectation(view string) Expectation
 }
 
 // Config has what a Confirmer uses.
@@ -108,14 +91,6 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// Expects reports whether a view without documents is about to get some. It first looks for the view's migration.
-func (c *Confirmer) Expects(ctx context.Context, view string) bool {
-	if c.cfg.Deployment.Expectation(view) == Waits && c.cfg.Tables.CheckNow(ctx) != nil {
-		return true
-	}
-	return c.cfg.Deployment.Expectation(view) == Coming
 }
 
 // streamWait is how long an attempt waits for the stream. That usually saves a second look.

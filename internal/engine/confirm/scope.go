@@ -64,22 +64,7 @@ func (s scope) signs(check ingest.Check) (signs []*cdc.Sign) {
 			signs = append(signs, sign)
 		}
 	}
-	return append(signs, s.watchedSigns(check)...)
-}
-
-func (s scope) watchedSigns(check ingest.Check) (signs []*cdc.Sign) {
-	for _, oid := range s.Watched {
-		if sign := check.Tables[oid].Sign; sign != nil {
-			signs = append(signs, sign)
-		}
-	}
 	return signs
-}
-
-// mayEndWait reports whether a look has found a change of the tables for which the view's file waits.
-func (s scope) mayEndWait(check ingest.Check, seen *look) bool {
-	return slices.ContainsFunc(s.watchedSigns(check), func(sign *cdc.Sign) bool { return !seen.Unchanged(sign) }) ||
-		slices.ContainsFunc(seen.named, func(t *row.Schema) bool { return slices.Contains(s.Missing, t.Name) && check.Tables[t.OID].Now == nil })
 }
 
 // needsStream reports whether the rest of the stream may show partitions or columns that came and went before a check.
@@ -91,14 +76,14 @@ func (s scope) needsStream(check ingest.Check, streamed mirror.Progress) bool {
 }
 
 // names returns the names under which a new table would change the documents: those that renamed tables have in the
-// view, that of the tenants' root table, and the missing ones.
+// view, and that of the tenants' root table.
 func (s scope) names(check ingest.Check) (names []string) {
 	for _, t := range s.tables {
 		if isRenamed(t, check) {
 			names = append(names, t.Name)
 		}
 	}
-	return slices.Concat(names, s.rootNames(check), s.Missing)
+	return append(names, s.rootNames(check)...)
 }
 
 // rootNames returns the names of a new tenant's root table, or none if the scope has no new tenants.
@@ -118,7 +103,7 @@ func sameName(a, b *row.Schema) bool { return a.Name == b.Name && a.Namespace ==
 
 // isChecked reports whether a check has found and handled all tables.
 func (s scope) isChecked(check ingest.Check) bool {
-	if (s.awaitNew || len(s.Missing) > 0) && check.Partial {
+	if s.awaitNew && check.Partial {
 		return false
 	}
 	return !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
@@ -129,7 +114,7 @@ func (s scope) isChecked(check ingest.Check) bool {
 
 // isUnchanged reports whether a look has found nothing that a check does not know.
 func (s scope) isUnchanged(check ingest.Check, seen *look) bool {
-	return s.isChecked(check) && !s.mayEndWait(check, seen) && !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
+	return s.isChecked(check) && !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
 		known := check.Tables[t.OID]
 		tookName := func(other *row.Schema) bool {
 			return sameName(t, other) && !slices.ContainsFunc(known.Successors, func(next *row.Schema) bool { return next.OID == other.OID })
@@ -162,7 +147,7 @@ func (s scope) newTenant(check ingest.Check, named []*row.Schema, tables *ingest
 func (s scope) verdict(m *mirror.Mirror, unseen func(oid uint32) bool) httpapi.Confirmation {
 	p := trust.Projector{
 		View:       func() *views.View { return s.View },
-		Rebuilding: s.Leaving || s.isSwitching(),
+		Rebuilding: s.isSwitching(),
 		Pause:      func() ([]string, time.Time) { return s.Paused, time.Time{} },
 		Tenants:    func() trust.Tenants { return trust.Tenants{Paused: s.PausedTenants} },
 	}

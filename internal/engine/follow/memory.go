@@ -51,14 +51,20 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 	if err != nil {
 		return Memory{}, err
 	}
-	var deployed []*views.View
+	deployed, err := AcceptedViews(ctx, store, registry)
+	return Remember(deployed, healing.Of(cfg).Follows, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+}
+
+// AcceptedViews returns the stored views as they were accepted.
+func AcceptedViews(ctx context.Context, store control.Store, registry *schemas.Registry) (list []*views.View, err error) {
 	err = jsonrecord.Each(ctx, store, shared.KeyAccepted, jsonrecord.First, func(_ string, a *shared.Acceptance) error {
+		a.Source = views.RepairSource(a.Source)
 		if v := Accepted(*a, nil, registry); v != nil {
-			deployed = append(deployed, v)
+			list = append(list, v)
 		}
 		return nil
 	})
-	return Remember(deployed, healing.Of(cfg).Follows, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+	return list, err
 }
 
 // WithOutboxes adds what commands need to read events.outbox.

@@ -128,6 +128,9 @@ func (f *follower) wait(why string) {
 	f.front.Report(why)
 }
 
+// sectionExclusions is the section of the digest that has the excluded columns.
+const sectionExclusions = "source.exclude_columns"
+
 // awaitSettings returns the settings once the node would not load excluded columns.
 func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
 	for {

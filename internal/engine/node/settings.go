@@ -100,8 +100,8 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	}
 	next.known, next.stored, next.sum = true, stored, stored.Digest.Sum()
 	if next.sum != was.sum || time.Since(was.hashed) > filesEvery {
-		if next.readFiles(s.access.Control); next.digest[sectionExclusions] != stored.Digest[sectionExclusions] {
-			if err := next.usePreparedExclusions(ctx, s.store); err != nil {
+		if next.readFiles(s.access.Control); next.mismatch() != nil && !next.adopting() && (was.known || !s.replacing) {
+			if err := next.useFilesInForce(ctx, s.store); err != nil {
 				return err
 			}
 		}
@@ -128,18 +128,28 @@ func (s *settingsState) readFiles(a *callers.Control) {
 	}
 }
 
-// sectionExclusions is the section of the digest that has the excluded columns.
-const sectionExclusions = "source.exclude_columns"
-
-// usePreparedExclusions takes the excluded columns that `apply --prepare` has stored. No file may have just these.
-func (s *settingsState) usePreparedExclusions(ctx context.Context, store control.Store) error {
+// useFilesInForce takes the stored settings during a preparation. The node's files may be those of the next release, and
+// no file may have just the excluded columns of that time.
+func (s *settingsState) useFilesInForce(ctx context.Context, store control.Store) error {
 	p, err := shared.ReadPreparation(ctx, store)
-	if err != nil || p == nil || s.adopting() {
+	if err != nil || p == nil {
 		return err
 	}
-	cfg := *s.cfg
-	if cfg.Source.ExcludeColumns = p.Excluded; s.useIfStored(&cfg) {
-		s.opened = s.digest
+	use := func(cfg *config.Config) bool {
+		if cfg.Source.ExcludeColumns = p.Excluded; s.useIfStored(cfg) {
+			s.opened = s.digest
+		}
+		return s.mismatch() == nil
+	}
+	if use(new(*s.cfg)) {
+		return nil
+	}
+	stored, err := shared.ReadFiles(ctx, store, s.cfg.File)
+	if stored == nil {
+		return err
+	}
+	if err == nil { // otherwise the node lacks one of their secrets, and logChange reports the difference
+		use(engine.WithFilesInForce(s.cfg, stored))
 	}
 	return nil
 }

@@ -24,6 +24,8 @@ type Preparation struct {
 	Excluded []string `json:"excluded,omitempty"`
 	// Embedders names those that the files change. Their views are not built before the apply.
 	Embedders []string `json:"embedders,omitempty"`
+	// Unfit is the FilesHash of the files, if a start has prepared them because they did not fit.
+	Unfit string `json:"unfit,omitempty"`
 }
 
 // ReadPreparation returns the stored preparation, or nil.

@@ -61,18 +61,6 @@ func (c Config) Write(ctx context.Context, store control.Store) error {
 	return nil
 }
 
-// EndStandIns takes the stand-ins of some views out of the stored target, and returns the new configuration.
-func EndStandIns(ctx context.Context, store control.Store, views []string) (Config, error) {
-	c, err := Read(ctx, store)
-	if err != nil {
-		return c, err
-	}
-	for _, view := range views {
-		delete(c.Target.StandIns, view)
-	}
-	return c, c.Write(ctx, store)
-}
-
 // Op returns the change of the control store that stores the digest.
 func (d Digest) Op() control.Op { return put(keyDigest, d) }
 

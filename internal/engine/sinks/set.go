@@ -145,6 +145,20 @@ func AddSections(running, next *config.Config) {
 	}
 }
 
+// KeepSections gives a configuration just the sinks of an earlier one. Those that both have keep their newer settings.
+func KeepSections(next, earlier *config.Config) {
+	if earlier.Elasticsearch == nil {
+		next.Elasticsearch = nil
+	}
+	if earlier.Redis == nil {
+		next.Redis = nil
+	}
+	if earlier.Postgres == nil {
+		next.Postgres = nil
+	}
+	AddSections(next, earlier)
+}
+
 // Statuses returns the status of each sink.
 func (s *Set) Statuses() []projectors.SinkStatus {
 	var all []projectors.SinkStatus

@@ -181,13 +181,13 @@ func (s *Stores) OpenLetters(ctx context.Context) (err error) {
 	return err
 }
 
-func openSinks(_ context.Context, s *Stores) error { return s.OpenSinks() }
+func openSinks(_ context.Context, s *Stores) error { return s.OpenSinks(s.cfg) }
 
-// OpenSinks opens the configured sinks, without connecting. Sinks that are added later are also closed with the stores.
-func (s *Stores) OpenSinks() error {
+// OpenSinks opens the sinks of a configuration, without connecting. Sinks that are added later are also closed with the stores.
+func (s *Stores) OpenSinks(cfg *config.Config) error {
 	s.OnClose(s.Sinks.Close)
 	s.Sinks.Control = s.Control
-	if err := s.Sinks.Open(s.cfg, s.log); err != nil {
+	if err := s.Sinks.Open(cfg, s.log); err != nil {
 		return badinput.Mark(err)
 	}
 	return nil

@@ -14,30 +14,6 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Ahead is the file of a view that cannot be compiled yet, probably because its migration has not run.
-type Ahead struct {
-	File    *views.Definition
-	Problem string
-	Tried   string // identifies the tables with which it last failed in the running daemon
-}
-
-// Together returns the state of a file that fits, and waits for another one among some views.
-func Together(file *views.Definition, group []string) *Ahead {
-	others := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return name == file.Name })
-	return &Ahead{File: file, Problem: "it switches together with " + strings.Join(others, ", ") + ", because rules compare changed claims with changed fields"}
-}
-
-// Warning returns the text for the status of a view that is served.
-func (a *Ahead) Warning() string { return "the view keeps its earlier definition " + a.Until() }
-
-// Until returns what the file waits for, and the fix, on one line.
-func (a *Ahead) Until() string {
-	return fmt.Sprintf("until its file fits the captured tables: %s; %s", strings.ReplaceAll(a.Problem, "\n", "; "), AheadFix)
-}
-
-// AheadFix is the advice for a file that waits.
-const AheadFix = "run the migration, or correct the file and run `lanternist apply`"
-
 // LacksOnlyNames reports whether new columns, and new tables that source.tables includes, would end all problems of a
 // compilation.
 func LacksOnlyNames(misfit error, configured []string) bool {
@@ -74,11 +50,6 @@ func Unmatched(names []string, tables []*row.Schema) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.ContainsFunc(tables, matcher(name)) })
 }
 
-// Uncovered returns the names of those tables that no entry of source.tables includes.
-func Uncovered(names []string, tables []*row.Schema) []string {
-	return cdc.TableNames(slices.DeleteFunc(slices.Clone(tables), matcher(names...)))
-}
-
 // SplitAwaited takes those entries out of source.tables whose tables do not exist. An entry with another problem stays,
 // so that it is reported. So do Lanternist's own tables, which no application creates.
 func SplitAwaited(ctx context.Context, source cdc.Config, names []string) (present, awaited []string, err error) {
@@ -98,9 +69,9 @@ func SplitAwaited(ctx context.Context, source cdc.Config, names []string) (prese
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(awaited, name) }), awaited, nil
 }
 
-// OnlyDropped reports whether tables of a view were dropped, and the stored rows of all its tables still fit it. Unless
-// replaced is set, it reports false if another table has the name of a dropped one.
-func (c Catalog) OnlyDropped(v *views.View, h views.History, replaced bool) bool {
+// OnlyDropped reports whether tables of a view were dropped, and the stored rows of all its tables still fit it. It
+// reports false if another table has the name of a dropped one.
+func (c Catalog) OnlyDropped(v *views.View, h views.History) bool {
 	stored, dropped := map[uint32]*row.Schema{}, false
 	for _, s := range v.Schemas() {
 		if now := c.Known[s.OID]; now != nil {
@@ -108,7 +79,7 @@ func (c Catalog) OnlyDropped(v *views.View, h views.History, replaced bool) bool
 			continue
 		}
 		last, ok := h.Latest(s.OID)
-		if !ok || !replaced && c.isTaken(s.QualifiedName()) {
+		if !ok || c.isTaken(s.QualifiedName()) {
 			return false
 		}
 		// The stream knows no more than names and types of a table that is gone.
