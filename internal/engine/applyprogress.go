@@ -229,7 +229,7 @@ func (a *applyProgress) filling() (bool, error) {
 	failures := a.steps.Failures()
 	now := a.state.get()
 	for _, p := range now.projectors() {
-		if a.steps.IsRunning(buildName(p.Name())) {
+		if a.steps.IsRunning(buildName(p.Name())) || isOpening(p) {
 			return true, nil
 		}
 		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }

@@ -85,7 +85,8 @@ func (s Snapshot) Claims(view string) (viewclaims.Source, error) {
 		reasons, _ := s.reconciler.pauses.pauseOf(source.View, s.now)
 		source, err = claimsOf(p, reasons)
 	}
-	if source.Stored != nil { // a follower composes claims from its mirror
+	// A follower composes claims from its mirror. It would also keep a refusal after the switch that ends it.
+	if source.Stored != nil || err != nil && s.now.applying && s.now.view(view).phase() == phaseBuilding {
 		err = viewclaims.ErrPending
 	}
 	return source, err

@@ -211,7 +211,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedu
 
 // acceptViews ends the switches of the views whose projectors all follow the wanted view.
 func (r *reconciler) acceptViews(now *state) []schedule.Step {
-	building := func(p *runner) bool { return p.again.Load() || r.steps.IsRunning(buildName(p.Name())) }
+	building := func(p *runner) bool { return p.again.Load() || r.steps.IsRunning(buildName(p.Name())) || isOpening(p) }
 	switched := func(v deployedView) bool {
 		return v.switching != nil && v.indexed && len(v.missingSinks()) == 0 && v.follows(v.wanted) && !slices.ContainsFunc(v.projectors, building)
 	}

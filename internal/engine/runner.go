@@ -69,6 +69,11 @@ func ownStatus(p *runner) projectors.Status {
 	return s
 }
 
+// isOpening reports whether a projector of this node is asking its sink. Until then it reports the configured definition.
+func isOpening(p *runner) bool {
+	return isHeld(p.duty) && p.Runner.Status().State == projectors.StateStarting
+}
+
 // waitingOf returns the generation of a projector that waits for its switch, or nil.
 func waitingOf(p *runner) *projectors.Waiting {
 	if build := p.Runner.Status().Build; build != nil {
