@@ -98,6 +98,21 @@ func (s *Shape) writtenColumns(was *Shape, types bool) (numbers []int16) {
 	return slices.Compact(numbers)
 }
 
+// Rewritten returns the ascending numbers of the captured columns that were altered since the table had the shape was, if
+// it also has a new file. ALTER TYPE does both when it computes values again.
+func (s *Shape) Rewritten(was *Shape) (numbers []int16) {
+	moved := s.File != was.File
+	for partition, file := range s.Partitions {
+		moved = moved || was.Partitions[partition] != 0 && was.Partitions[partition] != file
+	}
+	for _, c := range s.Definition.Columns {
+		if written, existed := was.Written[c.Number]; moved && existed && written != s.Written[c.Number] {
+			numbers = append(numbers, c.Number)
+		}
+	}
+	return numbers
+}
+
 // mayChangeText reports whether ALTER TYPE can change the text of stored values.
 func mayChangeText(t *row.Type) bool {
 	return slices.Contains([]row.Class{row.Enum, row.Composite, row.Range}, t.Element().Class)

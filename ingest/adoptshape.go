@@ -26,7 +26,7 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 		if err := w.recordDrops(ctx, was.Definition, now.Definition); err != nil {
 			return fmt.Errorf("record the dropped columns of %s: %w", table.QualifiedName(), err)
 		}
-		task.Moved = movedNames(was.Definition, now.Definition)
+		task.Moved, task.Rewritten = movedNames(was.Definition, now.Definition), now.Rewritten(was)
 		task = task.withReusedNames(w.registry.Versions(table.OID), was.Definition, now.Definition)
 		task, switched = task.withSwitched(was.Definition, now.Definition)
 	}
@@ -58,11 +58,35 @@ func (w *watcher) adoptShape(ctx context.Context, table *row.Schema, was, now *c
 		w.altered[table.OID] = moment.Inserted
 	}
 	w.last[table.OID] = now
-	if err := w.resume(ctx, table); err != nil {
+	if err := w.resumeUnlessRewritten(ctx, table); err != nil {
 		return err
 	}
 	w.loader.Add(table) // has an effect only if it was dropped, or its load was ended
 	return w.pump.unseen.settle(ctx, w.pump.control, now, w.streamed[table.OID], moment.Flushed)
+}
+
+// resumeUnlessRewritten is resume, but only opens the doubt of a rewrite. See resumeRewritten.
+func (w *watcher) resumeUnlessRewritten(ctx context.Context, table *row.Schema) error {
+	if task, due := w.dueTask(table.OID); !due || len(task.Rewritten) == 0 {
+		return w.resume(ctx, table)
+	}
+	err := w.openDoubt(ctx, table)
+	if err == nil {
+		w.rewritten = append(w.rewritten, table)
+	}
+	return err
+}
+
+// resumeRewritten starts the comparisons of the rewrites that a check has found. So no difference of a migration comes
+// before all of its doubts are open, and WatchConfig.Rewritten has returned.
+func (w *watcher) resumeRewritten(ctx context.Context) (err error) {
+	if len(w.rewritten) > 0 && w.onRewritten != nil {
+		w.onRewritten()
+	}
+	for _, table := range w.rewritten {
+		err = errors.Join(err, w.resume(ctx, table))
+	}
+	return err
 }
 
 // DropKey returns the key in the control store of the moment by which a column of that last name was dropped.
@@ -203,7 +227,7 @@ func (w *watcher) requestComparison(ctx context.Context, table *row.Schema, task
 	}
 	task.Load = state.LoadedAt
 	if w.pump.roleOf(table) == EventStore {
-		task.Columns = nil // the doubt is also that of the folds, which have other columns
+		task.Columns, task.Rewritten = nil, nil // the doubt is also that of the folds, which have other columns
 	}
 	return w.storeTask(ctx, table.OID, w.nextTask(table.OID, changesMissed, task))
 }

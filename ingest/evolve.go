@@ -41,6 +41,9 @@ type WatchConfig struct {
 	// Gone is called with the tables that no longer exist, before other tables with their names are captured. It must
 	// not call methods of Tables other than Look. Optional.
 	Gone func(tables []TableState)
+	// Rewritten is called when the mirror has the doubts about rewritten columns, before their differences are appended.
+	// It must not call methods of Tables other than Look. Optional.
+	Rewritten func()
 	// Adopter selects new tables for capture. Optional.
 	Adopter Adopter
 	// Followed reports that other nodes load copies of the tables. Such a copy can be compared only if a check after it
@@ -55,7 +58,7 @@ type WatchConfig struct {
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
 	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
-	w.adoption.Adopter, w.altered, w.followed = cfg.Adopter, map[uint32]pglogrepl.LSN{}, cfg.Followed
+	w.adoption.Adopter, w.altered, w.followed, w.onRewritten = cfg.Adopter, map[uint32]pglogrepl.LSN{}, cfg.Followed, cfg.Rewritten
 	defer w.disconnect()
 	defer t.stopRecoveries()
 	for {
@@ -96,6 +99,9 @@ type watcher struct {
 	catalog cdc.ShapeWatch
 	changed func([]TableState)
 	gone    func([]TableState)
+	// rewritten has the tables whose comparison the current check starts at its end, after onRewritten.
+	rewritten   []*row.Schema
+	onRewritten func()
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
 	// Horizon is newer.
 	last map[uint32]*cdc.Shape
@@ -147,7 +153,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 			return nil, err
 		}
 	}
-	w.stalled, w.streamed = false, w.pump.unseen.list()
+	w.stalled, w.streamed, w.rewritten = false, w.pump.unseen.list(), nil
 	if err := w.tidyRecoveries(ctx); err != nil {
 		return nil, err
 	}
@@ -174,6 +180,9 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 			w.log.Warn("captured table not checked", "table", state.Name, "error", err)
 		}
 		states = append(states, state)
+	}
+	if err := w.resumeRewritten(ctx); err != nil {
+		return nil, err
 	}
 	if !slices.ContainsFunc(oids, func(oid uint32) bool { return w.failed[oid] != "" }) {
 		if err := w.checked.advance(ctx, w.pump.control, before.LSN, w.followed); err != nil {

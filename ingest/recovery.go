@@ -123,12 +123,12 @@ func (t *Tables) openDoubt(ctx context.Context, table *row.Schema) error {
 		return nil
 	}
 	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= task.Right && d.Skip == task.Skip &&
-		slices.Equal(d.Columns, task.Columns) && maps.Equal(d.Moved, task.Moved) {
+		slices.Equal(d.Columns, task.Columns) && maps.Equal(d.Moved, task.Moved) && slices.Equal(d.Rewritten, task.Rewritten) {
 		return nil
 	}
 	note := mirror.DoubtNote{
 		Tables: t.withDerived(table), Open: true, Why: task.Why, Columns: task.Columns,
-		Right: task.Right, Moved: task.Moved, Skip: task.Skip, Noticed: time.Now().UTC(),
+		Right: task.Right, Moved: task.Moved, Rewritten: task.Rewritten, Skip: task.Skip, Noticed: time.Now().UTC(),
 	}
 	return wrapped("record the doubt about "+table.QualifiedName(), t.appendNote(ctx, note))
 }

@@ -22,9 +22,10 @@ type recoveryTask struct {
 	Why   string
 	// Right is a position at which the journal still had all changes of the table.
 	Right pglogrepl.LSN
-	// Moved and Skip are as in mirror.Doubt.
-	Moved map[string]int16
-	Skip  pglogrepl.LSN
+	// Moved, Rewritten and Skip are as in mirror.Doubt.
+	Rewritten []int16
+	Moved     map[string]int16
+	Skip      pglogrepl.LSN
 
 	// Load is the LoadedAt of the rows that are compared. Columns and Scope are as in cdc.Rewrite.
 	Load    pglogrepl.LSN
@@ -55,6 +56,7 @@ func (r recoveryTask) with(in tableInput, asked recoveryTask) recoveryTask {
 	next.Right, next.Skip, next.gap = min(asked.Right, r.Right), r.Skip, asked.gap.after(r.gap)
 	next.Moved = maps.Collect(maps.All(asked.Moved))
 	maps.Copy(next.Moved, r.Moved)
+	next.Rewritten = slices.Compact(slices.Sorted(slices.Values(slices.Concat(asked.Rewritten, r.Rewritten))))
 	switch in {
 	case changesMissed:
 		next.Replaces = r.Replaces

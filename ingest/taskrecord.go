@@ -34,6 +34,7 @@ type taskRecord struct {
 	Replaces  uint32           `json:"replaces,omitempty"`
 	New       bool             `json:"new,omitempty"`
 	Skip      pglogrepl.LSN    `json:"skip,omitempty"`
+	Rewritten []int16          `json:"rewritten,omitempty"`
 }
 
 func (r recoveryTask) record() taskRecord {
@@ -41,7 +42,7 @@ func (r recoveryTask) record() taskRecord {
 		r.Load = never
 	}
 	return taskRecord{
-		Format: recoveryFormat, Why: r.Why, Right: r.Right, Moved: r.Moved, Skip: r.Skip,
+		Format: recoveryFormat, Why: r.Why, Right: r.Right, Moved: r.Moved, Skip: r.Skip, Rewritten: r.Rewritten,
 		Load: r.Load, Columns: r.Columns, Scope: r.Scope, Replaces: r.Replaces,
 		Compare: r.state.hasStaleRows(), Resend: r.state.resends(), New: r.state == tableNew,
 		Hole: r.gap >= gapOfTable, Announced: r.gap >= gapAnnounced, AfterGap: r.gap >= gapOfAll && r.gap != gapAnnounced,
@@ -51,6 +52,7 @@ func (r recoveryTask) record() taskRecord {
 func (r taskRecord) task() recoveryTask {
 	task := recoveryTask{
 		Why: r.Why, Right: r.Right, Moved: r.Moved, Skip: r.Skip, Load: r.Load, Columns: r.Columns, Scope: r.Scope, Replaces: r.Replaces,
+		Rewritten: r.Rewritten,
 	}
 	switch {
 	case r.Load == never:

@@ -22,6 +22,8 @@ type Doubt struct {
 	Why string `json:"why,omitempty"`
 	// Columns has the numbers of the only columns that may differ. If it is empty, whole rows may be wrong or missing.
 	Columns []int16 `json:"columns,omitempty"`
+	// Rewritten has the numbers of the columns whose values ALTER TABLE has computed again.
+	Rewritten []int16 `json:"rewritten,omitempty"`
 	// Since and Noticed are where and when the last doubt began. The migration may be before or after that position.
 	Since   Progress  `json:"since,omitzero"`
 	Noticed time.Time `json:"noticed,omitzero"`
@@ -36,10 +38,23 @@ type Doubt struct {
 	// Moved has the names that another column has taken, each with the number of its former column. That is 0 for a
 	// column that was unused.
 	Moved map[string]int16 `json:"moved,omitempty"`
-	// Past has Why, Columns, Right, Moved and Ended of the doubts that have ended after a gap, the oldest first.
+	// Past has Why, Columns, Right, Moved and Ended of the doubts that have ended after a gap, the oldest first. A
+	// rewrite also has Rewritten and Noticed.
 	Past []Doubt `json:"past,omitempty"`
 
 	stored *row.Schema // see SetStored; may be nil
+}
+
+// Rewrites yields the doubts about rewritten columns that have found differences, and then the open one.
+func (d Doubt) Rewrites(yield func(Doubt) bool) {
+	for i := range d.Past {
+		if len(d.Past[i].Rewritten) > 0 && !yield(d.Past[i]) {
+			return
+		}
+	}
+	if d.Open && len(d.Rewritten) > 0 {
+		yield(d)
+	}
 }
 
 // pastDoubts limits Doubt.Past. Beyond it, the oldest two are merged.
@@ -84,8 +99,9 @@ type DoubtNote struct {
 	Noticed time.Time     `json:"noticed,omitzero"`
 	Right   pglogrepl.LSN `json:"right,omitempty"`
 	Skip    pglogrepl.LSN `json:"skip,omitempty"`
-	// Moved is as in Doubt.
-	Moved map[string]int16 `json:"moved,omitempty"`
+	// Moved and Rewritten are as in Doubt.
+	Moved     map[string]int16 `json:"moved,omitempty"`
+	Rewritten []int16          `json:"rewritten,omitempty"`
 	// Differed reports that the doubt which ends may have had a gap.
 	Differed bool `json:"differed,omitempty"`
 }
@@ -134,7 +150,11 @@ func (b *Batch) sealDoubts(at Progress) (map[uint32]Doubt, error) {
 func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !note.Open {
 		if d.Open && note.Differed {
-			d.Past = append(slices.Clip(d.Past), Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Moved: d.Moved, Ended: at})
+			past := Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Moved: d.Moved, Ended: at}
+			if len(d.Rewritten) > 0 {
+				past.Rewritten, past.Noticed = d.Rewritten, d.Noticed
+			}
+			d.Past = append(slices.Clip(d.Past), past)
 		}
 		if len(d.Past) > pastDoubts {
 			d.Past[1].Right, d.Past[1].Columns = min(d.Past[0].Right, d.Past[1].Right), nil
@@ -149,7 +169,7 @@ func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !d.Open {
 		d.Since, d.Noticed, d.Right = at, note.Noticed, note.Right
 	}
-	d.Open, d.Why, d.Columns, d.Moved = true, note.Why, note.Columns, note.Moved
+	d.Open, d.Why, d.Columns, d.Moved, d.Rewritten = true, note.Why, note.Columns, note.Moved, note.Rewritten
 	d.Skip, d.Right = note.Skip, min(d.Right, note.Right)
 	return d
 }

@@ -86,8 +86,14 @@ func (n *Daemon) withheldClaims() (reasons []string) {
 func claimsOf(p *runner, reasons []string) (viewclaims.Source, error) {
 	now := p.state.get()
 	source := viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}
+	rewritten := p.access != nil && mayBeRewritten(p.owner.stores.Mirror, now, p.access.OnlyClaims(source.View))
 	switch {
-	case len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now):
+	case rewritten && len(reasons) == 0: // it is about to pause
+		return viewclaims.Source{}, viewclaims.ErrPending
+	case !rewritten && (len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now)):
+		if claimsAreAhead(p, now) {
+			return viewclaims.Source{}, errClaimsAhead
+		}
 	case now.preparation != nil && wasIntactRecently(p): // the files for the migration are known
 		source.Stored = func(ctx context.Context, id string) ([]byte, error) { return readLast(ctx, p, id) }
 	default:

@@ -123,10 +123,16 @@ func (p PlacedView) NeedsLeader() bool {
 	if phase := v.phase(); phase != phaseCurrent && phase != phaseBuilding || v.prepared != nil {
 		return true
 	}
-	return now.preparation != nil && r.runners.access.RulesOf(v.name) != nil || !v.indexed || v.recompile || v.unfinished() ||
+	return now.preparation != nil && p.isGuarded() || !v.indexed || v.recompile || v.unfinished() ||
 		slices.ContainsFunc(v.projectors, changes) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
 		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !r.stores.Mirror.Loaded(s.OID) })
+}
+
+// isGuarded reports whether rules, claims or filters depend on the view.
+func (p PlacedView) isGuarded() bool {
+	r := p.of.reconciler
+	return r.runners.access.RulesOf(p.Name) != nil || p.Wanted != nil && len(guardedFields(r.cfg, p.of.now, p.Wanted)) > 0
 }
 
 // IsSteady reports whether the projectors only follow the journal.

@@ -170,7 +170,8 @@ func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, h
 	} else if why != nil && now.view(v.Name()).checked == now.tables.definitions(v) {
 		reasons = follow.StillBlocking(reasons, why)
 	}
-	return reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != nil)
+	hint = follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != nil)
+	return slices.Concat(reasons, ps.rewritePause(v, now)), hint
 }
 
 // describe adds the paused projectors that use a table, and what its acknowledgement does for them.

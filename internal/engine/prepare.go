@@ -127,7 +127,8 @@ func (n *Daemon) switchesLater(t *target, p *plan.Plan) bool {
 		next := compiledOf(t.compiled, p.view().Name())
 		return t.sinks.Access != nil && next != nil && next.Source() != p.view().Source() && hasLastRows(p, now)
 	}
-	return (now.preparation != nil || slices.ContainsFunc(now.projectors(), replacesLastRows)) && len(p.Views) > 0 && len(n.exclusionsBefore(t.sinks)) == len(inForce) &&
+	switches := len(p.Views) > 0 && (now.preparation != nil || slices.ContainsFunc(now.projectors(), replacesLastRows))
+	return (switches || n.reconciler.pauses.holdsRewrite()) && len(n.exclusionsBefore(t.sinks)) == len(inForce) &&
 		!slices.ContainsFunc(inForce, func(entry string) bool { return !slices.Contains(t.sinks.Source.ExcludeColumns, entry) })
 }
 
@@ -208,6 +209,9 @@ func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProg
 func (a *begunApply) isPrepared(n *Daemon, progress *applyProgress, lsn pglogrepl.LSN) (ready bool, err error) {
 	r, now := n.reconciler, n.state.get()
 	ready = a.plan.Stage == plan.StageSwitch || !progress.isLoading()
+	if a.plan.Stage == plan.StageSwitch && slices.ContainsFunc(now.projectors(), func(p *runner) bool { return r.pauses.awaitsComparison(p, now) }) {
+		ready = false
+	}
 	for _, v := range now.views {
 		if v.prepared != nil {
 			status, failure := r.statusOfPrepared(now, v, lsn, a.options.AllowMissing || a.plan.Stage == plan.StagePrepare)

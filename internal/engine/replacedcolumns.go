@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
@@ -29,16 +30,24 @@ func isReplaced(served, next *views.View, paths []string, tables tableSet) bool 
 	return len(was.Stale(tables.latest)) > 0 && (next == nil || !next.Reduced(paths).Renews(was))
 }
 
+// guardedFields returns the fields of a served view that a rule, a claim or a filter reads.
+func guardedFields(cfg *config.Config, now *state, v *views.View) []string {
+	paths := slices.Concat(callers.ComparedFields(v.Declared()), events.FilteredFields(cmp.Or(now.config, cfg), v.Name()))
+	if all := now.view(v.Name()).projectors; len(all) > 0 && all[0].access != nil {
+		paths = append(paths, all[0].access.ClaimedFields()[v.Name()]...)
+	}
+	return paths
+}
+
 // checkDuringPreparation returns an error if a view that was compiled again must wait for the next apply.
 func checkDuringPreparation(r *reconciler, now *state, served, next *views.View) error {
-	access := r.runners.access
-	if now.preparation == nil || access == nil {
+	if now.preparation == nil {
 		return nil
 	}
-	name := served.Name()
-	paths := slices.Concat(callers.ComparedFields(served.Declared()), access.ClaimedFields()[name], events.FilteredFields(cmp.Or(now.config, r.cfg), name))
-	for _, path := range paths {
-		if next.DroppedColumn(path) == "" && isReplaced(served, next, []string{path}, now.tables) {
+	for _, path := range guardedFields(r.cfg, now, served) {
+		replaced := next.DroppedColumn(path) == "" && isReplaced(served, next, []string{path}, now.tables)
+		// A pause does not keep another definition from being built with the new values.
+		if replaced || !next.Continues(served) && mayBeRewritten(r.stores.Mirror, now, served.Reduced([]string{path})) {
 			var l diag.List
 			l.Causef(diag.Cause{Kind: diag.NeedsApply}, served.Declared().File, served.Declared().Line, "a migration has changed the column of the field %s, "+
 				"which a rule, a claim or a filter reads; the view continues with the `lanternist apply` that ends the preparation", path)
@@ -49,25 +58,30 @@ func checkDuringPreparation(r *reconciler, now *state, served, next *views.View)
 }
 
 // claimsWait reports whether a definition changes claims, while another view still has documents with the values of a
-// replaced column that its rules compare.
+// replaced or rewritten column that its rules compare.
 func claimsWait(now *state, p *runner, def *views.View) bool {
 	if p.access == nil {
 		return false
 	}
 	claimed := p.access.ClaimedFields()
 	isBehind := func(other *runner) bool {
-		served := other.view()
-		v, compared := now.view(served.Name()), callers.ComparedFields(served.Declared())
-		if len(compared) == 0 || len(claimed[v.name]) > 0 {
-			return false
-		}
-		continues := v.switching != nil || now.tables.follows && v.refusal == nil
-		if continues && len(other.Paused()) > 0 && isReplaced(served, nil, compared, now.tables) {
-			return true
-		}
-		stale := other.Stale() // after the pause, which ends when the repair has begun
-		return slices.ContainsFunc(stale.Branches, func(tenant string) bool { return stale.Paused[tenant] == "" })
+		return len(claimed[other.view().Name()]) == 0 && (lacksReplacement(now, other) || len(other.Paused()) == 0 && lacksRewrite(other))
 	}
 	fields := claimed[def.Name()]
 	return len(fields) > 0 && slices.ContainsFunc(now.projectors(), isBehind) && !def.Reduced(fields).Renews(p.view().Reduced(fields))
+}
+
+// lacksReplacement reports whether documents are about to get the values of a replaced column that their rules compare.
+func lacksReplacement(now *state, p *runner) bool {
+	served := p.view()
+	v, compared := now.view(served.Name()), callers.ComparedFields(served.Declared())
+	if len(compared) == 0 {
+		return false
+	}
+	continues := v.switching != nil || now.tables.follows && v.refusal == nil
+	if continues && len(p.Paused()) > 0 && isReplaced(served, nil, compared, now.tables) {
+		return true
+	}
+	stale := p.Stale() // after the pause, which ends when the repair has begun
+	return slices.ContainsFunc(stale.Branches, func(tenant string) bool { return stale.Paused[tenant] == "" })
 }

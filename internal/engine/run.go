@@ -284,6 +284,7 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 	}
 	r := n.reconciler
 	hooks := capture.Hooks{OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load}
+	hooks.OnRewrite = func() { r.pauses.update() }
 	hooks.Adopter = adopter{n.cfg, n.stores.Registry, n.state}
 	if l := n.options.leader; l != nil {
 		hooks.Roster = l.Roster

@@ -96,6 +96,7 @@ type Hooks struct {
 	OnDefinition func(*row.Schema)
 	// OnTables and OnGone are Changed and Gone of ingest.WatchConfig.
 	OnTables, OnGone func([]ingest.TableState)
+	OnRewrite        func()         // ingest.WatchConfig.Rewritten
 	Adopter          ingest.Adopter // may be nil
 	// Jobs last as long as Run. Each blocks until its context ends. The error of one stops all.
 	Jobs []func(context.Context) error
@@ -144,7 +145,8 @@ func (c *Capture) read(ctx context.Context, hooks Hooks) error {
 			return err
 		}
 		return c.Tables.Watch(ctx, ingest.WatchConfig{
-			Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter, Followed: s.cfg.Cluster != nil,
+			Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Rewritten: hooks.OnRewrite,
+			Adopter: hooks.Adopter, Followed: s.cfg.Cluster != nil,
 		})
 	})
 	g.Go(func() error { return c.server.run(ctx) })

@@ -8,9 +8,12 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/jackc/pglogrepl"
+
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -25,11 +28,17 @@ type claimsAssignment struct {
 	Tables    map[uint32]uint32 `json:"tables,omitempty"` // as in viewVersion
 	Projector string            `json:"projector,omitempty"`
 	Withheld  []string          `json:"withheld,omitempty"`
+	// Rewrites is the end of the last rewrite of these tables that the leader has considered.
+	Rewrites pglogrepl.LSN `json:"rewrites,omitempty"`
 }
 
 // claimsAssignments returns the views that claims_from names, without those whose state is pending.
 func (p *placer) claimsAssignments(now engine.Snapshot) (all []claimsAssignment) {
 	for _, name := range p.settings.access.ClaimViews() {
+		var rewrites pglogrepl.LSN // read first, so that the claims reflect it
+		if v := now.View(name).Wanted; v != nil {
+			rewrites = lastRewrite(p.views.Stores.Mirror, engine.DefinitionIDs(v))
+		}
 		source, err := now.Claims(name)
 		switch v := source.View; {
 		case errors.Is(err, viewclaims.ErrPending):
@@ -38,13 +47,25 @@ func (p *placer) claimsAssignments(now engine.Snapshot) (all []claimsAssignment)
 		default:
 			a := claimsAssignment{
 				Name: name, Version: viewclaims.VersionOf(v), Source: v.Stored(), Tables: engine.DefinitionIDs(v),
-				Projector: source.Projector, Withheld: source.Withheld,
+				Projector: source.Projector, Withheld: source.Withheld, Rewrites: rewrites,
 			}
 			a.Key = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, a.Version, a.Source, a.Tables)))
 			all = append(all, a)
 		}
 	}
 	return all
+}
+
+// lastRewrite returns where the last comparison has ended that found rewritten values in one of some tables, or 0.
+func lastRewrite(m *mirror.Mirror, tables map[uint32]uint32) (end pglogrepl.LSN) {
+	for oid := range tables {
+		for d := range m.Doubt(oid).Rewrites {
+			if !d.Open {
+				end = max(end, d.Ended.LSN)
+			}
+		}
+	}
+	return end
 }
 
 // hostedClaims has the views from which a follower composes claims. It is safe for concurrent use.
@@ -105,7 +126,7 @@ func (c *hostedClaims) source(view string) (viewclaims.Source, error) {
 	h.mu.Lock()
 	unchecked := h.hasUnchecked(a.Tables, all)
 	h.mu.Unlock()
-	if unchecked {
+	if unchecked || lastRewrite(h.standby.Mirror, a.Tables) > a.Rewrites {
 		return viewclaims.Source{}, fmt.Errorf("%w: %w", viewclaims.ErrPending, errTableChanged)
 	}
 	compiled, err := c.viewOf(a)
