@@ -50,7 +50,7 @@ func TestEveryStateWithEveryInput(t *testing.T) {
 func TestEveryStateSurvivesARestart(t *testing.T) {
 	for s := tableCurrent + 1; s < tableStates; s++ {
 		for gap := range gapAnnouncedAgain + 1 {
-			task := recoveryTask{state: s, gap: gap, Why: "w", Right: 1, Skip: 2, Replaces: 3, Columns: []int16{4}, Moved: map[string]int16{"a": 5}}
+			task := recoveryTask{state: s, gap: gap, Why: "w", Right: 1, Skip: 2, Replaces: 3, Columns: []int16{4}, Rewritten: []int16{4}, Moved: map[string]int16{"a": 5}}
 			if got := task.record().task(); !reflect.DeepEqual(got, task) {
 				t.Errorf("stored %+v, read %+v", task, got)
 			}
