@@ -46,6 +46,8 @@ type Deployment struct {
 	preparation *shared.Preparation // that the start continues; may be nil
 	prepared    []*views.Definition // its views
 
+	isFirst bool // see capture.Source.IsFirst; it outlasts a repeated attempt
+
 	shared shared.Config // of a cluster, as of the start
 	stored bool          // the tables and views are the stored ones of a cluster, not those of the files
 }
@@ -60,14 +62,16 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 // A start reads the catalog many times, and a migration between two reads can make it fail. It is then repeated, as
 // after a crash.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on stores.Disks, o Options) (*Deployment, error) {
+	isFirst := false
 	for attempt := 1; ; attempt++ {
 		d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
 		err := d.open(ctx)
-		if err == nil {
+		isFirst = isFirst || d.source != nil && d.source.IsFirst
+		if d.isFirst = isFirst; err == nil {
 			return d, nil
 		}
 		if attempt == startAttempts || errors.Is(err, capture.ErrResumable) || !capture.MetMigration(ctx, d.source, err) {
-			return nil, err
+			return nil, d.explainSlot(ctx, err)
 		}
 		log.Info("starting again", "why", "a migration ran during the start", "error", err)
 	}

@@ -3,14 +3,18 @@ package engine
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
@@ -32,4 +36,18 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 	}
 	var open sinks.Set
 	return errors.Join(CheckOverrides(cfg, compiled), callers.CheckClaims(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
+}
+
+// explainSlot adds to the error of a first start that its slot stays. The slot is not dropped, because the next start
+// continues with it, and the changes since its creation may be the first events of a consumer.
+func (d *Deployment) explainSlot(ctx context.Context, err error) error {
+	if !d.isFirst || d.options.slot != nil || ctx.Err() != nil || errors.Is(err, capture.ErrResumable) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	if source, unknown := cdc.Look(ctx, capture.SourceConfig(d.cfg)); unknown == nil && source.Slot == nil {
+		return err
+	}
+	return fmt.Errorf("%w\nPostgres retains WAL for the replication slot %s until the next start; %s", err, d.cfg.Source.Slot, removeHint(d.cfg))
 }

@@ -130,7 +130,7 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, entran
 	}
 	n, err := newDaemon(d)
 	if err != nil {
-		return nil, errors.Join(d.resumable(ctx, capture.Interrupted(ctx, d.source, err)), d.Close())
+		return nil, errors.Join(d.explainSlot(ctx, d.resumable(ctx, capture.Interrupted(ctx, d.source, err))), d.Close())
 	}
 	err = d.runAndClose(ctx, n)
 	return n.applied.Load(), err

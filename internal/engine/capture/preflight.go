@@ -47,6 +47,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return err
 	}
+	s.IsFirst = facts.Record != nil && facts.Record.Journal.ID == ""
 	var losses catalogLosses
 	unexamined := s.lookAtIdleSource(ctx, facts) // the report may explain it better
 	if unexamined == nil {
@@ -116,6 +117,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 		if err := o.CheckFirstStart(report.Tables); err != nil {
 			return badinput.Mark(err)
 		}
+		s.IsFirst = true
 	}
 	if err := (catalogCheck{s}).releaseLost(ctx, losses); err != nil {
 		return err

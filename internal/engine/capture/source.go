@@ -45,6 +45,8 @@ type Source struct {
 	// StartedOver means that this start has begun the journal with a gap, because all earlier state was removed.
 	// OpenJournal sets it.
 	StartedOver bool
+	// IsFirst means that no start has been completed, and that the slot may exist. SetUp sets it.
+	IsFirst bool
 	// Temporary makes the slot a temporary one. It is set before SetUp, and may be nil.
 	Temporary *cdc.TemporarySlot
 
