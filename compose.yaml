@@ -2,6 +2,7 @@
 # Write the secrets once to .env, which every command of Compose reads. Postgres keeps its first password in its volume.
 #   [ -e .env ] || (umask 077; for n in LANTERNIST_TOKEN POSTGRES_PASSWORD; do echo "$n=$(openssl rand -hex 16)"; done > .env)
 #   docker compose up
+# After an edit in examples/shop, deploy it with: docker compose exec lanternist /lanternist apply --wait
 name: lanternist
 
 services:
@@ -56,19 +57,19 @@ services:
       postgres: {condition: service_healthy}
       elasticsearch: {condition: service_healthy}
       redis: {condition: service_healthy}
+    command: [run]
     environment:
+      LANTERNIST_CONFIG: /etc/lanternist/compose/lanternist.yaml
       DATABASE_URL: postgres://postgres@postgres:5432/shop
       PGPASSWORD: ${POSTGRES_PASSWORD} # not in the URL, where special characters would have to be escaped
       LANTERNIST_TOKEN: ${LANTERNIST_TOKEN:?set it in .env, as the top of compose.yaml shows}
     volumes:
       - lanternist:/var/lib/lanternist
-      - ./examples/shop/compose/lanternist.yaml:/etc/lanternist/lanternist.yaml:ro
-      - ./examples/shop/views:/etc/lanternist/views:ro
-      - ./examples/shop/events:/etc/lanternist/events:ro
+      - ./examples/shop:/etc/lanternist:ro # a mount of one file would keep its old text after git or an editor has replaced it
     ports:
       - 127.0.0.1:8080:8080
     healthcheck:
-      test: [CMD, /lanternist, status, --config, /etc/lanternist/lanternist.yaml, --check]
+      test: [CMD, /lanternist, status, --check]
       interval: 5s
       timeout: 5s
       retries: 30

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +58,12 @@ func TestComposeFile(t *testing.T) {
 	if s.StopGracePeriod == nil || time.Duration(*s.StopGracePeriod) < time.Minute {
 		t.Errorf("lanternist is killed after %v; an orderly stop may take a minute", s.StopGracePeriod)
 	}
+	// `docker compose exec` finds the configuration, and the daemon sees a file that was replaced.
+	folder := s.Volumes[len(s.Volumes)-1]
+	file, mounted := strings.CutPrefix(*s.Environment["LANTERNIST_CONFIG"], folder.Target+"/")
+	if _, err := os.Stat(filepath.Join(folder.Source, file)); err != nil || !mounted {
+		t.Errorf("the configuration is not in a mounted folder: %v", err)
+	}
 	for _, name := range []string{"DATABASE_URL", "PGPASSWORD"} {
 		t.Setenv(name, *s.Environment[name])
 	}
@@ -70,7 +77,7 @@ func TestComposeFile(t *testing.T) {
 func TestComposeConfiguration(t *testing.T) {
 	env := map[string]string{"DATABASE_URL": "postgres://h/shop", "LANTERNIST_TOKEN": "t"}
 	data := readFile(t, "../../examples/shop/compose/lanternist.yaml")
-	cfg, err := config.Parse("../../examples/shop/lanternist.yaml", data, func(name string) (string, bool) {
+	cfg, err := config.Parse("../../examples/shop/compose/lanternist.yaml", data, func(name string) (string, bool) {
 		v, ok := env[name]
 		return v, ok
 	})

@@ -37,7 +37,7 @@ func TestWhichJobsRun(t *testing.T) {
 	}
 }
 
-// A restart would apply the files before the migrations.
+// A restart before the Jobs would apply files that fit, and still need a backfill.
 func TestPreparingDaemonRestartsOnlyIfItMust(t *testing.T) {
 	c := newChart(t, shapes["single"], "--set=apply.prepare=true")
 	before := c.render()["StatefulSet"]
@@ -47,6 +47,7 @@ func TestPreparingDaemonRestartsOnlyIfItMust(t *testing.T) {
 	}{
 		{"public.customers]", "public.accounts]\n  exclude_columns: [public.accounts.pin]", false},
 		{"views:", queue + "views:", false},
+		{"events: {", "events: {rules: [rules.yaml], ", false},
 		{"views:", "access: {max_staleness: 2m}\nviews:", true},
 		{"2m", "5m", false},
 		{"  tables:", "  slot: other\n  tables:", true},
@@ -57,6 +58,18 @@ func TestPreparingDaemonRestartsOnlyIfItMust(t *testing.T) {
 			t.Errorf("%q: want a restart: %t", change.replacement, change.restarts)
 		}
 		before = after
+	}
+	for file, restarts := range map[string]bool{`rules\.yaml`: false, `order\.json`: false, `ca\.pem`: true} {
+		if after := c.render("--set=files." + file + "=text")["StatefulSet"]; reflect.DeepEqual(before, after) == restarts {
+			t.Errorf("%s: want a restart: %t", file, restarts)
+		}
+	}
+}
+
+// A first start needs all tables, and with --wait, Helm runs no later hook before the pods are ready.
+func TestInstallationMigratesFirst(t *testing.T) {
+	if got := namesOf(newParentChart(t, shapes["single"]).hooks("pre-install")); got != "migrate" {
+		t.Errorf("the hooks are %q", got)
 	}
 }
 

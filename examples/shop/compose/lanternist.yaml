@@ -17,5 +17,5 @@ control: {dir: /var/lib/lanternist/control}
 elasticsearch: {url: "http://elasticsearch:9200"}
 redis: {url: "redis://redis:6379"}
 http: {listen: "0.0.0.0:8080", token: "${LANTERNIST_TOKEN}"}
-views: [views/*.yaml]
-events: {contracts: {dir: events}, rules: [events/*.yaml]}
+views: [../views/*.yaml]
+events: {contracts: {dir: ../events}, rules: [../events/*.yaml]}

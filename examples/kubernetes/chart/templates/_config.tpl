@@ -28,20 +28,26 @@
 
 {{/*
 A hash of what restarts the pods when it changes. Views never do. A cluster restarts only for settings in which nodes
-may differ: if all its nodes started with other shared settings, none could lead. A single daemon applies its files when
-it starts, so with apply.prepare it does not restart for the settings that change together with views.
+may differ: if all its nodes started with other shared settings, none could lead. A single daemon starts before the Jobs,
+and applies files that fit. So with apply.prepare, it does not restart for what changes together with views.
 */}}
 {{- define "lanternist.restartHash" }}
   {{- $c := include "lanternist.config" . | fromYaml }}
   {{- if .Values.cluster }}
     {{- pick $c "http" "log" "mirror" "snapshot" "telemetry" "deadletters" | toJson | sha256sum }}
   {{- else }}
+    {{- $files := .Values.files }}
     {{- if .Values.apply.prepare }}
       {{- $_ := set $c "source" (omit ($c.source | default dict) "tables" "exclude_columns") }}
-      {{- $_ := set $c "events" (omit ($c.events | default dict) "consumers") }}
+      {{- $_ := set $c "events" (omit ($c.events | default dict) "consumers" "contracts" "folds" "outbox" "processes" "rules") }}
       {{- $_ := set $c "access" (hasKey $c "access") }}
+      {{- range $name := keys $files }}
+        {{- if has (ext $name) (list ".yaml" ".yml" ".json") }}
+          {{- $files = omit $files $name }}
+        {{- end }}
+      {{- end }}
     {{- end }}
-    {{- list $c .Values.files | toJson | sha256sum }}
+    {{- list $c $files | toJson | sha256sum }}
   {{- end }}
 {{- end }}
 
