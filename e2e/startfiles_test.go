@@ -62,6 +62,26 @@ func TestStartRevokesKeyDuringPreparation(t *testing.T) {
 	check(t, in.viewAnswers(in.credential, http.StatusOK, oldChore, "chore/1"))
 }
 
+func TestMalformedFileDuringPreparation(t *testing.T) {
+	testplan.Subject(t, "deployments")
+	t.Parallel()
+	c := newSailor()
+	in, d := startCrews(t, c)
+	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
+	d.stop()
+	in.put("hand", "view: [\n")
+	in.want(t, 2, "hand.yaml", "run")
+	in.drop("hand")
+	d = in.start()
+	d.ready()
+	in.putShips()
+	in.want(t, 0, "Prepared, in", "apply", "--prepare", "--wait")
+	in.put("chore", "view: [\n")
+	d.Kill()
+	in.start().ready()
+	in.awaitViewAnswers(c.key, http.StatusOK, oldChore, chorePaths...)
+}
+
 func TestAllNodesRestartDuringPreparation(t *testing.T) {
 	testplan.Subject(t, "deployments")
 	t.Parallel()

@@ -45,6 +45,7 @@ type Deployment struct {
 
 	preparation *shared.Preparation // that the start continues; may be nil
 	prepared    []*views.Definition // its views
+	malformed   error               // why the views or contracts on the disk cannot be read; only a preparation starts with them
 
 	isFirst bool // see capture.Source.IsFirst; it outlasts a repeated attempt
 
@@ -92,15 +93,14 @@ func (d *Deployment) open(ctx context.Context) error {
 	}
 	d.state.update(func(next *state) { next.keepData = o.applied != nil && o.applied.keepData })
 	if cfg.Cluster == nil {
-		if defs, err = ParseViews(cfg); err != nil {
-			return badinput.Mark(err)
-		}
+		defs, d.malformed = ParseViews(cfg)
 	}
 	if o.embedders == nil {
 		o.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, d.cfg) })
 	}
-	if d.contracts, err = events.LoadContracts(cfg); err != nil {
-		return badinput.Mark(err)
+	d.contracts, err = events.LoadContracts(cfg)
+	if d.malformed = cmp.Or(d.malformed, err); d.malformed != nil && !d.continuesPreparation(ctx) {
+		return badinput.Mark(d.malformed)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
 	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: d.disks, Log: log, LockWait: o.lockWait}
@@ -128,7 +128,7 @@ func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition)
 	if err := d.Migrate(ctx); err != nil {
 		return err
 	}
-	if d.cfg.Cluster == nil && d.options.applied == nil && d.options.slot == nil {
+	if d.choosesFiles() {
 		if defs, err = d.chooseFiles(ctx, defs); err != nil {
 			return err
 		}

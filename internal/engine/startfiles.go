@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -43,6 +44,21 @@ func WithFilesInForce(onDisk, stored *config.Config) *config.Config {
 	return &cfg
 }
 
+// choosesFiles reports whether the start calls chooseFiles.
+func (d *Deployment) choosesFiles() bool {
+	return d.cfg.Cluster == nil && d.options.applied == nil && d.options.slot == nil
+}
+
+// continuesPreparation reports whether chooseFiles will find a preparation, and so needs no file on the disk. It creates no
+// store, and reports false if it cannot read one.
+func (d *Deployment) continuesPreparation(ctx context.Context) bool {
+	var p *shared.Preparation
+	return d.choosesFiles() && stores.With(ctx, d.cfg, stores.ControlOnly, func(s *stores.Stores) (err error) {
+		p, err = shared.ReadPreparation(ctx, s.Control)
+		return err
+	}) == nil && p != nil
+}
+
 // chooseFiles decides which files the start of a single daemon puts in force, and returns their views. defs are those
 // on the disk.
 func (d *Deployment) chooseFiles(ctx context.Context, defs []*views.Definition) ([]*views.Definition, error) {
@@ -51,14 +67,17 @@ func (d *Deployment) chooseFiles(ctx context.Context, defs []*views.Definition) 
 		return nil, err
 	}
 	stored, unusable := shared.ReadFiles(ctx, d.Control, d.cfg.File)
+	if d.malformed != nil && (stored == nil || p == nil) {
+		return nil, badinput.Mark(d.malformed)
+	}
 	if stored == nil {
 		return defs, unusable
 	}
-	hash, err := shared.FilesHash(d.cfg)
-	if err != nil {
+	if d.malformed != nil {
+		d.log.Warn("files on the disk have a mistake", "error", d.malformed)
+	} else if hash, err := shared.FilesHash(d.cfg); err != nil {
 		return nil, badinput.Mark(err)
-	}
-	if p == nil || p.Unfit != "" && p.Unfit != hash {
+	} else if p == nil || p.Unfit != "" && p.Unfit != hash {
 		if p, err = d.prepareUnfit(ctx, stored, defs, hash); p == nil || err != nil {
 			return defs, errors.Join(err, d.options.access.Use(d.cfg))
 		}
