@@ -20,6 +20,7 @@ import (
 type deployment struct {
 	t          *testing.T
 	known      tables
+	catalog    []*row.Schema // the present definitions; nil: the last of known
 	journal    *journal.Journal
 	commits    int
 	stored     []byte // the history
@@ -54,6 +55,9 @@ func (d *deployment) versions(oid uint32) []*row.Schema {
 }
 
 func (d *deployment) present() []*row.Schema {
+	if d.catalog != nil {
+		return d.catalog
+	}
 	return slices.DeleteFunc(slices.Clone(d.known), func(s *row.Schema) bool { return slices.Index(d.versions(s.OID), s) < len(d.versions(s.OID))-1 })
 }
 
@@ -176,6 +180,17 @@ func TestReplacedRuleKeepsABackfill(t *testing.T) {
 
 	d.apply("on: public.orders, when: before.state != 1 && after.state == 1, data: after.id * 10") // a correction
 	d.read(d.reader("order.placed"), "1 2 30")
+}
+
+func TestDefinitionFromTheMiddleOfAMigrationComesLast(t *testing.T) {
+	d := newDeployment(t)
+	first := d.define(1, "orders", "id total")
+	d.apply("on: public.orders, data: after.total")
+	last, between := d.define(1, "sales", "id amount"), d.define(1, "orders", "id amount")
+	d.commit(insert(first, 1, 1), insert(between, 2, 2), insert(last, 3, 3))
+	d.catalog = []*row.Schema{last}
+	d.apply("on: public.sales, data: after.amount")
+	d.read(d.reader("order.placed"), "1 2 3")
 }
 
 func TestRuleAcrossSeveralRenames(t *testing.T) {

@@ -66,6 +66,9 @@ func (t *Translator) isNamed(v tableVersions, name string, former []string) (boo
 			wasRead = wasRead || slices.Contains(former, other)
 		}
 	}
+	if had != 0 && v.now != nil && v.now.QualifiedName() == name { // see isPast
+		return true, nil
+	}
 	if had == 0 || slices.ContainsFunc(t.current(), func(table *row.Schema) bool {
 		return slices.ContainsFunc(t.versions(table.OID), func(s *row.Schema) bool { return s.ID > had && s.QualifiedName() == name })
 	}) {

@@ -33,8 +33,9 @@ type tableVersions struct {
 // exact returns the versions without the columns that were added later.
 func (v tableVersions) exact() tableVersions { return tableVersions{then: v.then, all: v.all} }
 
-// isPast reports whether the table has changed since the rows were written.
-func (v tableVersions) isPast() bool { return v.now != nil && v.now.ID > v.then.ID }
+// isPast reports whether the table has changed since the rows were written. The present definition can have the lower ID,
+// if a check of the catalog has found it before the stream sent one from the middle of the migration.
+func (v tableVersions) isPast() bool { return v.now != nil && v.now.ID != v.then.ID }
 
 // rowType returns the name of the type that a table's rows have.
 func rowType(s *row.Schema) string { return "row(" + s.QualifiedName() + ")" }
