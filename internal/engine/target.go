@@ -62,7 +62,9 @@ func (t *target) existing(tables []*row.Schema) []*row.Schema {
 func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problems []string, away error) {
 	add := func(err error) {
 		for _, one := range kind.Flatten(err) {
-			problems = append(problems, one.Error())
+			if !slices.Contains(problems, one.Error()) { // several kinds read the same files
+				problems = append(problems, one.Error())
+			}
 		}
 	}
 	cfg, err := config.Reload(n.cfg.File)
