@@ -76,6 +76,8 @@ func otherThan(r *rand.Rand, last string, choices ...string) string {
 // shopRelease is a version of the files, with its migrations.
 type shopRelease struct {
 	number                   int
+	stored                   int    // the release that has added the column and the table with the ids
+	wide                     bool   // the ids are of the type bigint
 	claimsView, claim, owner string // the rule compares the field owner with the claim
 	status, alsoSelected     string // the consumers want the orders whose field status is paid, or alsoSelected
 }
@@ -83,8 +85,11 @@ type shopRelease struct {
 var firstRelease = shopRelease{claimsView: "member", claim: "orgs", owner: "org", status: "status", alsoSelected: "shipped"}
 
 // next returns the following release. If sameAccess is set, rules and claims keep their texts.
-func (s shopRelease) next(r *rand.Rand, sameAccess bool) shopRelease {
+func (s shopRelease) next(r *rand.Rand, sameAccess, rewrites bool) shopRelease {
 	s.number++
+	if s.wide = rewrites && !s.wide; !rewrites {
+		s.stored = s.number
+	}
 	if !sameAccess {
 		s.claim, s.owner = otherThan(r, s.claim, "orgs", "teams", "spaces"), anyOf(r, "org", "team", "space")
 		s.claimsView = anyOf(r, "member", "account")
@@ -99,20 +104,33 @@ func (s shopRelease) next(r *rand.Rand, sameAccess bool) shopRelease {
 	return s
 }
 
-func (s shopRelease) addSQL() string {
-	return fmt.Sprintf("ALTER TABLE orders ADD org_%d uuid; CREATE TABLE seats_%[1]d (person uuid, org uuid, PRIMARY KEY (person, org));", s.number)
-}
+// rewrites reports whether the release gives the columns of the one before it other ids.
+func (s shopRelease) rewrites() bool { return s.stored != s.number }
 
-func (s shopRelease) fillSQL() string {
-	id := func(company string) string {
-		return fmt.Sprintf("md5(((%s + %d) %% %d)::text)::uuid", company, s.number, companies)
+// addSQL and the following methods return migrations. Each statement commits by itself, and they may run in any order.
+func (s shopRelease) addSQL() []string {
+	return []string{
+		fmt.Sprintf("ALTER TABLE orders ADD org_%d integer", s.number),
+		fmt.Sprintf("CREATE TABLE seats_%d (person uuid, org integer, PRIMARY KEY (person, org))", s.number),
 	}
-	return fmt.Sprintf("LOCK orders IN EXCLUSIVE MODE; INSERT INTO seats_%d SELECT person, %s FROM staff; UPDATE orders SET org_%[1]d = %[3]s;",
-		s.number, id("company"), id("id"))
 }
 
-func (s shopRelease) dropSQL() string {
-	return fmt.Sprintf("ALTER TABLE orders DROP org_%d; DROP TABLE seats_%[1]d;", s.number)
+func (s shopRelease) fillSQL() []string {
+	return []string{
+		fmt.Sprintf("INSERT INTO seats_%d SELECT person, (company + %[1]d) %% %d FROM staff", s.number, companies),
+		fmt.Sprintf("LOCK orders IN EXCLUSIVE MODE; UPDATE orders SET org_%d = (id + %[1]d) %% %d", s.number, companies),
+	}
+}
+
+func (s shopRelease) rewriteSQL() []string {
+	rewrite := func(table, column string) string {
+		return fmt.Sprintf("ALTER TABLE %s ALTER %s TYPE %s USING (%[2]s + 1) %% %[4]d", table, column, ifElse(s.wide, "bigint", "integer"), companies)
+	}
+	return []string{rewrite(fmt.Sprint("seats_", s.stored), "org"), rewrite("orders", fmt.Sprint("org_", s.stored))}
+}
+
+func (s shopRelease) dropSQL() []string {
+	return []string{fmt.Sprintf("ALTER TABLE orders DROP org_%d", s.stored), fmt.Sprintf("DROP TABLE seats_%d", s.stored)}
 }
 
 // views returns the files of the views, by name. No release changes product.
@@ -125,13 +143,13 @@ postgres:
 access: [{rule: own, rows: {%[2]s: user.%[3]s}, fields: all}]
 fields:
   release: {cel: "'%[1]d'"}
-  %[2]s: {column: org_%[1]d}
+  %[2]s: {column: org_%[5]d}
   %[4]s: {column: status}
   kind:
   total:
   note:
-`, s.number, s.owner, s.claim, s.status),
-		s.claimsView: fmt.Sprintf("view: %s\nfrom: people\ncache: {}\nfields: {%s: {many: seats_%d, on: {person: id}, value: org}}\n", s.claimsView, s.claim, s.number),
+`, s.number, s.owner, s.claim, s.status, s.stored),
+		s.claimsView: fmt.Sprintf("view: %s\nfrom: people\ncache: {}\nfields: {%s: {many: seats_%d, on: {person: id}, value: org}}\n", s.claimsView, s.claim, s.stored),
 		"product":    "view: product\nfrom: products\ncache: {}\nfields: [name]\naccess: [{rule: all, rows: all, fields: all}]\n",
 	}
 }
@@ -159,8 +177,6 @@ func (d orderDocument) fields() (fields map[string]any, err error) {
 // allowance is what readers may get at some time.
 type allowance struct {
 	oldest, newest int // of the releases
-	// unfilled is a release that was put in force before its backfill, and may so grant nothing yet; 0: none.
-	unfilled int
 }
 
 // shopModel knows what the test has done to the daemon. It is safe for concurrent use.
@@ -198,7 +214,7 @@ func (m *shopModel) since(moment int) allowance {
 	defer m.mu.Unlock()
 	all := m.history[moment]
 	for _, a := range m.history[moment:] {
-		all = allowance{min(all.oldest, a.oldest), max(all.newest, a.newest), max(all.unfilled, a.unfilled)}
+		all = allowance{min(all.oldest, a.oldest), max(all.newest, a.newest)}
 	}
 	return all
 }
@@ -239,9 +255,6 @@ func (m *shopModel) judge(b buyer, asked []int, documents []orderDocument, a all
 	}
 	if len(releases) > 1 {
 		return fmt.Errorf("the answer mixes the releases %v", slices.Sorted(maps.Keys(releases)))
-	}
-	if b.companies != nil && a.unfilled != 0 && (len(documents) == 0 || releases[a.unfilled]) {
-		return nil
 	}
 	for _, id := range asked {
 		if id < lastingOrders && b.owns(id) && !got[id] {

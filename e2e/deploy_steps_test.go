@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
@@ -20,11 +22,11 @@ const (
 	stepPrepare   = "apply --prepare"
 	stepAbandoned = "prepare a draft"
 	stepApply     = "apply"
-	stepEarly     = "apply before the migrations"
 	stepRollback  = "rollback"
-	stepAdd       = "add table and column"
+	stepAdd       = "add a table or a column"
 	stepFill      = "backfill"
-	stepDrop      = "drop table and column"
+	stepDrop      = "drop a table or a column"
+	stepRewrite   = "rewrite ids"
 
 	stepDraft   = "edit without apply"
 	stepRefused = "refused files"
@@ -34,6 +36,11 @@ const (
 	stepFailover = "failover"
 	stepStepDown = "step-down"
 	stepInside   = "disturbance inside a command"
+
+	stepRestart       = "kill all daemons"
+	stepEmptyRedis    = "empty Redis"
+	stepEmptyPostgres = "empty Postgres"
+	stepReport        = "report"
 )
 
 // writeFiles gives all nodes some views and a configuration, and removes other views.
@@ -97,6 +104,7 @@ func (o *rollout) prepareDraft(func()) {
 	o.step(stepAbandoned, "")
 	o.writeFiles(o.draft())
 	o.command(0, nil, "apply", "--prepare", "--wait")
+	o.notePrepared()
 	o.restoreFiles()
 }
 
@@ -136,31 +144,30 @@ func (o *rollout) pause(most time.Duration) {
 
 // accept allows what the files on disk grant.
 func (o *rollout) accept() {
-	o.model.allow(func(a *allowance) {
-		a.newest = max(a.newest, o.files.number)
-		if o.filled < o.files.number {
-			a.unfilled = o.files.number
-		}
-	})
+	o.model.allow(func(a *allowance) { a.oldest, a.newest = min(a.oldest, o.files.number), max(a.newest, o.files.number) })
 }
 
 func (o *rollout) prepare(inside func()) {
 	o.step(stepPrepare, "")
 	o.restoreFiles()
 	o.command(0, inside, "apply", "--prepare", "--wait")
+	o.notePrepared()
 }
 
-// apply puts the files in force. After the backfill, no reader may get another release from then on.
+// notePrepared records that every node has the files in force from now on, whatever is on its disk.
+func (o *rollout) notePrepared() {
+	o.prepared = true
+	clear(o.outdated)
+}
+
+// apply puts the files in force. No reader may get another release from then on.
 func (o *rollout) apply(inside func()) {
-	filled := o.filled >= o.files.number
-	o.step(ifElse(filled, stepApply, stepEarly), "")
+	o.step(stepApply, "")
 	o.restoreFiles()
 	o.accept()
-	o.model.allow(func(a *allowance) { a.oldest = min(a.oldest, o.files.number) })
+	o.prepared = false
 	o.command(0, inside, "apply", "--wait")
-	if filled {
-		o.model.allow(func(a *allowance) { a.oldest, a.newest = o.files.number, o.files.number })
-	}
+	o.model.allow(func(a *allowance) { a.oldest, a.newest = o.files.number, o.files.number })
 	o.applied = o.files.configuration(o.template)
 	clear(o.outdated)
 	o.awaitNodes()
@@ -181,21 +188,56 @@ func (o *rollout) rollBack(earlier shopRelease) {
 }
 
 func (o *rollout) migrate(kind, sql string) {
-	o.step(kind, "")
+	o.step(kind, sql)
 	o.database.Exec(sql)
 }
 
-// fill runs the backfill. If the files are already in force, they grant nothing until the views have it.
-func (o *rollout) fill(s shopRelease) {
-	o.migrate(stepFill, s.fillSQL())
-	o.filled = s.number
-	if o.model.since(o.model.now()).unfilled != 0 {
-		token := o.position()
-		for _, path := range orderLists {
-			o.listAfter(o.nodes[0], o.callers[len(o.callers)-1], path, token)
+// applyDuringReport applies the files while a report has read the SQL view, or has only taken its snapshot.
+func (o *rollout) applyDuringReport(func()) {
+	ctx, first := o.t.Context(), anyOf(o.r, "SELECT", `SELECT FROM lanternist_views."order"`)
+	o.restoreFiles()
+	o.command(0, nil, "apply", "--dry-run") // so the apply meets the report, and not a daemon that is starting
+	o.step(stepReport, first)
+	conn := o.database.Conn(ctx)
+	defer conn.Close(ctx)
+	_, err := conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ;"+first)
+	check(o.t, err)
+	o.apply(func() {
+		defer conn.Close(ctx)
+		o.pause(3 * time.Second)
+		var orders, releases int
+		check(o.t, conn.QueryRow(ctx, `SELECT count(*), count(DISTINCT release) FROM lanternist_views."order" WHERE _id::int < $1`, lastingOrders).
+			Scan(&orders, &releases))
+		if orders != lastingOrders || releases != 1 {
+			o.t.Errorf("%s the report sees %d orders of %d releases", stamp(), orders, releases)
 		}
-		o.model.allow(func(a *allowance) { a.unfilled = 0 })
-	}
+	})
+}
+
+// emptyRedis deletes all keys of the deployment in one step, as a restart without persistence does.
+func (o *rollout) emptyRedis() {
+	o.step(stepEmptyRedis, "")
+	settings, err := redis.ParseURL(o.cache)
+	check(o.t, err)
+	server := redis.NewClient(settings)
+	defer server.Close()
+	const script = "for _, key in ipairs(redis.call('KEYS', ARGV[1])) do redis.call('DEL', key) end return 0"
+	check(o.t, server.Eval(o.t.Context(), script, nil, "*"+o.cachePrefix+"*").Err())
+}
+
+// emptyPostgres drops all generations of the orders, and their SQL view.
+func (o *rollout) emptyPostgres() {
+	o.step(stepEmptyPostgres, "")
+	conn := o.database.Conn(o.t.Context())
+	defer conn.Close(o.t.Context())
+	o.eventually(func() error { // it can lose a deadlock
+		_, err := conn.Exec(o.t.Context(), `DO $$ DECLARE name text; BEGIN
+			DELETE FROM lanternist_views._generations WHERE view = 'order';
+			FOR name IN SELECT tablename FROM pg_tables WHERE schemaname = 'lanternist_views' AND tablename ~ '^_order_[0-9]+' LOOP
+				EXECUTE format('DROP TABLE lanternist_views.%I CASCADE', name);
+			END LOOP; END $$`)
+		return err
+	})
 }
 
 // awaitNodes waits until a cluster has a leader, and each node with the applied settings can take over.
@@ -218,8 +260,8 @@ func (o *rollout) awaitNodes() {
 	})
 }
 
-// kill kills a node and starts it again. A single daemon then applies its files. A node of a cluster does not, and takes
-// no duty while its settings differ. So a second node must not be restarted meanwhile.
+// kill kills a node and starts it again. Without a preparation, a single daemon then applies files that fit. A node of a
+// cluster does not, and takes no duty while its settings differ. So a second node must not be restarted meanwhile.
 func (o *rollout) kill() {
 	n := anyOf(o.r, nil, nil, nil, o.nodes[len(o.nodes)-1])
 	if outdated := slices.Collect(maps.Keys(o.outdated)); len(outdated) > 0 {
@@ -230,19 +272,42 @@ func (o *rollout) kill() {
 	o.step(stepKill, n.name)
 	n.kill()
 	switch {
+	case o.prepared:
 	case o.edited == stepDraft && !o.options.alone:
 		views, _ := o.draft()
 		o.writeFiles(views, o.files.configuration(o.template))
 	case o.edited != "":
 		o.restoreFiles()
 	}
-	if o.options.alone {
+	switch {
+	case o.prepared:
+	case o.options.alone && (o.filled >= o.files.number || o.files.rewrites()):
 		o.accept()
-	} else if o.files.configuration(o.template) != o.applied {
+	case !o.options.alone && o.files.configuration(o.template) != o.applied:
 		o.outdated[n] = true
 	}
-	n.start()
-	o.eventually(func() error { return n.get("/healthz", nil) }) // it has read its files
+	o.restart(n)
+}
+
+// restartAll kills all daemons during a preparation, and then starts them with whatever is on their disks.
+func (o *rollout) restartAll() {
+	o.step(stepRestart, "")
+	o.disturbed = true
+	for _, n := range o.nodes {
+		n.kill()
+	}
+	o.restart(o.nodes...)
+	o.pause(anyOf(o.r, 50*time.Millisecond, 2*time.Second))
+}
+
+// restart starts some nodes, and waits until they have read their files.
+func (o *rollout) restart(nodes ...*node) {
+	for _, n := range nodes {
+		n.start()
+	}
+	for _, n := range nodes {
+		o.eventually(func() error { return n.get("/healthz", nil) })
+	}
 }
 
 // loseSlot drops the slot while the application writes.

@@ -19,11 +19,14 @@ import (
 )
 
 // TestGeneratedDeployments deploys releases that move rules and claims to new ids, between edits that are never applied,
-// refused files, kills, lost slots and failovers. End users and consumers read throughout:
+// refused files, kills, lost slots, failovers, emptied sinks and open reports. All daemons also restart between the
+// statements of migrations, with the new files on their disks. End users and consumers read throughout:
 //
 //   - Each answer is what one release grants as a whole, or a 503.
 //   - No consumer gets a false removal, and its copy equals the view after each release.
 //   - A field that no accepted file has appears nowhere.
+//   - A report sees all rows of one release.
+//   - Each apply ends.
 //
 // The name of a run has its seed. LANTERNIST_SEED repeats the steps, but not their timing.
 func TestGeneratedDeployments(t *testing.T) {
@@ -54,6 +57,7 @@ type rollout struct {
 	files     shopRelease    // that the team has checked out
 	edited    string         // the step that has changed them since, or ""
 	filled    int            // the last release whose backfill has run
+	prepared  bool           // a preparation is certainly stored
 	applied   string         // the configuration of the last apply
 	outdated  map[*node]bool // the nodes that were started with another one
 	disturbed bool           // since the last release was complete
@@ -93,7 +97,7 @@ func startRollout(t *testing.T, seed uint64, alone bool) *rollout {
 		claimants, o.callers = append(claimants, c), append(o.callers, buyer{c, own})
 	}
 	database := o.primary.Database()
-	database.Exec(buyersSchema(o.callers), o.files.addSQL(), o.files.fillSQL())
+	database.Exec(slices.Concat([]string{buyersSchema(o.callers)}, o.files.addSQL(), o.files.fillSQL())...)
 	o.callers = append(o.callers, buyer{claimant: &claimant{key: invoicesToken}})
 	o.standby, o.primaryURL = o.primary.Standby(t), database.URL()
 	receiver := httptest.NewServer(o)
@@ -145,31 +149,57 @@ type move struct {
 	do        func(inside func())
 	isCommand bool // do runs inside, unless it is nil, beside its command
 	calm      bool // no disturbance may come before it
+	migrates  bool // it comes after a preparation, and is a statement or the apply
 	before    []func()
 	inside    func()
 }
 
-// The ways to deploy a release.
+// The ways to deploy a release. All but the last are: --prepare, migrations, apply.
 const (
-	wayPrepared = iota // --prepare, migrations, apply
-	wayLate            // migrations, apply, rollback, apply
+	wayReported  = iota // a report is open during the apply
+	wayEmptied          // both sinks lose their documents
+	wayRewritten        // the migrations rewrite the ids in place
+	wayLate             // migrations, apply, rollback, apply
+	releaseWays
 )
 
 // planRelease returns the moves from one release to the next.
 func (o *rollout) planRelease(way int, from, to shopRelease) (moves []move) {
 	plain := func(do func()) move { return move{do: func(func()) { do() }} }
 	checkOut := func(s shopRelease) move { return plain(func() { o.releasing.Store(true); o.checkOut(s) }) }
-	add, drop := plain(func() { o.migrate(stepAdd, to.addSQL()) }), plain(func() { o.migrate(stepDrop, from.dropSQL()) })
-	fill, apply := plain(func() { o.fill(to) }), move{do: o.apply, isCommand: true}
-	end := anyOf(o.r, []move{drop, apply}, []move{drop, apply}, []move{apply, drop})
-	switch way {
-	case wayPrepared:
-		moves = append([]move{checkOut(to), {do: o.prepare, isCommand: true}, add, fill}, end...)
-	case wayLate: // a recovery or a failover after the switch can make the earlier generation unusable
-		moves = []move{add, fill, checkOut(to), {do: o.apply, calm: true}, {do: func(func()) { o.rollBack(from) }, calm: true}}
-		moves = slices.Concat(moves, anyOf(o.r, nil, []move{checkOut(from), apply, checkOut(to)}), []move{apply, drop})
+	migration := func(kind string, statements []string) (moves []move) {
+		for _, i := range o.r.Perm(len(statements)) {
+			moves = append(moves, move{do: func(func()) { o.migrate(kind, statements[i]) }, migrates: way != wayLate})
+		}
+		return moves
 	}
-	return append(moves, plain(o.completeRelease))
+	expand, drop := slices.Concat(migration(stepAdd, to.addSQL()), migration(stepFill, to.fillSQL())), migration(stepDrop, from.dropSQL())
+	apply := move{do: o.apply, isCommand: true, migrates: way != wayLate}
+	switch way {
+	case wayReported:
+		apply.do, apply.isCommand = o.applyDuringReport, false
+	case wayRewritten:
+		expand, drop = migration(stepRewrite, to.rewriteSQL()), nil
+		expand[1].before = anyOf(o.r, nil, []func(){o.restartAll})
+	case wayLate: // a recovery or a failover after the switch can make the earlier generation unusable
+		moves = slices.Concat(expand, []move{
+			plain(func() { o.filled = to.number }), checkOut(to), {do: o.apply, calm: true}, {do: func(func()) { o.rollBack(from) }, calm: true},
+		})
+		moves = slices.Concat(moves, anyOf(o.r, nil, []move{checkOut(from), apply, checkOut(to)}), []move{apply}, drop)
+		return append(moves, plain(o.completeRelease))
+	}
+	early := anyOf(o.r, len(drop), o.r.IntN(len(drop)+1))
+	moves = slices.Concat(expand, drop[:early], []move{apply})
+	if way == wayEmptied {
+		for _, empty := range []func(){o.emptyRedis, o.emptyPostgres} {
+			m := &moves[anyOf(o.r, len(moves)-1, o.r.IntN(len(moves)))]
+			m.before = append(m.before, empty)
+		}
+	}
+	for i := range drop[early:] {
+		drop[early+i].migrates = false
+	}
+	return slices.Concat([]move{checkOut(to), {do: o.prepare, isCommand: true}}, moves, drop[early:], []move{plain(o.completeRelease)})
 }
 
 func (o *rollout) completeRelease() {
@@ -186,17 +216,17 @@ func (o *rollout) playRound(round int) {
 	if round > 0 {
 		o.standby, o.disturbed = o.primary.Standby(o.t), true
 	}
-	ways := []int{wayPrepared, wayPrepared, wayPrepared, wayLate}
-	order, abandoned := o.r.Perm(len(ways)), o.r.IntN(len(ways))
+	order, abandoned := o.r.Perm(releaseWays), o.r.IntN(releaseWays)
 	var moves []move
 	last := o.files
-	for _, i := range order {
-		next := last.next(o.r, i == 0 || ways[i] == wayLate && o.r.IntN(2) == 0)
+	sameAccess := anyOf(o.r, wayReported, wayEmptied)
+	for _, way := range order {
+		next := last.next(o.r, way == sameAccess || way >= wayRewritten && o.r.IntN(2) == 0, way == wayRewritten)
 		o.model.add(next)
-		if i == abandoned {
+		if way == abandoned {
 			moves = append(moves, move{do: o.prepareDraft})
 		}
-		moves, last = append(moves, o.planRelease(ways[i], last, next)...), next
+		moves, last = append(moves, o.planRelease(way, last, next)...), next
 	}
 	o.planDisturbances(moves)
 	for _, m := range moves {
@@ -204,13 +234,17 @@ func (o *rollout) playRound(round int) {
 			disturb()
 		}
 		m.do(m.inside)
-		o.pause(anyOf(o.r, 50*time.Millisecond, time.Second))
+		o.pause(anyOf(o.r, 50*time.Millisecond, 600*time.Millisecond))
 	}
 }
 
 // planDisturbances puts two disturbances inside commands, and the others between moves. Most of those follow an edit.
+// It also restarts all daemons at two places between a preparation and its apply.
 func (o *rollout) planDisturbances(moves []move) {
-	kinds := []func(){o.kill, o.kill, o.kill, o.loseSlot, o.loseSlot, o.failOver}
+	for _, i := range slices.DeleteFunc(o.r.Perm(len(moves)), func(i int) bool { return !moves[i].migrates })[:2] {
+		moves[i].before = append(moves[i].before, o.restartAll)
+	}
+	kinds := []func(){o.kill, o.kill, o.loseSlot, o.loseSlot, o.failOver}
 	if !o.options.alone {
 		kinds = append(kinds, o.stepDown)
 	}
@@ -237,8 +271,8 @@ func (o *rollout) finish() {
 	o.t.Log(o.counts)
 	least := map[string]int{countedReads: 200, countedReadsBetween: 100, countedEvents: 100, countedWrites: 100}
 	for _, kind := range []string{
-		stepFiles, stepPrepare, stepAbandoned, stepApply, stepRollback, stepAdd, stepFill, stepDrop,
-		stepDraft, stepRefused, stepKill, stepLostSlot, stepFailover, stepInside,
+		stepFiles, stepPrepare, stepAbandoned, stepApply, stepRollback, stepAdd, stepFill, stepDrop, stepRewrite,
+		stepDraft, stepRefused, stepKill, stepLostSlot, stepFailover, stepInside, stepRestart, stepEmptyRedis, stepEmptyPostgres, stepReport,
 	} {
 		least[kind] = 1
 	}

@@ -242,7 +242,7 @@ func (o *rollout) compareWithSource(view []orderDocument) {
 	var equal bool
 	var want []string
 	check(o.t, conn.QueryRow(o.t.Context(), fmt.Sprintf(`SELECT rows @> $1 AND rows <@ $1, rows FROM (SELECT array_agg(
-		concat_ws(' ', id, org_%d, status, total, coalesce(note, '<nil>')) || E'\n') AS rows FROM orders) o`, o.files.number), got).Scan(&equal, &want))
+		concat_ws(' ', id, org_%d, status, total, coalesce(note, '<nil>')) || E'\n') AS rows FROM orders) o`, o.files.stored), got).Scan(&equal, &want))
 	if !equal {
 		o.t.Fatalf("the view has\n%s\nand the source has\n%s", got, want)
 	}
