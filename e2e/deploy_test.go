@@ -22,7 +22,7 @@ import (
 // refused files, kills, lost slots, failovers, emptied sinks and open reports. All daemons also restart between the
 // statements of migrations, with the new files on their disks. End users and consumers read throughout:
 //
-//   - Each answer is what one release grants as a whole, or a 503.
+//   - Each answer is what one release grants as a whole, or a 503. While no node serves a view, it may be a 504.
 //   - No consumer gets a false removal, and its copy equals the view after each release.
 //   - A field that no accepted file has appears nowhere.
 //   - A report sees all rows of one release.

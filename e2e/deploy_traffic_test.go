@@ -89,6 +89,8 @@ func (o *rollout) read(at installation, b buyer, r *rand.Rand) {
 		o.count("no answer")
 	case a.status == http.StatusServiceUnavailable && !bytes.Contains(a.body, []byte(neverAccepted)):
 		o.count("503")
+	case !o.options.alone && a.status == http.StatusGatewayTimeout && bytes.Contains(a.body, []byte(" the duty ")):
+		o.count("504 during a take-over")
 	default:
 		if err := o.judgeAnswer(b, path, a, allowed); err != nil {
 			o.t.Errorf("%s GET %s/v1/views/%s for the companies %v, while %+v is allowed: %v\n%d %s",
