@@ -80,9 +80,10 @@ type shopRelease struct {
 	wide                     bool   // the ids are of the type bigint
 	claimsView, claim, owner string // the rule compares the field owner with the claim
 	status, alsoSelected     string // the consumers want the orders whose field status is paid, or alsoSelected
+	payments                 paymentNames
 }
 
-var firstRelease = shopRelease{claimsView: "member", claim: "orgs", owner: "org", status: "status", alsoSelected: "shipped"}
+var firstRelease = shopRelease{claimsView: "member", claim: "orgs", owner: "org", status: "status", alsoSelected: "shipped", payments: firstPaymentNames}
 
 // next returns the following release. If sameAccess is set, rules and claims keep their texts.
 func (s shopRelease) next(r *rand.Rand, sameAccess, rewrites bool) shopRelease {
@@ -156,7 +157,7 @@ fields:
 
 // configuration fills the places that a template has for the claims and the consumers.
 func (s shopRelease) configuration(template string) string {
-	return strings.NewReplacer("<view>", s.claimsView, "<claim>", s.claim, "<status>", s.status, "<selected>", s.alsoSelected).Replace(template)
+	return strings.NewReplacer("<view>", s.claimsView, "<claim>", s.claim, "<status>", s.status, "<selected>", s.alsoSelected).Replace(s.payments.fill(template))
 }
 
 func (s shopRelease) selects(status any) bool { return status == "paid" || status == s.alsoSelected }

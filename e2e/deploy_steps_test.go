@@ -43,7 +43,7 @@ const (
 	stepReport        = "report"
 )
 
-// writeFiles gives all nodes some views and a configuration, and removes other views.
+// writeFiles gives all nodes some views, a configuration and the release's event rule, and removes other views.
 func (o *rollout) writeFiles(views map[string]string, configuration string) {
 	for _, n := range o.nodes {
 		check(o.t, os.RemoveAll(filepath.Join(n.dir, "views")))
@@ -51,6 +51,7 @@ func (o *rollout) writeFiles(views map[string]string, configuration string) {
 			n.write("views/"+name+".yaml", []byte(text))
 		}
 		n.write("lanternist.yaml", []byte(configuration))
+		n.write("rules.yaml", []byte(o.files.payments.fill(paymentRule)))
 	}
 }
 
@@ -316,6 +317,7 @@ func (o *rollout) loseSlot() {
 	o.awaitQuery("SELECT count(*) = 1 FROM pg_replication_slots WHERE slot_type = 'logical' AND active")
 	o.withoutSource(func() {
 		o.onIdleSlot("pg_drop_replication_slot($1)")
+		o.writePayments()
 		o.pause(300 * time.Millisecond)
 	})
 }

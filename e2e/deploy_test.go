@@ -25,6 +25,8 @@ import (
 //   - Each answer is what one release grants as a whole, or a 503. While no node serves a view, it may be a 504.
 //   - No consumer gets a false removal, and its copy equals the view after each release.
 //   - A field that no accepted file has appears nowhere.
+//   - Each event of a row or a rule arrives, is a dead letter, or is covered by a gap. It waits only during a release,
+//     which renames or drops what the consumers and the rule read. No other event arrives.
 //   - A report sees all rows of one release.
 //   - Each apply ends.
 //
@@ -38,7 +40,7 @@ func TestGeneratedDeployments(t *testing.T) {
 			t.Run(fmt.Sprintf("%s-%d", ifElse(alone, "alone", "cluster"), seed), func(t *testing.T) {
 				t.Parallel()
 				o := startRollout(t, seed, alone)
-				for round := range testsize.Pick(1, 4) {
+				for round := range rolloutRounds() {
 					o.playRound(round)
 				}
 				o.finish()
@@ -46,6 +48,8 @@ func TestGeneratedDeployments(t *testing.T) {
 		}
 	}
 }
+
+func rolloutRounds() int { return testsize.Pick(1, 4) }
 
 // rollout is a deployment that goes through releases.
 type rollout struct {
@@ -62,11 +66,13 @@ type rollout struct {
 	outdated  map[*node]bool // the nodes that were started with another one
 	disturbed bool           // since the last release was complete
 
-	owesStepDown bool
+	owesStepDown  bool
+	paymentsTable string // its name in the source
 
 	model        *shopModel
 	callers      []buyer // the last one has the API token
 	worker, hook *documentCopy
+	consumers    []*paymentConsumer
 	releasing    atomic.Bool
 	traffic      sync.WaitGroup
 	stopTraffic  func()
@@ -90,6 +96,7 @@ func startRollout(t *testing.T, seed uint64, alone bool) *rollout {
 		files: firstRelease, outdated: map[*node]bool{}, counts: map[string]int{},
 		model:  &shopModel{releases: []shopRelease{firstRelease}, history: []allowance{{}}},
 		worker: newDocumentCopy(t, ""), hook: newDocumentCopy(t, ""),
+		consumers: newPaymentConsumers(t), paymentsTable: firstPaymentNames.table,
 	}
 	var claimants []*claimant
 	for i, own := range [][]int{{0}, {1}, {2, 4}} {
@@ -97,7 +104,7 @@ func startRollout(t *testing.T, seed uint64, alone bool) *rollout {
 		claimants, o.callers = append(claimants, c), append(o.callers, buyer{c, own})
 	}
 	database := o.primary.Database()
-	database.Exec(slices.Concat([]string{buyersSchema(o.callers)}, o.files.addSQL(), o.files.fillSQL())...)
+	database.Exec(slices.Concat([]string{buyersSchema(o.callers), paymentsSchema(rolloutRounds())}, o.files.addSQL(), o.files.fillSQL())...)
 	o.callers = append(o.callers, buyer{claimant: &claimant{key: invoicesToken}})
 	o.standby, o.primaryURL = o.primary.Standby(t), database.URL()
 	receiver := httptest.NewServer(o)
@@ -107,7 +114,8 @@ func startRollout(t *testing.T, seed uint64, alone bool) *rollout {
 	t.Logf("seed %d, with %s; %s", seed, columns, ifElse(alone, "alone", "cluster: "+placement))
 	o.testCluster = installCluster(t, clusterOptions{
 		alone: alone, database: database, tables: []string{"public.*"}, settings: []string{columns, "schema_check: 500ms"}, section: placement,
-		more: claimantsSection(t, claimants...) + fmt.Sprintf(rolloutConsumers, receiver.URL), environment: []string{"TOKEN=" + invoicesToken},
+		more:        claimantsSection(t, claimants...) + fmt.Sprintf(rolloutConsumers, receiver.URL) + paymentSettings(o.consumers),
+		environment: []string{"TOKEN=" + invoicesToken},
 	})
 	o.template = strings.NewReplacer("http: {", `http: {token: "${TOKEN}", `, "claims: {", "claims_from: {view: <view>, claims: [<claim>]}, claims: {").
 		Replace(string(o.configurationFile()))
@@ -175,6 +183,7 @@ func (o *rollout) planRelease(way int, from, to shopRelease) (moves []move) {
 	}
 	expand, drop := slices.Concat(migration(stepAdd, to.addSQL()), migration(stepFill, to.fillSQL())), migration(stepDrop, from.dropSQL())
 	apply := move{do: o.apply, isCommand: true, migrates: way != wayLate}
+	beforeApply, afterApply := o.planPayments(from.payments, to.payments, way != wayLate)
 	switch way {
 	case wayReported:
 		apply.do, apply.isCommand = o.applyDuringReport, false
@@ -182,14 +191,15 @@ func (o *rollout) planRelease(way int, from, to shopRelease) (moves []move) {
 		expand, drop = migration(stepRewrite, to.rewriteSQL()), nil
 		expand[1].before = anyOf(o.r, nil, []func(){o.restartAll})
 	case wayLate: // a recovery or a failover after the switch can make the earlier generation unusable
-		moves = slices.Concat(expand, []move{
+		from.payments = to.payments // a rollback takes no migration back
+		moves = slices.Concat(expand, beforeApply, []move{
 			plain(func() { o.filled = to.number }), checkOut(to), {do: o.apply, calm: true}, {do: func(func()) { o.rollBack(from) }, calm: true},
 		})
-		moves = slices.Concat(moves, anyOf(o.r, nil, []move{checkOut(from), apply, checkOut(to)}), []move{apply}, drop)
+		moves = slices.Concat(moves, anyOf(o.r, nil, []move{checkOut(from), apply, checkOut(to)}), []move{apply}, drop, afterApply)
 		return append(moves, plain(o.completeRelease))
 	}
 	early := anyOf(o.r, len(drop), o.r.IntN(len(drop)+1))
-	moves = slices.Concat(expand, drop[:early], []move{apply})
+	moves = slices.Concat(expand, beforeApply, drop[:early], []move{apply})
 	if way == wayEmptied {
 		for _, empty := range []func(){o.emptyRedis, o.emptyPostgres} {
 			m := &moves[anyOf(o.r, len(moves)-1, o.r.IntN(len(moves)))]
@@ -199,7 +209,7 @@ func (o *rollout) planRelease(way int, from, to shopRelease) (moves []move) {
 	for i := range drop[early:] {
 		drop[early+i].migrates = false
 	}
-	return slices.Concat([]move{checkOut(to), {do: o.prepare, isCommand: true}}, moves, drop[early:], []move{plain(o.completeRelease)})
+	return slices.Concat([]move{checkOut(to), {do: o.prepare, isCommand: true}}, moves, drop[early:], afterApply, []move{plain(o.completeRelease)})
 }
 
 func (o *rollout) completeRelease() {
@@ -220,8 +230,10 @@ func (o *rollout) playRound(round int) {
 	var moves []move
 	last := o.files
 	sameAccess := anyOf(o.r, wayReported, wayEmptied)
+	changes := o.r.Perm(paymentMigrations)
 	for _, way := range order {
 		next := last.next(o.r, way == sameAccess || way >= wayRewritten && o.r.IntN(2) == 0, way == wayRewritten)
+		next.payments = last.payments.next(o.r, changes[way])
 		o.model.add(next)
 		if way == abandoned {
 			moves = append(moves, move{do: o.prepareDraft})
@@ -268,7 +280,6 @@ func (o *rollout) planDisturbances(moves []move) {
 // finish fails if the run has shown too little.
 func (o *rollout) finish() {
 	o.stopTraffic()
-	o.t.Log(o.counts)
 	least := map[string]int{countedReads: 200, countedReadsBetween: 100, countedEvents: 100, countedWrites: 100}
 	for _, kind := range []string{
 		stepFiles, stepPrepare, stepAbandoned, stepApply, stepRollback, stepAdd, stepFill, stepDrop, stepRewrite,
@@ -279,6 +290,8 @@ func (o *rollout) finish() {
 	if !o.options.alone {
 		least[stepStepDown] = 1
 	}
+	o.finishPayments(least)
+	o.t.Log(o.counts)
 	for what, want := range least {
 		if o.counts[what] < want {
 			o.t.Errorf("%s: %d, want at least %d", what, o.counts[what], want)

@@ -45,12 +45,15 @@ func (o *rollout) startTraffic() {
 		})
 	}
 	var conn *pgx.Conn
-	repeat(70*time.Millisecond, func(r *rand.Rand) { conn = o.writeOrder(ctx, conn, ordinaryWrite(r)) })
+	repeat(70*time.Millisecond, func(r *rand.Rand) {
+		conn = o.writeOrder(ctx, conn, anyOf(r, ordinaryWrite(r), loggedTransaction(ordinaryWrite(r), paymentWrite(r))))
+	})
 	for _, n := range o.nodes {
 		at := *n.installation // a failover changes the original
 		queue, err := lanternist.New(lanternist.Config{URL: at.base, HTTP: client, Token: at.credential})
 		check(o.t, err)
 		repeat(100*time.Millisecond, func(*rand.Rand) { o.pull(ctx, queue.Queue("work")) })
+		repeat(400*time.Millisecond, func(*rand.Rand) { o.pullPayments(ctx, queue) })
 		for range 4 / len(o.nodes) {
 			repeat(30*time.Millisecond, func(r *rand.Rand) { o.read(at, anyOf(r, o.callers...), r) })
 		}
@@ -202,8 +205,8 @@ func (o *rollout) listAfter(n *node, b buyer, path, token string) []orderDocumen
 	return page.Documents
 }
 
-// settle stops the writes. The view must then equal the source, the copies must equal the view, and all callers must
-// get their orders.
+// settle stops the writes. The view must then equal the source, the copies must equal the view, all callers must
+// get their orders, and no event may wait.
 func (o *rollout) settle() {
 	o.writing.Lock()
 	defer o.writing.Unlock()
@@ -227,6 +230,7 @@ func (o *rollout) settle() {
 	}
 	o.worker.await(nil, selected)
 	o.hook.await(nil, selected)
+	o.settlePayments()
 	o.awaitQuery(`SELECT count(*) = 0 FROM pg_tables WHERE CASE WHEN schemaname = 'lanternist_views'
 		THEN query_to_xml(format('TABLE lanternist_views.%I', tablename), true, false, '')::text LIKE '%` + neverAccepted + ` of%' END`)
 }
