@@ -45,7 +45,9 @@ func (r Rules) columnUses() (uses []columnUse) {
 	}
 	for setting, program := range r.programs() {
 		ast.PostOrderVisit(program.Tree(), ast.NewExprVisitor(func(e ast.Expr) {
-			if call := e.AsCall(); call.FunctionName() != operators.In {
+			if call := e.AsCall(); call.FunctionName() == operators.Conditional && call.Args()[0].AsSelect().IsTestOnly() {
+				add(setting, pathOf(call.Args()[2]), true) // b of has(a) ? a : b
+			} else if call.FunctionName() != operators.In {
 				add(setting, pathOf(e), e.AsSelect().IsTestOnly())
 			} else if name := call.Args()[0]; name.Kind() == ast.LiteralKind {
 				path := append(pathOf(call.Args()[1]), fmt.Sprint(name.AsLiteral().Value()))

@@ -103,6 +103,7 @@ func TestNoMigrationHidesAChange(t *testing.T) {
 		{orders + dropped, "", "", when("data.after.total > 5"), []string{"sent", "was dropped"}},
 		{orders + dropped, "", "", when("!has(data.after.total) || data.after.total > 5"), []string{"sent", "sent"}},
 		{orders + replaced, "", "", when("data.after.amount > 5"), []string{"was added after", "sent"}},
+		{orders + replaced, "", "", when("(has(data.after.total) ? data.after.total : data.after.amount) > 5"), []string{"sent", "sent"}},
 		{orders, "", "", when("data.after.amount > 5"), []string{"does not exist"}},
 		{orders + "2 items id amount", "", "", when("data.after.amount > 5"), []string{"skipped", "sent"}},
 
