@@ -90,7 +90,7 @@ func (r *Reader) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelo
 		if errors.Is(translating, ErrUnfit) {
 			r.unfit = translating
 		}
-		if r.unfit != nil || errors.Is(translating, ErrIncomplete) {
+		if errors.Is(translating, ErrUnfit) || errors.Is(translating, ErrIncomplete) {
 			r.rest = events[i:]
 			return r.buf, nil
 		}
