@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -100,8 +99,10 @@ func (o *rollout) pullPayments(ctx context.Context, from *lanternist.Client) {
 func (o *rollout) writePayments() { o.database.Exec(loggedTransaction(surePayments)) }
 
 // planPayments returns the migrations of the payments that come before an apply, and those after it. Changes follow each
-// of them. If a release has all kinds, the test also waits until the consumers do.
+// of them. If a release has all kinds, the test also waits until the consumers do. That is certain only after the drop,
+// because they can read a table that has got an earlier definition back.
 func (o *rollout) planPayments(from, to paymentNames, prepared bool) (before, after []move) {
+	hasAll := from.amount != to.amount && from.table != to.table
 	add := func(moves *[]move, kind, action string) {
 		*moves = append(*moves, move{migrates: prepared && moves == &before, do: func(func()) {
 			o.migrate(kind, "ALTER TABLE "+o.paymentsTable+" "+action)
@@ -109,6 +110,9 @@ func (o *rollout) planPayments(from, to paymentNames, prepared bool) (before, af
 				o.paymentsTable = to.table
 			}
 			o.writePayments()
+			if kind == stepDropRead && hasAll {
+				o.awaitWaitingConsumers()
+			}
 		}})
 	}
 	if from.amount != to.amount {
@@ -117,14 +121,10 @@ func (o *rollout) planPayments(from, to paymentNames, prepared bool) (before, af
 	if from.table != to.table {
 		add(&before, stepRenameTable, "RENAME TO "+to.table)
 	}
-	hasAll := len(before) > 1
 	if from.currency != to.currency {
-		add(ifElse(hasAll, anyOf(o.r, &before, &after), &before), stepDropRead, from.fill("DROP <currency>"))
+		add(ifElse(hasAll, &before, anyOf(o.r, &before, &before, &after)), stepDropRead, from.fill("DROP <currency>"))
 	}
 	o.r.Shuffle(len(before), func(i, j int) { before[i], before[j] = before[j], before[i] })
-	if hasAll {
-		before = slices.Insert(before, 1, move{do: func(func()) { o.awaitWaitingConsumers() }, calm: true})
-	}
 	return before, after
 }
 
