@@ -193,6 +193,15 @@ func TestDefinitionFromTheMiddleOfAMigrationComesLast(t *testing.T) {
 	d.read(d.reader("order.placed"), "1 2 3")
 }
 
+func TestRuleWaitsAfterARenameIsTakenBack(t *testing.T) {
+	d := newDeployment(t)
+	first, renamed := d.define(1, "orders", "id total"), d.define(1, "sales", "id total")
+	d.apply("on: public.sales, data: after.total")
+	d.commit(insert(renamed, 1, 1), insert(first, 2, 2))
+	d.catalog = []*row.Schema{first}
+	d.read(d.reader("order.placed"), "1 waits")
+}
+
 func TestRuleAcrossSeveralRenames(t *testing.T) {
 	d := newDeployment(t)
 	first := d.define(1, "orders", "id a")

@@ -62,6 +62,8 @@ func (t *Translator) isNamed(v tableVersions, name string, former []string) (boo
 			return true, nil
 		case s.ID < v.then.ID && other == name:
 			had, wasRead = s.ID, true
+		case other == name && v.now != nil && !v.isPast(): // the rename to it was taken back
+			had = s.ID
 		case s.ID <= v.then.ID:
 			wasRead = wasRead || slices.Contains(former, other)
 		}
