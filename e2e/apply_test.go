@@ -96,7 +96,7 @@ func TestApply(t *testing.T) {
 	if code, stdout, stderr := in.run("apply"); code != 0 {
 		t.Fatalf("apply exited with %d:\n%s%s", code, stdout, stderr)
 	}
-	d.AwaitLog(readyWithin, `msg="projector added"`)
+	d.AwaitLog(readyWithin, `msg="projector added" projector=shipment_tracking`)
 	d.Kill()
 	d = in.start()
 	d.ready()
