@@ -160,9 +160,10 @@ func TestFilterWaitsForItsDefinition(t *testing.T) {
 	haveField("status")
 
 	write("phase", "later")
-	in.want(t, 0, "", "apply")
-	wait("the field phase is missing")
+	in.want(t, 2, "has 1 problem", "apply")
+	in.want(t, 0, "", "apply", "--prepare", "--wait")
 	in.database.Exec("ALTER TABLE jobs ADD later text DEFAULT 'open'; UPDATE jobs SET later = note")
+	in.want(t, 0, "", "apply", "--wait")
 	haveField("phase")
 
 	in.database.Exec("ALTER TABLE jobs DROP later")

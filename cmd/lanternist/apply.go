@@ -218,9 +218,9 @@ func whatIsLeft(steps []httpapi.Step) string {
 		}
 	}
 	if retried == nil {
-		return "What is left is carried out by the next apply, or start"
+		return "What is left is carried out by the next apply"
 	}
-	return "The daemon keeps trying to change " + strings.Join(retried, ", ") + ". Anything else is carried out by the next apply, or start"
+	return "The daemon keeps trying to change " + strings.Join(retried, ", ") + ". Anything else is carried out by the next apply"
 }
 
 // isImmediate reports whether a plan is complete as soon as the daemon has accepted it.

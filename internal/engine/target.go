@@ -136,8 +136,8 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	add(err)
 	if parsed && err == nil {
 		add(callers.CheckClaims(cfg, slices.Concat(compiled, served)))
+		add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
 	}
-	add(CheckOverrides(t.waiting.withoutSettings(cfg), compiled))
 	problems = append(problems, callers.RefusedRules(slices.Concat(compiled, served))...)
 	add(n.host.past.CheckNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, slices.Concat(compiled, served)), n.checkServedTexts(cfg, slices.Concat(compiled, served))))

@@ -78,7 +78,7 @@ func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Sche
 	if err := n.capture.Tables.CheckNow(ctx); err != nil { // it pauses the views of a recent migration
 		n.log.Warn("tables not checked before an apply", "error", err)
 	}
-	now, advice := n.state.get(), error(nil)
+	now, mayFitLater := n.state.get(), false
 	t.waiting = waitingFiles{}
 	for _, def := range t.defs {
 		_, misfit := views.Compile(withPrecedents(now, n.stores.Registry, def), tables)
@@ -87,11 +87,14 @@ func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Sche
 				t.waiting[def.Name], paused = &preparedView{file: def, problem: follow.Reason(misfit, t.sinks.Source.Tables)}, append(paused, withRules)
 			}
 		} else if follow.LacksOnlyNames(misfit, t.sinks.Source.Tables) || misfit != nil && v.prepared != nil {
-			advice = errors.New(prepareFirst)
+			mayFitLater = true
 		}
 	}
 	compiled, err = compile(t.waiting.fitting(t.defs)...)
-	errs := []error{err, advice}
+	errs := kind.Flatten(err)
+	if last := len(errs) - 1; mayFitLater && last >= 0 {
+		errs[last] = errors.New(errs[last].Error() + "; " + prepareFirst)
+	}
 	for _, entry := range t.sinks.Source.ExcludeColumns {
 		if v := readerOf(entry, paused); v != nil && !slices.Contains(n.cfg.Source.ExcludeColumns, entry) {
 			errs = append(errs, fmt.Errorf("source.exclude_columns has %s, which the paused view %s reads; correct that view, too", entry, v.Name()))
