@@ -80,7 +80,7 @@ func (n *Daemon) planPreparation(t *target) *plan.Plan {
 	p := &plan.Plan{
 		Stage: plan.StagePrepare, Exclusions: whole.Exclusions, Columns: whole.Columns, Warnings: t.warnings, Files: t.hash,
 		Tables:  slices.DeleteFunc(whole.Tables, func(c plan.TableChange) bool { return c.Action == plan.Remove }),
-		Indexes: []plan.IndexChange{}, Views: []plan.ViewChange{}, Restart: []plan.SettingChange{}, Waiting: whole.WaitingRules(),
+		Indexes: []plan.IndexChange{}, Views: []plan.ViewChange{}, Restart: []plan.SettingChange{},
 	}
 	isPrepared := func(def *views.Definition) bool {
 		v := now.view(def.Name).wanted
@@ -94,7 +94,7 @@ func (n *Daemon) planPreparation(t *target) *plan.Plan {
 	}
 	changed := maps.Clone(t.waiting)
 	maps.DeleteFunc(changed, func(_ string, w *preparedView) bool { return !isPrepared(w.file) })
-	p.Waiting = append(t.describeAwaited(), changed.describe("prepared as soon as its file fits", n.reconciler.pauses)...)
+	p.Waiting = slices.Concat(whole.WaitingRules(), t.describeAwaited(), changed.describe("prepared as soon as its file fits", n.reconciler.pauses))
 	t.markPrepared(n, p)
 	return p
 }
