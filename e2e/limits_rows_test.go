@@ -147,6 +147,7 @@ func postgresLimits() []limitRow {
 			"filter=attrs:last")),
 		// A file has at most 10,000 fields.
 		probed("Fields with a column of their own", "About 280", counts(limitProbe{size: 280, times: 35, beyond: "^only 280$"}, "{}", "r")),
+		testedBy("Snapshots that a switch waits for", "Those on the same server, from the second build on", "projectors/postgres.TestPromotionWaitsForOlderSnapshots"),
 		probed("Fields in the SQL view", "The first 1,500", counts(limitProbe{size: 1500, times: 6, beyond: "^only 1500$"}, "{}", "v")),
 		probed("Fields of one index", "The first 31 of its list", counts(limitProbe{size: 31, beyond: "^only 31$"}, "{indexes: [[§]]}", "i")),
 		probed("Bytes of a document in the fields of one index", "About 2,500", limitProbe{size: 2500, margin: 200, within: `"total":1,`, beyond: `"total":1,`,

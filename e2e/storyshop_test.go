@@ -65,7 +65,7 @@ func (p *placed) data(version int) map[string]any {
 		return map[string]any{"order_id": number, "customer_id": customer, "total": p.total, "currency": p.currency}
 	}
 	data := map[string]any{"order_id": number, "customer": map[string]any{"id": customer}, "total": map[string]any{"amount": p.total, "currency": p.currency}}
-	if p.way == byRows || p.version == 3 { // the rows have lines in every version
+	if p.way == byRows && p.version == 2 || p.version == 3 { // the first rule keeps the changes from before the migration
 		data["lines"] = []any{map[string]any{"product_id": customer, "qty": 2.0, "price": p.total}}
 	}
 	return data

@@ -150,7 +150,7 @@ func TestColumnIsLoadedWhileOtherViewsContinue(t *testing.T) {
 	n.want(t, 0, "Done", "apply", "--wait")
 	n.awaitUnused(`"public.posts.body","public.posts.hits","public.posts.pin"`)
 	c.database.Exec(`UPDATE posts SET hits = 6`)
-	n.replace("views: [", "events: {consumers: {copy: {types: [posts.*], from: existing, queue: {}}}}\nviews: [")
+	n.replace("views: [", "events: {consumers: {copy: {types: [posts.*], from: existing, recovered: false, queue: {}}}}\nviews: [")
 	n.want(t, 0, "public.posts.pin", "apply", "--wait")
 	for _, e := range takeEvents(t, n.api().Queue("copy"), 10) {
 		if e.Type != "gap" && (!mentions(string(e.Data), `"hits":6`, unusedMark) || mentions(string(e.Data), "omitted")) {
@@ -179,6 +179,7 @@ func TestColumnsFollowSettingAndGenerations(t *testing.T) {
 	n.drop("bodies")
 	n.stop()
 	n.start().ready()
+	n.want(t, 0, "Done", "apply", "--wait")
 	n.awaitUnused(`"public.posts.body","public.posts.pin"`) // pin shows the release, and the file still has hits
 	n.stop()
 	n.replace("columns: used", "columns: all")

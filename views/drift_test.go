@@ -51,7 +51,8 @@ access: [{rule: r, rows: {scope: user.org, readers: user.id, members.who: user.i
 		{tenants, "from: a", "from: a\nwhere: row.listed", "{false [] []}"},
 		{tenants, "t_*", "t*", "{true [] [id scope]}"},
 	} {
-		if got := fmt.Sprint(parse(c.view).Drift(parse(strings.Replace(c.view, c.now, c.was, 1)))); got != c.want {
+		d := parse(c.view).Drift(parse(strings.Replace(c.view, c.now, c.was, 1)))
+		if got := fmt.Sprintf("{%t %v %v}", d.Documents, d.Compared, d.Shown); got != c.want {
 			t.Errorf("%q was %q: got %s, want %s", c.now, c.was, got, c.want)
 		}
 	}
