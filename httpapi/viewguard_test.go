@@ -35,6 +35,9 @@ type pausedAtEnd struct {
 }
 
 func (p pausedAtEnd) PausedSince() time.Time { return p.since }
+func (p pausedAtEnd) Status() projectors.Status {
+	return projectors.Status{State: projectors.StatePaused}
+}
 func (p pausedAtEnd) Watermark() (mirror.Progress, <-chan struct{}) {
 	return mirror.Progress{LSN: 100}, nil
 }
