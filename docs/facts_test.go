@@ -11,7 +11,7 @@ func TestFactsAreStated(t *testing.T) {
 	for page, facts := range map[string][]string{
 		"views/engines.md":              {"8.1 to 9"},
 		"reference/configuration.md":    {"password=REDIS-PASSWORD"},
-		"views/changing-views.md":       {"`SIGHUP` and a restart do the same as `apply`"},
+		"views/changing-views.md":       {"`SIGHUP` does the same as `apply`"},
 		"views/generations.md":          {"`lanternist rebuild VIEW` or `lanternist apply` builds"},
 		"views/column-types.md":         {"with `as: flattened`, over 20 levels", "over 10,000 elements in `nested`"},
 		"operation/running.md":          {"`sync_interval: always` on every server", "`journal.replicas: 3`"},

@@ -637,13 +637,13 @@ properties:
                   - forward_transitive
                   - full_transitive
               - $ref: '#/definitions/reference'
-            description: 'The compatibility that a new version of a contract must have. Default: backward.'
+            description: 'Needs no restart. The compatibility that a new version of a contract must have. Default: backward.'
           dir:
             $ref: '#/definitions/string'
-            description: 'Directory of the contracts, which are the schemas of event types. Default: none.'
+            description: 'Needs no restart. Directory of the contracts, which are the schemas of event types. Default: none.'
           strict:
             $ref: '#/definitions/bool'
-            description: 'Refuse to write events without a contract. Default: false.'
+            description: 'Needs no restart. Refuse to write events without a contract. Default: false.'
         type:
           - object
           - "null"
@@ -752,7 +752,7 @@ properties:
             type:
               - array
               - "null"
-        description: 'The outbox table, or a list of them. Default: none.'
+        description: 'Needs no restart. The outbox table, or a list of them. Default: none.'
       processes:
         description: 'Needs no restart. Files of processes (sagas). Files named *.test.yaml are skipped. Needs events.store.url. Default: none.'
         items:
@@ -761,7 +761,7 @@ properties:
           - array
           - "null"
       rules:
-        description: 'Files of rules, which derive events from row changes. Default: none.'
+        description: 'Needs no restart. Files of rules, which derive events from row changes. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:
