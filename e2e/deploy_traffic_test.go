@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +31,9 @@ const (
 
 // orderLists return all orders of a caller, from Postgres and from Redis.
 var orderLists = []string{"order/search?size=100", "order?kind=any&limit=100"}
+
+// ofTakeOver matches the reasons why no node serves a view yet.
+var ofTakeOver = regexp.MustCompile(` the duty |the daemon is starting`)
 
 // startTraffic starts the application's writer, and readers and a worker at each node. They run until the test ends.
 func (o *rollout) startTraffic() {
@@ -92,7 +96,7 @@ func (o *rollout) read(at installation, b buyer, r *rand.Rand) {
 		o.count("no answer")
 	case a.status == http.StatusServiceUnavailable && !bytes.Contains(a.body, []byte(neverAccepted)):
 		o.count("503")
-	case !o.options.alone && a.status == http.StatusGatewayTimeout && bytes.Contains(a.body, []byte(" the duty ")):
+	case !o.options.alone && a.status == http.StatusGatewayTimeout && ofTakeOver.Match(a.body):
 		o.count("504 during a take-over")
 	default:
 		if err := o.judgeAnswer(b, path, a, allowed); err != nil {
