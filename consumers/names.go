@@ -52,7 +52,7 @@ type namedTable struct {
 func NewNames(r Reading, t Tables) *Names { return &Names{reading: r, tables: t} }
 
 // Table returns the definition of an event's table, with the names that the file has. It is ev.Schema itself if they do
-// not differ. An error says which name the event lacks, and how to correct the file.
+// not differ. An error has the name that the event lacks, and the correction of the file.
 func (n *Names) Table(ev *event.Event) (*row.Schema, error) {
 	s := ev.Schema
 	if s == nil || ev.Derived || s.Namespace == "lanternist" || tablename.IsLedger(s.Name) {

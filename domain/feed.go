@@ -14,7 +14,7 @@ import (
 // can be translated after the declaration was corrected.
 var ErrUnfit = errors.New("no longer fits its table")
 
-// UnfitHint says how to end ErrUnfit.
+// UnfitHint is the advice that accompanies ErrUnfit.
 const UnfitHint = "correct the file, and run: lanternist apply"
 
 // Feed translates events for one consumer. Unlike a Translator, it passes over no event of a wanted type. If one cannot
