@@ -162,9 +162,9 @@ func (v viewVersions) misfit(rules relay.Rules) string {
 			return "the field " + cmp.Or(path, "data.document") + " is missing or defined differently"
 		}
 	}
-	// A migration may have changed the type of a field that both files define alike.
-	if v.file != nil && v.file.Source() != live.Source() && (v.paused || v.served != nil && v.served.Hash() != v.hash) {
-		return "the fields are those of another file, from before a migration"
+	// A migration may have changed the type of a field. Just after a promotion, documents come from the earlier generation.
+	if v.served != nil && v.served.Hash() != v.hash || v.paused && v.file != nil && v.file.Source() != live.Source() {
+		return "the fields may be those from before a migration"
 	}
 	for _, c := range compiled {
 		if slices.ContainsFunc(paths, func(path string) bool { return !c.Declared().SameValue(live, path, text) }) {

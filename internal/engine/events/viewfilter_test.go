@@ -103,6 +103,11 @@ postgres: {}
 			t.Errorf("%s: got %q, want %q", when, got, want)
 		}
 	}
+	// The file is the same, but the types of the earlier generation are not known.
+	earlier := viewVersions{file: defs[0], hash: "earlier", stored: defs[0].Source(), wanted: v, served: v}
+	if earlier.misfit(relay.Rules{When: "data.document.boss.id == 1"}) == "" {
+		t.Error("the filter reads the documents of a generation that is no longer served")
+	}
 }
 
 // Later releases must read and write these texts, or they would send documents after an upgrade.
