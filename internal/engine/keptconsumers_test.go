@@ -161,6 +161,9 @@ func TestKeptPositionThatTheJournalHasDropped(t *testing.T) {
 			if !slices.Contains(m.received["z"], retained) {
 				return errors.New("an event that the journal has is not delivered")
 			}
+			if got := m.received["z"]; got[0] != receivedGap {
+				t.Errorf("%s gets %v, without a gap first", again, got)
+			}
 			return nil
 		})
 		p.stop()

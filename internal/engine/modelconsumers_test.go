@@ -73,11 +73,16 @@ func (m *consumerModel) receive(consumer, id, typ string) {
 		m.rows[consumer]++
 		return
 	}
-	var n int
-	_, err := fmt.Sscan(id, &n)
-	m.check(err)
+	n := receivedGap
+	if typ != "gap" {
+		_, err := fmt.Sscan(id, &n)
+		m.check(err)
+	}
 	m.received[consumer] = append(m.received[consumer], n)
 }
+
+// receivedGap stands for a gap among the ids that a consumer has received.
+const receivedGap = -1
 
 // reset forgets what a consumer has received.
 func (m *consumerModel) reset(consumer string) {

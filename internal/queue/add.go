@@ -2,16 +2,19 @@ package queue
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
 // Handle implements stream.Handler. It adds the messages of events, and blocks while the queue is full.
 func (q *Queue) Handle(ctx context.Context, events []event.Event) error {
-	if len(events) > 0 && events[0].Op == event.Existing {
+	// The gap for expired events is not in the journal either.
+	if len(events) > 0 && (events[0].Op == event.Existing || events[0].Op == event.Gap && errors.Is(q.parts.Journal.Retains(events[0].Offset), journal.ErrTrimmed)) {
 		return q.handleExisting(ctx, events)
 	}
 	messages, err := q.messagesOf(ctx, events)

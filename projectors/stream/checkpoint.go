@@ -77,7 +77,7 @@ func (p *Projector) resume(ctx context.Context) (Checkpoint, error) {
 		return Checkpoint{}, projectors.Fatalf("restore the newer journal, or "+restartHint,
 			"the journal ends at %s, before the checkpoint at %s: it is an older copy", head, cp.Offset)
 	}
-	if err := j.Retains(cp.Offset + 1); err != nil {
+	if err := j.Retains(cp.Offset + 1); err != nil && !p.cfg.GapAtExpiry {
 		return Checkpoint{}, notRetained(ctx, j, cp.Offset+1, err)
 	}
 	return cp, nil

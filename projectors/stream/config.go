@@ -20,6 +20,9 @@ type Config struct {
 	// Start is where to begin when there is no checkpoint. Default: the beginning of what the journal and its archive
 	// hold.
 	Start Position
+	// GapAtExpiry hands on a gap in the place of the events after the checkpoint that are no longer stored. Default false:
+	// Run fails.
+	GapAtExpiry bool
 	// Filter selects the events that are handed on. Default: all.
 	Filter Filter
 	// Select returns a function that narrows Filter: events for which it returns false are not handed on, except gaps of

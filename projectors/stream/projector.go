@@ -113,7 +113,7 @@ func (p *Projector) Close() {
 
 // Run hands events on until the context is done or an error is fatal. It returns the cause of the context, or the
 // error. It may be called again after it has returned. If the events with which it must begin are no longer stored, it
-// returns a projectors.NotRetainedError and hands on none.
+// returns a projectors.NotRetainedError and hands on none; but see Config.GapAtExpiry.
 func (p *Projector) Run(ctx context.Context) error {
 	if !p.running.CompareAndSwap(false, true) {
 		return fmt.Errorf("projector %s: %w", p.cfg.Name, projectors.ErrRunning)
@@ -158,6 +158,11 @@ func (p *Projector) run(ctx context.Context) error {
 	}
 	defer ended()
 	p.enter(projectors.StateRunning, nil)
+	if p.cfg.GapAtExpiry {
+		if err := p.passExpired(ctx, from); err != nil {
+			return err
+		}
+	}
 	for err = p.follow(ctx); errors.Is(err, errStaleChunk); {
 		err = p.follow(ctx) // from the first event that is not finished
 	}

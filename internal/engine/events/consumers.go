@@ -317,7 +317,7 @@ func (c *consumerObjects) forget(ctx context.Context, projector string) error {
 // letters do not count. The journal may no longer have the events after it. It is 0 if it is not of this journal.
 func (c *consumerObjects) finished(ctx context.Context, projector string) (event.Offset, bool, error) {
 	cp, found, err := c.position(ctx, projector)
-	if cp.JournalID != c.Journal.Identity() || cp.Offset > c.Journal.Head().Offset {
+	if !c.isOfJournal(cp) {
 		return 0, found, err
 	}
 	return cp.Offset, found, err
@@ -366,7 +366,7 @@ func (c *consumerObjects) keptWarnings(ctx context.Context, now kind.State, o *p
 		}
 		if !usable {
 			warnings = append(warnings, fmt.Sprintf("%s misses events: the kept position of %s is %s, and the journal no longer has all "+
-				"events after it. It continues with the oldest event of the journal", o.Name, kept, cp.Offset))
+				"events after it. It gets a gap, and continues with the oldest event of the journal", o.Name, kept, cp.Offset))
 		}
 	}
 	return warnings, nil
@@ -380,19 +380,21 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 	}
 	cfg = stream.Config{
 		Name: spec.projector, Source: c.Source, Start: stream.End(), MaxAttempts: spec.policy.MaxAttempts, Existing: sender, Confirm: c.Confirm,
-		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()},
+		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()}, GapAtExpiry: true,
 	}
-	dropped, err := c.DropUnusable(ctx, spec.projector)
+	cp, found, err := c.checkpoint(ctx, spec.projector)
+	dropped := found && !c.isOfJournal(cp)
+	if dropped {
+		_, err = c.DropUnusable(ctx, spec.projector)
+	}
 	if err != nil || dropped || spec.Starting && c.StartedOver || spec.From == fromBeginning {
 		cfg.Start = stream.Beginning()
 		return cfg, sender, err
 	}
-	if err := c.BeginAfter(ctx, spec.projector, spec.After); err != nil {
-		return cfg, sender, err
-	}
-	// The journal may have dropped the events after the position of a predecessor.
-	if dropped, err = c.DropUnusable(ctx, spec.projector); dropped {
-		cfg.Start = stream.Beginning()
-	}
-	return cfg, sender, err
+	return cfg, sender, c.BeginAfter(ctx, spec.projector, spec.After)
+}
+
+// isOfJournal reports whether a checkpoint is a position of this journal. The events after it may have expired.
+func (c *consumerObjects) isOfJournal(cp stream.Checkpoint) bool {
+	return cp.JournalID == c.Journal.Identity() && cp.Offset <= c.Journal.Head().Offset
 }
