@@ -10,12 +10,13 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// checkStreams returns an error for each projector of events that has stopped. Readiness covers only views.
+// checkStreams returns an error for each projector of events that has stopped, or waits for a correction that no
+// preparation brings. Readiness covers only views.
 func checkStreams(s *httpapi.Status) error {
 	var errs []error
 	for _, p := range s.Projectors {
-		if p.View == "" && p.State == projectors.StateStopped {
-			errs = append(errs, errors.New(escape.Sprintf("%s is stopped: %s", p.Projector, cmp.Or(p.Error, "see the daemon's log"))))
+		if p.View == "" && (p.State == projectors.StateStopped || p.State == projectors.StateWaiting && s.Preparation == nil) {
+			errs = append(errs, errors.New(escape.Sprintf("%s is %s: %s", p.Projector, string(p.State), cmp.Or(p.Error, "see the daemon's log"))))
 		}
 	}
 	return errors.Join(errs...)
