@@ -69,6 +69,7 @@ func TestTasksKeepFormat1(t *testing.T) {
 		want string
 	}{
 		{column.with(changesMissed, recoveryTask{Load: 8, Columns: []int16{2}}), `"compare":true,"load":7,"columns":[2,3]`},
+		{recoveryTask{state: tableComparing, Rewritten: []int16{2}}, `"compare":true,"rewritten":[2]`},
 		{replaced, `"hole":true,"compare":true,"load":7,"resend":true,"replaces":9`},
 		{replaced.with(rowsReplaced, recoveryTask{Replaces: 10}), `"hole":true,"compare":true,"load":7,"resend":true`},
 		{bridged, `"hole":true,"announced":true,"compare":true,"load":7`},
