@@ -180,9 +180,6 @@ func (p *parser) validateIssuers(a *Access) {
 			p.validateCAFile(at, a.Issuers[s.Name].CAFile, cmp.Or(s.JWKS, s.Issuer))
 		}
 	}
-	for _, warning := range issuer.Warnings(all) {
-		p.warnings = append(p.warnings, Problem{File: p.file, Line: p.line("access.issuers." + warning.Issuer + "." + warning.Setting), Text: warning.Error()})
-	}
 	for _, problem := range issuer.Check(all) {
 		if at := strings.TrimSuffix("access.issuers."+problem.Issuer+"."+problem.Setting, "."); !p.refused[at] {
 			p.add(p.line(at), "%s: %s", at, problem.Message)

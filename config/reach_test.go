@@ -39,18 +39,13 @@ func TestHTTPReach(t *testing.T) {
 	}
 }
 
-func TestAcceptedWithAWarning(t *testing.T) {
-	const base = "source: {url: postgres://localhost/shop, tables: [public.*]}\nviews: [v.yaml]\n"
-	for text, want := range map[string]string{
-		`http: {cors: ["https://*.app.example"]}`: "",
-		`access: {issuers: {clerk: {issuer: "https://clerk.example", audience: a, claims: {org: jwt.unsafe_metadata.org}}}}`: ":3: access.issuers.clerk.claims.org: users can edit",
-	} {
-		cfg, err := Parse("lanternist.yaml", []byte(base+text), func(string) (string, bool) { return "", false })
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := cfg.Overlooked(); len(got) != min(1, len(want)) || !strings.Contains(got.Error(), want) {
-			t.Errorf("%s: %v", text, got)
-		}
+func TestOriginWithAWildcardIsAccepted(t *testing.T) {
+	const text = "source: {url: postgres://localhost/shop, tables: [public.*]}\nviews: [v.yaml]\nhttp: {cors: ['https://*.app.example']}"
+	cfg, err := Parse("lanternist.yaml", []byte(text), func(string) (string, bool) { return "", false })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := cfg.Overlooked(); len(got) > 0 {
+		t.Errorf("warnings: %v", got)
 	}
 }

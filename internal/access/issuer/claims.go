@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -18,12 +19,12 @@ import (
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
-const (
-	// costLimit bounds the work of one expression, in CEL's units.
-	costLimit = 100_000
-	// userMetadata is the claim that users of Supabase and Auth0 can edit themselves.
-	userMetadata = "user_metadata"
-)
+// costLimit bounds the work of one expression, in CEL's units.
+const costLimit = 100_000
+
+// editableClaims has the claims that users of Supabase, Auth0 and Clerk can edit themselves, each with the one that only
+// the application sets.
+var editableClaims = map[string]string{"user_metadata": "app_metadata", "unsafe_metadata": "public_metadata", "unsafeMetadata": "publicMetadata"}
 
 var environment = expr.NewEnv(expr.Config{
 	Variables: map[string]*cel.Type{"jwt": cel.MapType(cel.StringType, cel.DynType)},
@@ -40,8 +41,11 @@ func compileExpression(text string, report func(message string)) *expr.Program {
 	for _, p := range problems {
 		report(p.String())
 	}
-	if program != nil && namesClaim(program.Tree(), userMetadata) {
-		report("users can edit their own user_metadata, so it proves nothing; use app_metadata")
+	if program == nil {
+		return nil
+	}
+	if claim := editableClaimIn(program.Tree()); claim != "" {
+		report("users can edit their own " + claim + ", so it proves nothing; use " + editableClaims[claim])
 		return nil
 	}
 	return program
@@ -56,23 +60,31 @@ func compileCondition(text string, report func(message string)) *expr.Program {
 	return program
 }
 
-// namesClaim reports whether an expression names a claim, also with a namespace.
-func namesClaim(tree ast.Expr, claim string) (found bool) {
+// editableClaimIn returns the first of editableClaims that an expression names, or "".
+func editableClaimIn(tree ast.Expr) (claim string) {
 	ast.PostOrderVisit(tree, ast.NewExprVisitor(func(e ast.Expr) {
 		text, _ := e.AsLiteral().(types.String)
-		found = found || strings.HasSuffix(string(text), claim) || e.Kind() == ast.SelectKind && strings.HasSuffix(e.AsSelect().FieldName(), claim)
+		claim = cmp.Or(claim, editableClaim(string(text)), editableClaim(e.AsSelect().FieldName()))
 	}))
-	return found
+	return claim
 }
 
-// isUserMetadata also matches a name with a namespace, such as https://shop.example/user_metadata.
-func isUserMetadata(name string) bool { return strings.HasSuffix(name, userMetadata) }
+// editableClaim returns which of editableClaims a name is, or "". It may have a namespace, as
+// https://shop.example/user_metadata has.
+func editableClaim(name string) string {
+	for claim := range editableClaims {
+		if strings.HasSuffix(name, claim) {
+			return claim
+		}
+	}
+	return ""
+}
 
-// variables returns what expressions see of a payload. It leaves out user_metadata, which an expression could
-// otherwise pass on without naming it.
+// variables returns what expressions see of a payload. It leaves out the editable claims, which an expression could
+// otherwise pass on without naming them.
 func variables(payload map[string]any) (expr.Variables, error) {
 	payload = maps.Clone(payload)
-	maps.DeleteFunc(payload, func(name string, _ any) bool { return isUserMetadata(name) })
+	maps.DeleteFunc(payload, func(name string, _ any) bool { return editableClaim(name) != "" })
 	text, err := json.Marshal(payload)
 	if err != nil {
 		return nil, err

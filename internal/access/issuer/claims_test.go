@@ -40,7 +40,7 @@ func TestClaims(t *testing.T) {
 		{"jwt.x.map(a, jwt.x.map(b, a + b))", "[" + strings.Repeat("1,", 400) + "1]", nil, "cost limit"},
 	} {
 		w := newWorld(t, func(s *Settings) { useSecret(s); s.Claims = map[string]string{"c": c.expression, "id": "jwt.sub"} })
-		payload := object{"x": json.RawMessage(c.x), "user_metadata": object{}, "https://shop.example/user_metadata": object{}}
+		payload := object{"x": json.RawMessage(c.x), "user_metadata": object{}, "unsafe_metadata": object{}, "https://shop.example/user_metadata": object{}}
 		token := sign([]byte(testSecret), nil, payload)
 		want := object{"id": "u1"}
 		if c.absent == "" {

@@ -37,6 +37,7 @@ func TestCheck(t *testing.T) {
 		{claim(""), "claims.c: it is empty"},
 		{claim("user.id"), "claims.c: CEL, column 1: undeclared reference"},
 		{claim("jwt.user_metadata.tenant"), "claims.c: users can edit"},
+		{claim("jwt.unsafe_metadata.org"), "claims.c: users can edit their own unsafe_metadata, so it proves nothing; use public_metadata"},
 		{claim("jwt['user_metadata'].tenant"), "claims.c: users can edit"},
 		{claim("jwt.?user_metadata.orValue(1)"), "claims.c: users can edit"},
 		{claim("[jwt].map(j, j.user_metadata)"), "claims.c: users can edit"},

@@ -19,14 +19,3 @@ func TestProbe(t *testing.T) {
 		w.wantRequests(1)
 	}
 }
-
-func TestEditableClaimOfClerk(t *testing.T) {
-	w := newWorld(t, func(s *Settings) {
-		s.Require = "jwt['unsafe_metadata'].org != ''"
-		s.Claims = map[string]string{"org": "jwt.unsafe_metadata.org", "role": "jwt.public_metadata.role"}
-	})
-	if got := Warnings([]Settings{w.settings}); len(got) != 2 || got[0].Setting != "claims.org" || got[1].Setting != "require" {
-		t.Errorf("warnings: %v", got)
-	}
-	w.accepts(sign(ecKey, nil, object{"unsafe_metadata": object{"org": "acme"}}))
-}

@@ -4,27 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 )
-
-// Warnings returns the settings that name the claim that users of Clerk can edit. It uses no network.
-func Warnings(settings []Settings) (warnings []Problem) {
-	for _, s := range settings {
-		expressions := map[string]string{"require": s.Require}
-		for name, text := range s.Claims {
-			expressions["claims."+name] = text
-		}
-		for _, setting := range slices.Sorted(maps.Keys(expressions)) {
-			program, _ := environment.Compile(expressions[setting]) // Check reports the mistakes
-			if program != nil && (namesClaim(program.Tree(), "unsafe_metadata") || namesClaim(program.Tree(), "unsafeMetadata")) {
-				warnings = append(warnings, Problem{s.Name, setting, "users can edit their own unsafe_metadata, so it proves nothing; use public_metadata"})
-			}
-		}
-	}
-	return warnings
-}
 
 // Probe fetches the key sets of all issuers at once, and returns a problem for each issuer without a usable key. The
 // settings have passed Check.
