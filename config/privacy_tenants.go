@@ -22,6 +22,12 @@ func (t subjectTable) conflicts(other subjectTable) bool {
 		slices.ContainsFunc(t.Columns, func(c string) bool { return c == other.ID || slices.Contains(other.Columns, c) })
 }
 
+// sharesUnasked reports whether two entries give the same table of two schemas the same subjects without saying so.
+func (t subjectTable) sharesUnasked(other subjectTable) bool {
+	_, table, _ := strings.Cut(t.name, ".")
+	return t.kind == other.kind && strings.HasSuffix(other.name, "."+table) && (!t.Shared || !other.Shared)
+}
+
 // validateTenantSubjects checks that patterns leave no doubt about the subject of a value.
 func (p *parser) validateTenantSubjects(c *Privacy) {
 	var all []subjectTable
@@ -43,6 +49,10 @@ func (p *parser) validateTenantSubjects(c *Privacy) {
 				"list it under another kind, or add shared: true to the patterns if an id means the same %s everywhere", t.path(), patterns[0], t.kind)
 		}
 		if !tablename.IsSchemaPattern(schema) {
+			if k := slices.IndexFunc(all[:i], t.sharesUnasked); k >= 0 && len(tenants[t.kind]) == 0 {
+				p.add(p.line(t.path()), "%s: erasing a %s would erase the same id in %s, too; write one entry with a pattern for the schemas, "+
+					"or add shared: true to both if an id means the same %[2]s everywhere", t.path(), t.kind, all[k].name)
+			}
 			continue
 		}
 		for k, other := range all {

@@ -27,7 +27,6 @@ func TestSensitiveWarnings(t *testing.T) {
 	const two = "t_a.u:id,email t_b.u:id,email"
 	for name, c := range map[string]struct {
 		tables, excluded, reviewed, personal, want string
-		shared                                     bool
 	}{
 		"secret":           {tables: "public.u:id,totp_secret", want: "add public.u.totp_secret to source.exclude_columns"},
 		"key":              {tables: "public.login_token:token", want: "source.tables without public.login_token"},
@@ -37,15 +36,14 @@ func TestSensitiveWarnings(t *testing.T) {
 		"no siblings":      {tables: "auth.u:id,x public.u:id,notes", excluded: "auth.u.notes"},
 		"sibling encrypts": {tables: two, personal: "t_a.u", want: "t_*.u: {id: id, columns: [email]}"},
 		"same columns":     {tables: "acme.u:id,email globex.u:id,email", personal: "acme.u", want: `"*.u": {`},
-		"one kind":         {tables: two, personal: "t_a.u t_b.u", want: "have the same subjects"},
-		"shared":           {tables: two, personal: "t_a.u t_b.u", shared: true},
+		"all encrypt":      {tables: two, personal: "t_a.u t_b.u"},
 		"pattern":          {tables: two, personal: "t_*.u"},
 		"other name":       {tables: two + " t_c.u:id,mail", personal: "t_*.u", want: "t_c.u.email does not exist"},
 	} {
 		cfg := &config.Config{Privacy: &config.Privacy{Subjects: map[string]map[string]config.Personal{"user": {}}}}
 		cfg.Source.ExcludeColumns, cfg.Source.ReviewedColumns = strings.Fields(c.excluded), strings.Fields(c.reviewed)
 		for _, table := range strings.Fields(c.personal) {
-			cfg.Privacy.Subjects["user"][table] = config.Personal{ID: "id", Columns: []string{"email"}, Shared: c.shared}
+			cfg.Privacy.Subjects["user"][table] = config.Personal{ID: "id", Columns: []string{"email"}}
 		}
 		got := sensitive.Warnings(cfg, tablesOf(c.tables), nil)
 		if len(got) != min(1, len(c.want)) || len(got) == 1 && !strings.Contains(got[0].What+got[0].Fix, c.want) {

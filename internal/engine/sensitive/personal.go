@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// privacyWarnings returns the tenants that lack the personal columns of the others, or that share their subjects.
+// privacyWarnings returns the tenants that lack the personal columns of the others.
 func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions privacy.Versions) (warnings []Warning) {
 	if len(f.tables) < 2 {
 		return nil
@@ -20,16 +20,12 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions
 	rules := rulesOf(c)
 	examined := map[string]bool{} // columns
 	for _, kind := range slices.Sorted(maps.Keys(c.Subjects)) {
-		var sharing []string
 		for _, name := range slices.Sorted(maps.Keys(c.Subjects[kind])) {
 			listed := family{tables: f.where(func(s *row.Schema) bool { return tablename.Match(name, s.Namespace, s.Name) })}
 			if len(listed.tables) == 0 {
 				continue
 			}
 			t := c.Subjects[kind][name]
-			if !t.Shared {
-				sharing = append(sharing, name)
-			}
 			for _, column := range t.Columns {
 				ending := orReviewed(entryOf(f.schema, f.name, column))
 				one := privacy.Rules{kind: {name: {Columns: []string{column}}}}
@@ -50,11 +46,6 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions
 						describe(open, column) + " is stored in clear text and cannot be erased, although it is personal in " + name, f.usePattern(kind, t) + ending})
 				}
 			}
-		}
-		if len(sharing) > 1 && !rules.PerTenant(kind) {
-			warnings = append(warnings, Warning{"privacy",
-				fmt.Sprintf("%s and %s have the same subjects, so erasing %s 1 erases that id in each tenant", sharing[0], sharing[1], kind),
-				f.usePattern(kind, c.Subjects[kind][sharing[0]]) + "; if an id means the same person everywhere, add shared: true to the entries"})
 		}
 	}
 	return warnings
