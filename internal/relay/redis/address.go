@@ -25,8 +25,6 @@ type options struct {
 	replicas  int
 
 	caFile, certFile, keyFile string
-
-	warnings []string
 }
 
 // parse returns the parts of an address. Its error names all problems, and contains no part of the credentials.
@@ -52,7 +50,7 @@ func (o *options) read(u *url.URL) (problems []string) {
 	o.trimmer = &trimmer{keep: keptEntries, streams: map[string]bool{}}
 	query, unreadable := url.ParseQuery(u.RawQuery)
 	if unreadable != nil {
-		o.warnings = append(o.warnings, "an option with ; or with a % that is not percent-encoded has no effect; separate the options by &")
+		problems = append(problems, "an option has a ; or a % that is not percent-encoded; separate the options by &")
 	}
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		values := query[name]

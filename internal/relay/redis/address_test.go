@@ -43,6 +43,7 @@ func TestWrongAddress(t *testing.T) {
 		{relay.Address{URL: "redis://a.example:70000/first?stream=a&stream=b"}, []string{"port", "database", "twice"}},
 		{relay.Address{URL: "redis://a.example,b.example/0"}, []string{"one host"}},
 		{relay.Address{URL: "redis://a.example?ca_file=ca.pem"}, []string{"need rediss://"}},
+		{relay.Address{URL: "redis://a.example?maxlen=1;replicas=1"}, []string{"separate the options by &"}},
 		{relay.Address{URL: "redis+cluster://a.example"}, []string{"begin with redis"}},
 		{relay.Address{URL: "redis://user:hid/den@a.example/0"}, []string{"percent-escaped"}},
 	} {
@@ -58,14 +59,6 @@ func TestWrongAddress(t *testing.T) {
 		}
 		if strings.Contains(err.Error(), "hid") {
 			t.Errorf("%+v: part of a secret is in the error: %v", test.address, err)
-		}
-	}
-}
-
-func TestUnreadableOption(t *testing.T) {
-	for url, want := range map[string]int{"redis://a?stream=orders&maxlen=1;replicas=1": 1, "redis://a?stream=orders&maxlen=1": 0} {
-		if got := open(t, url).Warnings(); len(got) != want {
-			t.Errorf("%s: warnings %q, want %d", url, got, want)
 		}
 	}
 }

@@ -69,9 +69,6 @@ func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{Order: true, MaxBytes: maxBytes, MaxMessages: maxMessages, MaxRequestBytes: maxRequestBytes}
 }
 
-// Warnings returns the parts of the address that have no effect.
-func (t *target) Warnings() []string { return t.warnings }
-
 // Close implements relay.Target.
 func (t *target) Close() error { return t.client.Close() }
 
