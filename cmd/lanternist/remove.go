@@ -17,7 +17,7 @@ type removeCmd struct {
 	Yes        bool `help:"Do not ask for confirmation."`
 	DryRun     bool `help:"Only show what would be removed."`
 	Archive    bool `help:"Also remove the journal's archive and the copies of the mirror from the blob store."`
-	KeepSchema bool `help:"Keep the SQL schema lanternist, with the outbox and the event store."`
+	KeepSchema bool `help:"Keep the SQL schema lanternist even if its outbox and its event store are empty."`
 	Copies     bool `help:"Keep the deployment, and remove only the views that a dump of another database has brought into postgres.schema."`
 }
 

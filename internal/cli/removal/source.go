@@ -139,7 +139,7 @@ func (r *Remover) otherSlots(ctx context.Context, conn *pgx.Conn, publication st
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
-// lookSchema finds the SQL schema and counts the rows that applications have stored in it.
+// lookSchema finds the SQL schema. It is kept if applications have stored anything in it, because that has no other copy.
 func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 	stored, err := migrations.Stored(ctx, conn)
 	if err != nil || stored == nil {
@@ -156,6 +156,9 @@ func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 	case r.KeepSchema:
 		r.keep("%s", what)
 		return nil
+	case *stored != migrations.Contents{}:
+		r.keep("%s: it has data of your applications; to delete that: DROP SCHEMA lanternist CASCADE;", what)
+		return nil
 	case len(others) > 0:
 		r.keep("%s: the reader of slot %s may need it, too; when it does not: DROP SCHEMA lanternist CASCADE;", what, strings.Join(others, ", "))
 		return nil
@@ -167,9 +170,18 @@ func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 	for _, text := range dependents {
 		r.obstacles = append(r.obstacles, text+"; --keep-schema keeps both")
 	}
-	if stored.Events > 0 {
-		what += "; keep it with --keep-schema"
-	}
-	r.remove("Postgres", what, func(ctx context.Context) error { return r.onSource(ctx, migrations.Remove) })
+	r.remove("Postgres", what, func(ctx context.Context) error { return r.onSource(ctx, removeEmptySchema) })
 	return nil
+}
+
+// removeEmptySchema counts again, because an application may have written while the command waited for confirmation.
+func removeEmptySchema(ctx context.Context, conn *pgx.Conn) error {
+	stored, err := migrations.Stored(ctx, conn)
+	if err != nil || stored == nil {
+		return err
+	}
+	if *stored != (migrations.Contents{}) {
+		return errors.New("an application has written to it meanwhile")
+	}
+	return migrations.Remove(ctx, conn)
 }

@@ -19,7 +19,7 @@ func TestWhatOthersHaveInSinks(t *testing.T) {
 	binary := harness.Binary(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"staging": testStaging, "copied state": testCopiedState, "shared sink": testSharedSink,
-		"tables": testTakenTables, "keys": testTakenKeys, "dependents": testDependents,
+		"tables": testTakenTables, "keys": testTakenKeys, "dependents": testDependents, "events": testStoredEvents,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -157,6 +157,20 @@ func testDependents(t *testing.T, binary string) {
 	d.want("remove --dry-run --keep-schema", 0)
 	db.Exec(`DROP VIEW audit`)
 	d.want("remove --yes", 0, "Nothing of this deployment is left")
+}
+
+// The schema lanternist stays while it has data of the application.
+func testStoredEvents(t *testing.T, binary string) {
+	db := people(t, "real")
+	d := deploy(t, binary, db, section(t, "postgres", db), "v")
+	d.want("migrations apply", 0)
+	d.serve("real", "v")
+	db.Exec(`SELECT lanternist.append('cart-1', 0, '[{"type": "cart.opened", "data": {}}]')`)
+	d.want("remove --yes", 0, "events in the event store: 1", "DROP SCHEMA lanternist CASCADE;", `listed under "Kept"`)
+	const left = `SELECT (SELECT count(*) FROM lanternist.events) || ' ' || count(*) FROM pg_replication_slots WHERE database = current_database()`
+	if got := value(t, db, left); got != "1 0" {
+		t.Errorf("events and slots: %s, want 1 0", got)
+	}
 }
 
 func testTakenTables(t *testing.T, binary string) {
