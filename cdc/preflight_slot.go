@@ -51,15 +51,33 @@ func (p *preflight) retention(ctx context.Context) error {
 	return nil
 }
 
-// unlimited reports that an unused slot can fill the server's disk.
+// FirstSlotUnlimited is the code of the problem that Setup would create a slot that can fill the server's disk. It does
+// not apply to a recovery, which replaces a slot.
+const FirstSlotUnlimited = "first-slot-unlimited"
+
+// unlimited reports that an unused slot can fill the server's disk. slot is nil if there is none.
 func (p *preflight) unlimited(slot *SlotUse, unused bool) {
-	fix := p.provider.limitRetention("50GB", " -- beyond this limit the slot is lost, and all tables must be loaded again")
-	if unused && slot.Retained >= largeRetention {
+	fix := p.provider.limitRetention("50GB", " -- choose less than the free disk space; beyond it the slot is lost, and all tables are read again")
+	what := fmt.Sprintf("max_slot_wal_keep_size is -1: while no daemon runs, replication slot %s retains WAL until the disk of the server is full", p.cfg.Slot)
+	switch {
+	case slot == nil && p.cfg.CreateSlot && p.cfg.Temporary == nil:
+		p.block(FirstSlotUnlimited, what, fix+"\n-- if you cannot set it, watch the disk, and create the slot yourself:\n"+p.slotByHand())
+	case unused && slot.Retained >= largeRetention:
 		p.warn("slot-unlimited", fmt.Sprintf("no daemon reads replication slot %s, which retains %.1f GiB of WAL, without limit (max_slot_wal_keep_size is -1)", slot.Name, float64(slot.Retained)/(1<<30)),
 			"-- start the daemon, or drop the slot if it is no longer needed; to protect the disk:\n"+fix)
-		return
+	default:
+		p.note("slot-unlimited", what, fix)
 	}
-	p.note("slot-unlimited", fmt.Sprintf("max_slot_wal_keep_size is -1: while no daemon runs, replication slot %s retains WAL until the disk of the server is full", p.cfg.Slot), fix)
+}
+
+// slotByHand returns the statements that create the slot, as comments. A slot cannot be read past a change that is older
+// than its publication, so that comes first. Setup adds the tables.
+func (p *preflight) slotByHand() (sql string) {
+	if p.publishing.existing == nil {
+		sql = fmt.Sprintf("--   %s; COMMENT ON PUBLICATION %s IS %s;\n",
+			publicationSQL(p.cfg.Publication, nil, nil), quoteIdentifier(p.cfg.Publication), quoteLiteral(PublicationComment))
+	}
+	return sql + fmt.Sprintf("--   SELECT pg_create_logical_replication_slot(%s, 'pgoutput');", quoteLiteral(p.cfg.Slot))
 }
 
 // idle reports that the server invalidates an unused slot.

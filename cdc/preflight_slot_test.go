@@ -18,17 +18,36 @@ func noteOf(report *cdc.Report, code string) (note cdc.Problem) {
 	return note
 }
 
-func TestPreflightNotesWhatBecomesOfAnUnusedSlot(t *testing.T) {
-	s := newSource(t, devstack.Postgres(t), plainTable)
+func TestPreflightRefusesAFirstSlotWithoutALimit(t *testing.T) {
+	t.Parallel()
+	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}})
+	s := newSource(t, server.Database(), plainTable)
+	refusal := preflight(t, s.cfg)
+	expectProblems(t, refusal, "first-slot-unlimited ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'")
+	if refusal.OK() {
+		t.Error("the problem does not block")
+	}
+	temporary := s.cfg
+	temporary.Temporary = &cdc.TemporarySlot{}
+	expectProblems(t, preflight(t, temporary))
+
+	for line := range strings.Lines(refusal.Problems[0].Fix) {
+		if sql, ok := strings.CutPrefix(line, "--   "); ok {
+			s.Exec(sql)
+		}
+	}
 	report := preflight(t, s.cfg)
-	expectProblems(t, report) // on a server with the defaults, nothing is wrong
-	if note := noteOf(report, "slot-unlimited"); !strings.Contains(note.Fix, "ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'") {
+	expectProblems(t, report)
+	if note := noteOf(report, "slot-unlimited"); !strings.Contains(note.Fix, "ALTER SYSTEM SET max_slot_wal_keep_size") {
 		t.Errorf("note %+v", note)
 	}
+}
+
+func TestPreflightNotesWhatBecomesOfAnUnusedSlot(t *testing.T) {
 	limited := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "18", Settings: map[string]string{"max_slot_wal_keep_size": "10GB", "idle_replication_slot_timeout": "1d"}})
-	s = newSource(t, limited.Database(), plainTable)
+	s := newSource(t, limited.Database(), plainTable)
 	s.setup()
-	report = preflight(t, s.cfg)
+	report := preflight(t, s.cfg)
 	expectProblems(t, report)
 	if note := noteOf(report, "slot-unlimited"); note.What != "" {
 		t.Errorf("note %+v", note)

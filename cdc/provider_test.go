@@ -27,7 +27,7 @@ func TestProviderOfHost(t *testing.T) {
 // No user of a managed service is a superuser, so no fix may need one.
 func TestFixesOfManagedServices(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_replication_slots": "1"}})
+	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_replication_slots": "1", "max_slot_wal_keep_size": "-1"}})
 	db := server.Database()
 	db.Exec(`CREATE ROLE reader LOGIN PASSWORD 'p'`, `CREATE TABLE t (id int PRIMARY KEY)`, `GRANT SELECT ON t TO reader`, `CREATE PUBLICATION lanternist FOR TABLE t`)
 	for _, test := range []struct{ role, walLevel, replication string }{
@@ -54,7 +54,7 @@ func TestFixesOfManagedServices(t *testing.T) {
 		if !strings.Contains(fixes["wal-level"], test.walLevel) || !strings.Contains(fixes["role-replication"], test.replication) {
 			t.Errorf("%s: %v", test.role, fixes)
 		}
-		if fix := fixes["slot-unlimited"]; strings.Contains(fix, "is read-only") != (test.role == "azure_pg_admin") {
+		if fix := fixes[FirstSlotUnlimited]; strings.Contains(fix, "is read-only") != (test.role == "azure_pg_admin") {
 			t.Errorf("%s: %s", test.role, fix)
 		}
 		db.Exec(`DROP ROLE ` + test.role)

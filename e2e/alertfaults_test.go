@@ -171,13 +171,13 @@ func brokenRowFault(t *testing.T) alertFault {
 	}
 }
 
-// openTransactionFault retains more than half of the slot's limit. With LANTERNIST_ALERTS_FULL_WAL=1 the slot has no
-// limit, and retains 10 GB.
+// openTransactionFault retains more than half of the slot's limit. With LANTERNIST_ALERTS_FULL_WAL=1 the limit is
+// out of reach, and the slot retains 10 GB.
 func openTransactionFault(t *testing.T) alertFault {
 	const metric, segmentBytes = "lanternist_slot_retained_bytes", 16 << 20
 	limit, threshold := "256MB", float64(128<<20)
 	if os.Getenv("LANTERNIST_ALERTS_FULL_WAL") != "" {
-		limit, threshold = "-1", 10e9
+		limit, threshold = "1TB", 10e9
 	}
 	settings := map[string]string{"max_slot_wal_keep_size": limit, "fsync": "off", "wal_init_zero": "off"}
 	in := installStock(t, devstack.PostgresServer(t, devstack.PostgresOptions{Settings: settings}).Database())

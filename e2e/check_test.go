@@ -70,7 +70,7 @@ CREATE TABLE keyless (name text)`
 // TestCheckNamesEverythingAtOnce checks a configuration with every kind of mistake.
 func TestCheckNamesEverythingAtOnce(t *testing.T) {
 	t.Parallel()
-	database := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}}).Database()
+	database := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_slot_wal_keep_size": "-1"}}).Database()
 	database.Exec(shopLikeSchema)
 	in := install(t, options{
 		database: database,
@@ -95,6 +95,7 @@ func TestCheckNamesEverythingAtOnce(t *testing.T) {
 		{"views", []string{"no_table.yaml:2", "public.invoices"}},
 		{"source", []string{"public.shipmnts"}},
 		{"source", []string{"wal_level is replica", "ALTER SYSTEM SET wal_level = 'logical'"}},
+		{"source", []string{"max_slot_wal_keep_size is -1", "ALTER SYSTEM SET max_slot_wal_keep_size", "pg_create_logical_replication_slot"}},
 		{"source", []string{"public.keyless", "PRIMARY KEY"}},
 		{"elasticsearch", []string{in.search}},
 		{"redis", []string{"WRONGPASS", "redis.url"}},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/httpapi"
@@ -62,7 +63,7 @@ func namesDeployment(cfg *config.Config, loading error) bool {
 func withFindings(problems []kind.Problem, findings ...kind.Problem) []kind.Problem {
 	for _, f := range findings {
 		problems = slices.DeleteFunc(problems, func(p kind.Problem) bool {
-			return strings.HasPrefix(f.Code, "slot-") && slices.Contains(capture.AboutIdentity, p.Code) ||
+			return p.Code == cdc.FirstSlotUnlimited || strings.HasPrefix(f.Code, "slot-") && slices.Contains(capture.AboutIdentity, p.Code) ||
 				strings.HasPrefix(f.Code, "publication-") && !f.Warning && p.Code == "slot-before-publication" ||
 				f.Code == string(identity.SlotInUse) && p.Code == "slot-active"
 		})

@@ -159,7 +159,7 @@ func (s *Source) logWarnings(report *cdc.Report) {
 }
 
 // AboutIdentity has the codes of problems that a comparison of identities explains better.
-var AboutIdentity = []string{"slot-lost", "slot-missing", "slot-before-publication"}
+var AboutIdentity = []string{"slot-lost", "slot-missing", "slot-before-publication", cdc.FirstSlotUnlimited}
 
 // problemsBesideIdentity returns the problems of a report that do not concern the identity, or nil.
 func problemsBesideIdentity(report *cdc.Report) error {

@@ -51,6 +51,7 @@ func Patroni(t testing.TB, opts PatroniOptions) *PatroniCluster {
 	t.Helper()
 	return forTest(t, "Patroni", func(ctx context.Context, h *host, c *cache) (*PatroniCluster, error) {
 		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(postgresSettings)}
+		p.settings["max_slot_wal_keep_size"] = slotLimit
 		maps.Copy(p.settings, opts.Settings)
 		if err := p.install(ctx, c); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)

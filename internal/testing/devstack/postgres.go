@@ -34,7 +34,7 @@ type PostgresOptions struct {
 	// starts with a copy of it. Default: a new folder.
 	Data string
 	// Settings are added to the stack's own and take precedence: wal_level=logical, max_replication_slots=200,
-	// max_wal_senders=200, max_connections=500. The default for fsync is that of Postgres, on.
+	// max_wal_senders=200, max_connections=500, max_slot_wal_keep_size=1TB. The default for fsync is that of Postgres, on.
 	Settings map[string]string
 }
 
@@ -49,6 +49,19 @@ var postgresSettings = map[string]string{
 	"log_timezone":            "UTC",
 	// Shared memory in the data folder is removed together with the folder, also after SIGKILL.
 	"dynamic_shared_memory_type": "mmap",
+}
+
+// slotLimit is max_slot_wal_keep_size, which a first start requires. No test reaches it.
+const slotLimit = "1TB"
+
+// limitSlots puts slotLimit into the configuration file. On the command line, it would override ALTER SYSTEM.
+func (c cluster) limitSlots() error {
+	file, err := os.OpenFile(filepath.Join(c.data, "postgresql.conf"), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(file, "\nmax_slot_wal_keep_size = '%s'\n", slotLimit)
+	return errors.Join(err, file.Close())
 }
 
 func newPostgres(ctx context.Context, h *host, opts PostgresOptions) (server, error) {
@@ -91,6 +104,9 @@ func newPostgres(ctx context.Context, h *host, opts PostgresOptions) (server, er
 		err = c.copyPrepared(ctx, h)
 	default:
 		err = c.init(ctx, h)
+	}
+	if err == nil {
+		err = c.limitSlots()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("initialize postgres: %w", err)

@@ -23,7 +23,7 @@ func (s *Server) Upgrade(ctx context.Context, version string) error {
 	}
 	p.cluster = upgraded
 	p.daemon.command = func(ports []int) *exec.Cmd { return upgraded.command(ports[0], p.settings) }
-	return nil
+	return upgraded.limitSlots()
 }
 
 // postgresTools returns a folder with a server and all its tools, which the binaries from Maven lack.
