@@ -83,7 +83,9 @@ var waitingStates = map[string]waitingState{
 	"room in the journal": func(t *testing.T, db *devstack.Database) (*daemon, func()) {
 		space := redisstack.Keys(t)
 		proxy, url := faultproxy.ForURL(t, space.URL())
-		d := startMemos(installMemos(t, db, db.URL(), fmt.Sprintf("redis: {url: %q, prefix: %q}\njournal: {retention: {size: 1MiB}}", url, space.Prefix())))
+		in := installMemos(t, db, db.URL(), "events: {consumers: {copy: {to: {redis: '${STREAM}'}}}}\njournal: {retention: {size: 1MiB}}")
+		in.environment = append(in.environment, "STREAM="+url+"?maxlen=10&stream="+space.Prefix()+"copy")
+		d := startMemos(in)
 		check(t, proxy.Refuse())
 		d.growMemosUntil("journal is full")
 		return d, func() { check(t, proxy.Heal()) }

@@ -57,6 +57,15 @@ func (j *Journal) Pressed(name string) <-chan struct{} {
 	return j.pressed[name]
 }
 
+// NearlyFull reports whether Append waits for a reader, or the journal has three quarters of its size bound. A journal
+// that follows another process knows neither, and reports true.
+func (j *Journal) NearlyFull() bool {
+	j.mu.RLock()
+	defer j.mu.RUnlock()
+	size := uint64(j.cfg.Retention.Size)
+	return j.follows || j.blocked != "" || size > 0 && j.head.end()-j.first.position >= size-size/4
+}
+
 // Retention returns what the journal keeps at least and at most.
 func (j *Journal) Retention() Retention { return j.cfg.Retention }
 
@@ -208,7 +217,7 @@ func (j *Journal) makeRoom(ctx context.Context, bytes uint64, patience bool) err
 			said = true
 			j.log.Error("journal is full: appends wait for a reader", "reader", name, "needs", sequence,
 				"bytes", retained, "bound", size,
-				"hint", "restore the reader's sink, raise journal.retention.size, or remove the projector")
+				"hint", "restore the reader's target, raise journal.retention.size, or remove the reader")
 		}
 		select {
 		case <-freed:

@@ -17,7 +17,7 @@ type stall struct {
 const stallInterval = time.Second
 
 // watchStalls records each stall until the context ends. Rounds report their own lag, but a runner that is paused or
-// stopped, or builds a lost generation again, runs none.
+// stopped, or builds a lost generation again, runs none. It also reviews the claims on the journal.
 func (p *projector) watchStalls(ctx context.Context) {
 	tick := time.NewTicker(stallInterval)
 	defer tick.Stop()
@@ -27,6 +27,7 @@ func (p *projector) watchStalls(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		p.reviewClaims()
 		head, at := p.journal.Head(), event.Offset(p.status.position.Load())
 		if known := p.status.stall.Load(); at == last && at != 0 && at < head.Offset && (known == nil || known.at != at) {
 			found := &stall{at: at, since: head.Time} // a lower bound of the lag, if the journal no longer has the batch

@@ -21,9 +21,9 @@ func (s *supervisor) open(ctx context.Context) error {
 	}
 	s.publish(stage{})
 	// The journal keeps everything until the position from which to continue is known.
-	gs.journal.Retain(gs.cfg.Name, 0)
+	gs.claims.retain(gs.cfg.Name, 0)
 	u, err := gs.open(ctx)
-	gs.journal.Release(gs.cfg.Name)
+	gs.claims.release(gs.cfg.Name)
 	_, redefined := errors.AsType[errRedefined](err)
 	build, unusable := errors.AsType[errBuild](err)
 	switch {

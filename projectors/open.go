@@ -133,7 +133,20 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	if err := gs.retireOthers(ctx); err != nil && !gs.postponeIfBlocked(err) { // a crash may have come before that
 		gs.log.Warn("other generations not retired", "generation", live.Number, "error", err)
 	}
-	return gs.newUpdater(def, generation, live, cp), nil
+	return gs.newUpdater(def, generation, live, cp).unlessTrimmed(ctx, cp)
+}
+
+// unlessTrimmed stops a new updater if its checkpoint is the journal's beginning, and that was trimmed while the claims
+// were suspended. It would begin at a later batch. With any other checkpoint, the first round finds the loss.
+func (u *updater) unlessTrimmed(ctx context.Context, cp Checkpoint) (*updater, error) {
+	if cp.Offset != 0 {
+		return u, nil
+	}
+	if err := u.set.follows(ctx, cp); err != nil {
+		u.stop(ctx, false)
+		return nil, err
+	}
+	return u, nil
 }
 
 // inherited returns the watermark of a checkpoint. It promises nothing if that is of another journal or history.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -21,6 +22,7 @@ type projector struct {
 
 	mailbox     *mailbox
 	writerCheck writerCheck
+	claims      claims
 	pauses      pauses
 	repetitions repetitions
 	status      state
@@ -41,6 +43,7 @@ func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *dea
 	log = log.With("projector", cfg.Name)
 	return &projector{
 		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log, mailbox: newMailbox(),
+		claims:      claims{journal: j, byName: map[string]event.Offset{}},
 		vectors:     vectorState{marked: make(chan struct{}, 1), failures: map[*vectorPass]error{}},
 		repetitions: repetitions{log: log}, status: state{changed: cfg.Changed, change: changeProgress{projector: cfg.Name}},
 	}

@@ -75,16 +75,16 @@ func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, er
 	}
 	// Retain first, so that the journal cannot drop the events after they were found to be there.
 	name := gs.generationName(info.Number)
-	gs.journal.Retain(name, cp.Offset)
+	gs.claims.retain(name, cp.Offset)
 	if err = gs.refusal(info, cp); err == nil {
 		err = gs.follows(ctx, cp)
 	}
 	if err != nil {
-		gs.journal.Release(name)
+		gs.claims.release(name)
 		return nil, err
 	}
 	if err := gs.stillLoaded(def); err != nil {
-		gs.journal.Release(name)
+		gs.claims.release(name)
 		return nil, errBuild{err.Error()}
 	}
 	return gs.newUpdater(def, generation, info, cp), nil

@@ -56,7 +56,8 @@ func (r *Runner) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, 
 
 // Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it waits for a
 // Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause. It
-// does so, too, when the sink reports that the cause is corrected.
+// does so, too, when the sink reports that the cause is corrected. While the sink fails, the runner does not hold back a
+// full journal.
 //
 // If it finds that Config.Lease is lost, it returns an error that wraps journal.ErrFenced. It may be called again when
 // the lease has a newer term.

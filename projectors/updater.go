@@ -92,7 +92,7 @@ func (cp Checkpoint) promise() mirror.Progress {
 
 // claim makes the journal keep what this updater would need after a restart.
 func (u *updater) claim(from event.Offset) {
-	u.set.journal.Retain(u.set.generationName(u.info.Number), from)
+	u.set.claims.retain(u.set.generationName(u.info.Number), from)
 }
 
 // start begins to save checkpoints. Work with the updater uses the returned context. It ends with an error as its
@@ -136,7 +136,7 @@ func (u *updater) stop(ctx context.Context, save bool) {
 			u.set.log.Warn("last checkpoint not saved; what came after it will be applied again", "generation", u.info.Number, "error", err)
 		}
 	}
-	u.set.journal.Release(u.set.generationName(u.info.Number))
+	u.set.claims.release(u.set.generationName(u.info.Number))
 }
 
 // behind reports whether the mirror has events that the updater has not applied. If only the mirror's position has

@@ -8,8 +8,9 @@ import (
 	"os"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/cli/removal"
 	"golang.org/x/term"
+
+	"github.com/lanternist/lanternist/internal/cli/removal"
 )
 
 type removeCmd struct {

@@ -1,0 +1,76 @@
+package projectors
+
+import (
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
+)
+
+// claimState is whether the journal knows the claims of a projector.
+type claimState uint8
+
+const (
+	claimsHeld      claimState = iota
+	claimsSuspended            // until the sink works again; a generation that then lacks events gets errCannotFollow
+)
+
+// claims has the offsets after which the generations of a projector need the journal. It is safe for concurrent use.
+type claims struct {
+	journal *journal.Journal
+
+	mu     sync.Mutex
+	state  claimState
+	byName map[string]event.Offset
+}
+
+// retain is Journal.Retain, but during a suspension it takes effect only at its end.
+func (c *claims) retain(name string, from event.Offset) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byName[name] = from
+	c.publish(name)
+}
+
+// release is Journal.Release.
+func (c *claims) release(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.byName, name)
+	c.journal.Release(name)
+}
+
+// enter sets the state, and reports whether that has changed a claim.
+func (c *claims) enter(state claimState) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state == state {
+		return false
+	}
+	c.state = state
+	for name := range c.byName {
+		c.publish(name)
+	}
+	return len(c.byName) > 0
+}
+
+// publish applies the state to one claim. The caller holds mu.
+func (c *claims) publish(name string) {
+	if c.state == claimsSuspended {
+		c.journal.Release(name)
+	} else {
+		c.journal.Retain(name, c.byName[name])
+	}
+}
+
+// reviewClaims suspends the claims while the sink fails, from the time when the journal is nearly full. Otherwise that
+// sink would stop all other views, and the slot.
+func (p *projector) reviewClaims() {
+	since, retried := p.repetitions.state()
+	if p.cfg.Circuit.works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {
+		p.claims.enter(claimsHeld)
+	} else if p.journal.NearlyFull() && p.claims.enter(claimsSuspended) {
+		p.log.Warn("view gives up its place in the journal while its sink fails, and is repaired if it misses changes")
+	}
+}
