@@ -1,12 +1,20 @@
 from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import Mock
 
 import httpx
 from fake import URL, Scripted, answer, problem
 
-from lanternist import GoneError, InvalidError, Lanternist, StaleError
+from lanternist import TOKEN_QUERY, GoneError, InvalidError, Lanternist, StaleError, position_token
 
 
 class TokenTest(Scripted):
+    def test_asks_a_cursor_with_any_kind_of_rows(self) -> None:
+        for row in ("xid:7", ("xid:7",), {"token": "xid:7"}):
+            cursor = Mock()
+            cursor.fetchone.return_value = row
+            self.assertEqual(position_token(cursor), "xid:7")
+            cursor.execute.assert_called_once_with(TOKEN_QUERY)
+
     def test_sends_the_newest_position(self) -> None:
         api = self.client(answer(position="0/F@7-1"), answer(position="1/0@7-1"), answer(position="0/1@7-1"), answer())
         orders = api.view("orders")

@@ -4,6 +4,7 @@ export { ConnectionError, LanternistError, ProblemError } from "./errors.js";
 export type { Condition, Elements, Filter } from "./filter.js";
 export { parseJson } from "./json.js";
 export type { LiveListener, LiveOptions } from "./live.js";
+export { positionToken, tokenQuery } from "./positiontoken.js";
 export type * from "./queries.js";
 export type { FieldPath, Selected } from "./selection.js";
 export type { TokenSource } from "./transport.js";

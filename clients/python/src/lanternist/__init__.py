@@ -3,7 +3,7 @@
 Lanternist blocks, and AsyncLanternist is for asyncio. Both have the same methods:
 
     with Lanternist("http://localhost:8080", token=key) as api:
-        api.wrote(token_of_my_write)
+        api.wrote(position_token(cursor))
         order = api.view("orders").get(42)
 """
 
@@ -47,11 +47,13 @@ from ._errors import (
 )
 from ._filters import Alternatives, Condition, Elements, Exists, Filter, Id, Moment, Number, Operators, Text, Value
 from ._live import AsyncLive
+from ._position import TOKEN_QUERY, position_token
 from ._reads import AsyncView
 from ._spec import Period, ViewSpec
 from ._transport import AsyncCredential, Credential
 
 __all__ = [
+    "TOKEN_QUERY",
     "Alternatives",
     "AsyncCredential",
     "AsyncLanternist",
@@ -107,4 +109,5 @@ __all__ = [
     "Value",
     "View",
     "ViewSpec",
+    "position_token",
 ]

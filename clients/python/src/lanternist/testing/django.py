@@ -9,6 +9,7 @@ import pytest
 from django.db import connection
 
 from .._clients import Lanternist
+from .._position import position_token
 from . import Daemon, Options, start
 from .pytest import lanternist_options
 
@@ -34,11 +35,7 @@ def position() -> str:
             "block, in a test with the fixture lanternist or with django_db(transaction=True)"
         )
     with connection.cursor() as cursor:
-        cursor.execute(
-            "SELECT CASE current_setting('synchronous_commit') WHEN 'off' THEN pg_current_wal_insert_lsn() "
-            "ELSE pg_current_wal_flush_lsn() END"
-        )
-        return str(cursor.fetchone()[0])
+        return position_token(cursor)
 
 
 @pytest.fixture(scope="session")
