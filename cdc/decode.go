@@ -217,34 +217,18 @@ func (d *cursor) expect(tag byte) {
 	}
 }
 
-func (d *cursor) uint16() uint16 {
-	if len(d.rest) < 2 {
-		d.fail("too short")
-		return 0
-	}
-	v := binary.BigEndian.Uint16(d.rest)
-	d.rest = d.rest[2:]
-	return v
-}
+func (d *cursor) uint16() uint16 { return binary.BigEndian.Uint16(d.number(2)) }
+func (d *cursor) uint32() uint32 { return binary.BigEndian.Uint32(d.number(4)) }
+func (d *cursor) uint64() uint64 { return binary.BigEndian.Uint64(d.number(8)) }
 
-func (d *cursor) uint32() uint32 {
-	if len(d.rest) < 4 {
+// number takes the bytes of a number.
+func (d *cursor) number(size int) (taken []byte) {
+	if len(d.rest) < size {
 		d.fail("too short")
-		return 0
+		return make([]byte, size)
 	}
-	v := binary.BigEndian.Uint32(d.rest)
-	d.rest = d.rest[4:]
-	return v
-}
-
-func (d *cursor) uint64() uint64 {
-	if len(d.rest) < 8 {
-		d.fail("too short")
-		return 0
-	}
-	v := binary.BigEndian.Uint64(d.rest)
-	d.rest = d.rest[8:]
-	return v
+	taken, d.rest = d.rest[:size], d.rest[size:]
+	return taken
 }
 
 // text takes a zero-terminated string.

@@ -112,7 +112,10 @@ func (p *preflight) run(ctx context.Context, cfg Config, used []string, checks .
 	}
 	conn, err := Connect(ctx, cfg)
 	if err != nil {
-		if ctx.Err() != nil {
+		switch {
+		case p.needsServer:
+			return nil, err
+		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		}
 		report.connection(ctx, cfg, err)
@@ -152,7 +155,8 @@ type preflight struct {
 	cfg  Config
 	conn *pgx.Conn
 
-	schemaOnly bool // the role is not that of the daemon, so its privileges do not count
+	schemaOnly  bool // the role is not that of the daemon, so its privileges do not count
+	needsServer bool // a failed connection is an error, and not a Problem
 
 	version   int
 	provider  provider

@@ -2,36 +2,14 @@ package cdc
 
 import (
 	"context"
-	"fmt"
 )
 
 // PreflightTables checks whether tables can be captured, before they are added to a source that is being captured. It
 // does not check whether the publication has them; PlanPublication does. It changes nothing. used is as for Preflight.
 func PreflightTables(ctx context.Context, cfg Config, tables []string, used ...string) (*Report, error) {
-	cfg = cfg.withDefaults()
 	cfg.Tables = tables
-	report := &Report{Source: Source{Slot: cfg.Slot}}
-	if err := cfg.Validate(); err != nil {
-		for _, one := range unjoin(err) {
-			report.block("configuration", one.Error(), "-- correct the source section of the configuration")
-		}
-		return report, nil
-	}
-	conn, err := Connect(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	defer closeConn(conn.PgConn())
-	p := preflight{Report: report, cfg: cfg, conn: conn}
-	if p.used, err = parseTables(used); err != nil {
-		return nil, fmt.Errorf("preflight: %w", err)
-	}
-	for _, check := range []func(context.Context) error{p.role, p.tables, p.keysCaptured, p.publishedWhole} {
-		if err := check(ctx); err != nil {
-			return nil, fmt.Errorf("preflight: %w", err)
-		}
-	}
-	return report, nil
+	p := &preflight{needsServer: true}
+	return p.run(ctx, cfg, used, p.role, p.tables, p.keysCaptured, p.publishedWhole)
 }
 
 // keysCaptured checks that no table lacks a key because a column of it is excluded.
