@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // readView is readViewAfter for a request without a token.
@@ -74,7 +75,12 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	if v == nil {
 		return nil, s.noView(name, func(other string) bool { return p.Has(access.Read.Of(other)) })
 	}
-	return &viewReader{view: v, views: s, log: s.log}, nil
+	return &viewReader{view: v, views: s, log: s.log, caller: searchCaller(p)}, nil
+}
+
+// searchCaller lets an eighth of a principal's requests in flight search at once, rounded up.
+func searchCaller(p *access.Principal) query.Caller {
+	return query.Caller{Issuer: p.Issuer, Name: p.Name, Searches: (p.Limits.Concurrent + 7) / 8}
 }
 
 // openRestricted is open for a principal with claims. A view without a grant does not exist for it.
@@ -91,7 +97,7 @@ func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, n
 	case v.frozen() != nil:
 		return nil, notForRestricted("read a view as of a moment")
 	}
-	r := &viewReader{view: v, views: s, grant: grant, grantHash: d.hash, policy: policy, claims: d.claims, basis: d.basis, log: s.log}
+	r := &viewReader{view: v, views: s, grant: grant, grantHash: d.hash, policy: policy, claims: d.claims, basis: d.basis, log: s.log, caller: searchCaller(p)}
 	if grant.Missing() != "" {
 		s.warn("restricted reads refused until a generation with the field of their rule is live", name, "rule "+grant.Rule()+" compares "+grant.Missing())
 		return nil, r.unavailable(reasonMisfit).retryAfter(5 * time.Second)

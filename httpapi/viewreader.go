@@ -20,10 +20,11 @@ import (
 //
 // A restricted caller gets the same answer for a forbidden, a failed and a missing document.
 type viewReader struct {
-	view  *View
-	views *servedViews
-	log   *slog.Logger
-	began time.Time // of the request; may be zero
+	view   *View
+	views  *servedViews
+	log    *slog.Logger
+	began  time.Time // of the request; may be zero
+	caller query.Caller
 
 	// These are zero unless the caller is restricted.
 	grant     *rules.Grant

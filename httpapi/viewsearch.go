@@ -37,7 +37,7 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	box.Engine = sink.Documents.Search
 	var result *searchbox.Answer
 	if q.Filters, err = r.withStoredForms(q.Filters); err == nil {
-		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(ctx, q) })
+		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(query.WithCaller(ctx, r.caller), q) })
 	}
 	switch {
 	case errors.Is(err, query.ErrNotPrepared):

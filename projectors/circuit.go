@@ -340,6 +340,24 @@ func (c *Circuit) Read(ctx context.Context, ask func() error) error {
 	return err
 }
 
+// pingTimeout is how long a sink has for an answer after a search has timed out.
+const pingTimeout = time.Second
+
+// Search is Read for a call whose work the caller chooses. Its timeout counts as a failure only if ping fails, too.
+// Otherwise the slow searches of one caller would open the circuit for all.
+func (c *Circuit) Search(ctx context.Context, ping func(context.Context) error, ask func() error) error {
+	var asked error
+	refused := c.Read(ctx, func() error {
+		if asked = ask(); c == nil || !errors.Is(asked, context.DeadlineExceeded) {
+			return asked
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pingTimeout)
+		defer cancel()
+		return ping(ctx)
+	})
+	return cmp.Or(asked, refused)
+}
+
 func (c *Circuit) admitReader() (probe bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

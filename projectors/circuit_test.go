@@ -287,3 +287,13 @@ func TestRetryFatal(t *testing.T) {
 	cancel()
 	<-ended
 }
+
+func TestSlowSearchOpensTheCircuitOnlyIfTheSinkIsAway(t *testing.T) {
+	for want, pinged := range map[CircuitState]error{CircuitClosed: nil, CircuitOpen: context.DeadlineExceeded} {
+		c := NewCircuit(CircuitConfig{Failures: 1})
+		err := c.Search(t.Context(), func(context.Context) error { return pinged }, func() error { return Unanswered(context.DeadlineExceeded) })
+		if got := c.Status().Reads; got != want || !errors.Is(err, ErrUnanswered) {
+			t.Errorf("the circuit is %s after %v, want %s", got, err, want)
+		}
+	}
+}

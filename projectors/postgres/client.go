@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -24,6 +25,7 @@ type Client struct {
 	refusal   atomic.Pointer[string] // the last one of Config.Pin; may be nil
 	pushbacks atomic.Uint64
 	writers   chan int // slots of _writers that no write uses
+	searches  *query.Share
 
 	slow       time.Duration       // slowSearch, except in tests
 	longReader time.Duration       // the constant, except in tests
@@ -44,6 +46,8 @@ func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 	for slot := range cap(c.writers) {
 		c.writers <- slot
 	}
+	readers := cfg.Connections - cap(c.writers)
+	c.searches = query.NewShare(max(1, readers-max(1, readers/4))) // the other readers read by id, and look up
 	var err error
 	if c.pool, err = newPool(cfg, c.admit); err != nil {
 		return nil, err

@@ -18,7 +18,8 @@ type Config struct {
 	// Schema holds all tables and SQL views. The user needs the right to create it, or to create tables in it. Default
 	// "lanternist_views".
 	Schema string
-	// Connections is the maximum number of connections. Half of them write, the others read. Default 16.
+	// Connections is the maximum number of connections. Half of them write, the others read. Searches get three
+	// quarters of those. Default 16.
 	Connections int
 	// Timeout bounds a statement that reads or writes documents. Default 30s.
 	Timeout time.Duration

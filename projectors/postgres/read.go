@@ -47,33 +47,36 @@ func (c *Client) stillLive(parameter int) string {
 
 // read runs a read on the live generation, and repeats it if another one has become live meanwhile.
 func (s *Store) read(ctx context.Context, what string, ask func(ctx context.Context, r *record) error) error {
-	return s.client.cfg.Circuit.Read(ctx, func() error {
-		ctx, cancel := s.client.bounded(ctx)
-		defer cancel()
-		for range movesMax {
-			r, err := s.liveRecord(ctx)
-			var g *generation
-			if err == nil {
-				g = s.client.writing(r.identity)
-				err = s.trusted(ctx, r, g)
-			}
-			if err == nil {
-				err = ask(ctx, r)
-			}
-			if errors.Is(err, errMoved) || isMissing(err) {
-				s.live.CompareAndSwap(r, nil)
-				continue
-			}
-			if err == nil || errors.Is(err, query.ErrNotFound) {
-				err = cmp.Or(s.trusted(ctx, r, g), err) // a loss that a new connection has found meanwhile
-			}
-			if err != nil {
-				return fmt.Errorf("%s of %s: %w", what, s.view, classify(err))
-			}
-			return nil
+	return s.client.cfg.Circuit.Read(ctx, func() error { return s.readLive(ctx, what, ask) })
+}
+
+// readLive is read without the circuit.
+func (s *Store) readLive(ctx context.Context, what string, ask func(ctx context.Context, r *record) error) error {
+	ctx, cancel := s.client.bounded(ctx)
+	defer cancel()
+	for range movesMax {
+		r, err := s.liveRecord(ctx)
+		var g *generation
+		if err == nil {
+			g = s.client.writing(r.identity)
+			err = s.trusted(ctx, r, g)
 		}
-		return fmt.Errorf("%s of %s: %w: %w", what, s.view, query.ErrUnavailable, errMoved)
-	})
+		if err == nil {
+			err = ask(ctx, r)
+		}
+		if errors.Is(err, errMoved) || isMissing(err) {
+			s.live.CompareAndSwap(r, nil)
+			continue
+		}
+		if err == nil || errors.Is(err, query.ErrNotFound) {
+			err = cmp.Or(s.trusted(ctx, r, g), err) // a loss that a new connection has found meanwhile
+		}
+		if err != nil {
+			return fmt.Errorf("%s of %s: %w", what, s.view, classify(err))
+		}
+		return nil
+	}
+	return fmt.Errorf("%s of %s: %w: %w", what, s.view, query.ErrUnavailable, errMoved)
 }
 
 // Guard makes each read of the view call admit with the live generation, and return its error instead of documents.

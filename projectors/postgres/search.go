@@ -52,11 +52,22 @@ const layoutAgeMax = 5 * time.Second
 
 // Search returns a page of the documents that match a query.
 func (d Searcher) Search(ctx context.Context, asked query.Query) (result *query.Result, err error) {
+	c := d.store.client
+	err = c.searches.Run(ctx, func() error {
+		return c.cfg.Circuit.Search(ctx, c.Ping, func() (err error) {
+			result, err = d.search(ctx, asked)
+			return err
+		})
+	})
+	return result, err
+}
+
+func (d Searcher) search(ctx context.Context, asked query.Query) (result *query.Result, err error) {
 	began := time.Now()
 	if r := d.store.live.Load(); r != nil && began.Sub(r.readAt) > layoutAgeMax {
 		d.store.live.CompareAndSwap(r, nil)
 	}
-	err = d.store.read(ctx, "search", func(ctx context.Context, r *record) error {
+	err = d.store.readLive(ctx, "search", func(ctx context.Context, r *record) error {
 		q, err := r.plan(asked, &d.store.layout, began)
 		if err != nil {
 			return d.store.unlessMoved(ctx, r, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/elastic/elastic-transport-go/v8/elastictransport"
 
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -28,6 +29,7 @@ type Client struct {
 	pushbacks atomic.Uint64 // times that the cluster had no room
 	outsizes  outsizes
 	buffers   sync.Pool // *chunk
+	searches  *query.Share
 	cursors   *cursorSet
 	longSorts longSorts
 	shared    sync.WaitGroup          // requests that several callers wait for
@@ -47,6 +49,9 @@ type Client struct {
 	origins sync.Map // by the hash of a definition; see Store.origin
 }
 
+// searchesMax is how many searches run at once. It is below the queue of a node, which has 1,000 or more.
+const searchesMax = 256
+
 // NewClient makes a client. It reads the CA file and the configuration of AWS; it does not connect.
 func NewClient(cfg Config) (*Client, error) {
 	cfg = cfg.withDefaults()
@@ -58,8 +63,8 @@ func NewClient(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{
-		cfg:     cfg,
-		http:    connections,
+		cfg:  cfg,
+		http: connections, searches: query.NewShare(searchesMax),
 		size:    projectors.NewWriteSize(bulkBytesLeast, bulkBytesStart, cfg.BulkBytes),
 		cursors: newCursorSet(cfg.MaxCursors), outsizePatience: outsizePatience, creating: make(chan struct{}, createAtOnce),
 	}

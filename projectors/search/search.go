@@ -18,14 +18,15 @@ import (
 // Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired, ErrNotReady or ErrNotPrepared
 // where these apply; others are classified like those of writes, or are a *projectors.OpenError.
 func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result, err error) {
-	err = s.client.cfg.Circuit.Read(ctx, func() error {
+	search := func() error {
 		if result, err = s.find(ctx, q); errors.Is(err, errManyValues) {
 			q.Grouping = new(*q.Grouping)
 			q.Grouping.ManyValues = true
 			result, err = s.find(ctx, q)
 		}
 		return err
-	})
+	}
+	err = s.client.searches.Run(ctx, func() error { return s.client.cfg.Circuit.Search(ctx, s.client.Ping, search) })
 	return result, err
 }
 
