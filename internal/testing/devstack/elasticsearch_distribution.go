@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 )
@@ -14,7 +13,7 @@ const (
 	elasticsearchVersion = "8.19.7"
 	// testArtifact is the distribution that Elasticsearch publishes for integration tests: the server
 	// without most modules and without a JDK.
-	testArtifact       = "org.elasticsearch.distribution.integ-test-zip:elasticsearch:" + elasticsearchVersion + ":zip"
+	testArtifact       = "org.elasticsearch.distribution.integ-test-zip:elasticsearch"
 	testArtifactSHA256 = "cb7f86fb6e68e85ef6f531ae5c68458ecfe42371150403b22b2ed21381581cbb"
 	elasticDownloads   = "https://artifacts.elastic.co/downloads/elasticsearch"
 )
@@ -57,33 +56,15 @@ func mavenDistribution(ctx context.Context, c *cache, h *host) (distribution, er
 	a := artifact{
 		file:   "elasticsearch-" + elasticsearchVersion + "-integ-test.zip",
 		sha256: testArtifactSHA256,
-		fetch:  func(ctx context.Context, path string) error { return mavenCopy(ctx, h, path) },
+		fetch: func(ctx context.Context, path string) error {
+			return searchRelease{product: "elasticsearch", version: elasticsearchVersion, artifact: testArtifact}.copy(ctx, h, path)
+		},
 	}
 	dir, err := c.unpacked(ctx, a, unpackZip)
 	if err != nil {
 		return distribution{}, err
 	}
 	return distribution{home: elasticsearchHome(dir), java: java}, nil
-}
-
-// mavenCopy makes Maven copy the test artifact to path. So the user's mirrors and proxies are used.
-func mavenCopy(ctx context.Context, h *host, path string) error {
-	maven, err := exec.LookPath("mvn")
-	if err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp(filepath.Dir(path), "maven-*")
-	if err != nil {
-		return fmt.Errorf("make folder for Maven: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	h.progress("copying Elasticsearch " + elasticsearchVersion + " with Maven (93 MiB, once)")
-	cmd := exec.Command(maven, "-B", "-q", "dependency:copy", "-Dartifact="+testArtifact, "-DoutputDirectory="+dir)
-	cmd.Dir = dir
-	if err := h.run(ctx, cmd); err != nil {
-		return fmt.Errorf("copy with Maven: %w", err)
-	}
-	return os.Rename(filepath.Join(dir, "elasticsearch-"+elasticsearchVersion+".zip"), path)
 }
 
 // elasticDistribution downloads the release archive, which includes a JDK.

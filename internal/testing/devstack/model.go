@@ -6,13 +6,10 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -61,7 +58,9 @@ func newModel(ctx context.Context, h *host, c *cache) (*daemon, error) {
 			cmd.Dir, cmd.Env = dir, append(serviceEnv(dir), "OMP_NUM_THREADS=1")
 			return cmd
 		},
-		ready:       func(ctx context.Context, ports []int, _ int) error { return modelReady(ctx, ports, alias) },
+		ready: func(ctx context.Context, ports []int, _ int) error {
+			return answers(ctx, ports[0], "/v1/models", alias)
+		},
 		url:         modelURL,
 		stopSignal:  syscall.SIGTERM,
 		endSignal:   syscall.SIGKILL,
@@ -94,24 +93,3 @@ func modelFile(ctx context.Context, h *host, c *cache) (string, error) {
 }
 
 func modelURL(ports []int) string { return "http://" + loopback(ports[0]) + "/v1" }
-
-// modelReady lists the server's models. The server answers 503 until it has loaded its model.
-func modelReady(ctx context.Context, ports []int, alias string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, modelURL(ports)+"/models", nil)
-	if err != nil {
-		return err
-	}
-	resp, err := plainHTTP.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	list, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
-	if err != nil {
-		return err
-	}
-	if resp.StatusCode != http.StatusOK || !strings.Contains(string(list), alias) {
-		return fmt.Errorf("the model is not listed: %s: %s", resp.Status, list)
-	}
-	return nil
-}

@@ -91,7 +91,7 @@ func (r searchRelease) unpack(ctx context.Context, h *host, c *cache, dir string
 	return nil
 }
 
-// copy makes Maven copy the release to path.
+// copy makes Maven copy the release to path. So the user's mirrors and proxies are used.
 func (r searchRelease) copy(ctx context.Context, h *host, path string) error {
 	maven, err := exec.LookPath("mvn")
 	if err != nil {

@@ -48,25 +48,16 @@ func (g *Group) Shards() int { return len(g.shards) }
 // Failover kills each primary and promotes its replica. It returns when the old primaries are replicas. If lose is not
 // nil, it is called first, and no write reaches the replicas from then on.
 func (g *Group) Failover(ctx context.Context, lose func() error) error {
-	return g.failover(ctx, g.shards, lose)
-}
-
-// FailoverShard is like Failover for one primary. They are numbered from 0.
-func (g *Group) FailoverShard(ctx context.Context, number int, lose func() error) error {
-	return g.failover(ctx, g.shards[number:number+1], lose)
-}
-
-func (g *Group) failover(ctx context.Context, shards []*shard, lose func() error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, s := range shards {
+	for _, s := range g.shards {
 		if err := s.awaitReplica(ctx); err != nil {
 			return err
 		}
 	}
 	var loseErr error
 	if lose != nil {
-		for _, s := range shards {
+		for _, s := range g.shards {
 			// With a password that the primary refuses, the replica cannot connect again.
 			r := s.replica.client
 			if err := errors.Join(r.ConfigSet(ctx, "masterauth", "wrong").Err(), r.ClientKillByFilter(ctx, "TYPE", "master").Err()); err != nil {
@@ -75,7 +66,7 @@ func (g *Group) failover(ctx context.Context, shards []*shard, lose func() error
 		}
 		loseErr = lose()
 	}
-	for _, s := range shards {
+	for _, s := range g.shards {
 		if err := g.swap(ctx, s); err != nil {
 			return errors.Join(loseErr, err)
 		}
