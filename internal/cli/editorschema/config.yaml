@@ -177,7 +177,7 @@ properties:
             description: 'Needs no restart. The cost that such a caller may spend at once before the rate applies. With 0, it equals the rate. Default: 200.'
           concurrent:
             $ref: '#/definitions/int'
-            description: 'Needs no restart. How many of its requests may be in flight. 0 sets no limit. Default: 16.'
+            description: 'Needs no restart. How many of its requests may be in flight. A sink runs an eighth as many of its searches at once. 0 sets no limit. Default: 16.'
           live:
             $ref: '#/definitions/int'
             description: 'Needs no restart. How many live queries and tickets it may have. 0 sets no limit. Default: 100.'
@@ -913,7 +913,7 @@ properties:
     properties:
       connections:
         $ref: '#/definitions/int'
-        description: 'Size of the connection pool. Half of the connections are for writes. Default: 16.'
+        description: 'Size of the connection pool. Half of the connections are for writes, and searches get three eighths. Default: 16.'
       schema:
         $ref: '#/definitions/string'
         description: 'Schema for the views'' tables. It is created if it is missing, and never captured. Two deployments with views of the same name need two schemas. Default: lanternist_views.'
