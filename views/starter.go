@@ -31,9 +31,6 @@ type StarterView struct {
 // starterColumns is how many columns of a joined table a guessed view takes.
 const starterColumns = 5
 
-// starterRows bounds guessed lists, so that a first try does not make a document of a million rows.
-const starterRows = 100
-
 // StarterOptions adapt guessed views to a database and its engines.
 type StarterOptions struct {
 	// Roots are the tables that get a view. Each view then joins only the few tables that describe its rows best.
@@ -45,6 +42,8 @@ type StarterOptions struct {
 	Named func(*row.Schema) bool
 	// OneToOne has the keys whose columns are unique. The referencing row becomes an object, and not a list.
 	OneToOne []ForeignKey
+	// Crowded has the keys by which too many rows reference one row. Their lists are written as comments.
+	Crowded []ForeignKey
 }
 
 // Starter guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
@@ -261,19 +260,21 @@ func (g *guesser) whyNotListed(root, child *row.Schema, fk ForeignKey, best []*r
 	switch {
 	case g.isAboutPeople(root, child, fk):
 		return "personal data"
-	case g.lean && !slices.Contains(best, child) && g.isOneToOne(fk):
+	case fk.isAmong(g.options.Crowded):
+		return "too long for a document; search the rows in a view of " + fk.Table
+	case g.lean && !slices.Contains(best, child) && fk.isAmong(g.options.OneToOne):
 		return "optional"
 	case g.lean && !slices.Contains(best, child):
 		return "optional; may be long"
-	case g.isOneToOne(fk):
+	case fk.isAmong(g.options.OneToOne):
 	case !g.lean && !g.isDetail(child) && !isPart(child, root):
 		return "may be long: " + child.QualifiedName() + " has a file of its own"
 	}
 	return ""
 }
 
-func (g *guesser) isOneToOne(fk ForeignKey) bool {
-	return slices.ContainsFunc(g.options.OneToOne, func(k ForeignKey) bool { return k.Table == fk.Table && slices.Equal(k.Columns, fk.Columns) })
+func (fk ForeignKey) isAmong(keys []ForeignKey) bool {
+	return slices.ContainsFunc(keys, func(k ForeignKey) bool { return k.Table == fk.Table && slices.Equal(k.Columns, fk.Columns) })
 }
 
 // many writes a list of the rows that point to this one, or an object if only one can. best is the result of bestLists.
@@ -288,27 +289,23 @@ func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken m
 	}
 	name = freeName(strings.ReplaceAll(name, ".", "_"), taken)
 	pairs, why := joinPairs(child, fk.Columns, s, fk.RefColumns)
-	isList, kind, limit := !g.isOneToOne(fk), "one", ""
+	isList, kind := !fk.isAmong(g.options.OneToOne), "one"
 	if isList {
-		kind, limit = "many", fmt.Sprintf("limit: %d, ", starterRows)
+		kind = "many"
 	}
 	if why = cmp.Or(why, g.whyNotListed(s, child, fk, best)); why != "" {
-		g.line(1, "# %s: {%s: %s, on: {%s}, %sfields: {%s}}      # %s", yamlWord(name), kind, yamlWord(fk.Table), pairs,
-			limit, briefFields(child, child.Columns, fk.Columns), why)
+		g.line(1, "# %s: {%s: %s, on: {%s}, fields: {%s}}      # %s", yamlWord(name), kind, yamlWord(fk.Table), pairs,
+			briefFields(child, child.Columns, fk.Columns), why)
 		return
 	}
 	g.used[child] = true
 	g.line(1, "%s:", yamlWord(name))
 	g.line(2, "%s: %s", kind, yamlWord(fk.Table))
 	g.line(2, "on: {%s}", pairs)
-	if !isList {
-		g.childFields(child, fk)
-		return
+	if g.childFields(child, fk); isList {
+		g.lists = append(g.lists, fk.Table)
+		g.line(1, "%s: {count: %s}", yamlWord(freeName(name+"_count", taken)), yamlWord(name))
 	}
-	g.lists = append(g.lists, fk.Table)
-	g.line(2, "limit: %d      # counts and sums are over all rows", starterRows)
-	g.childFields(child, fk)
-	g.line(1, "%s: {count: %s}", yamlWord(freeName(name+"_count", taken)), yamlWord(name))
 }
 
 // childFields writes the fields of a row that references the root by fk.

@@ -83,7 +83,7 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 	}
 	search, cache := c.sinkURLs()
 	starters, used := views.Starter(found.tables, found.keys, views.StarterOptions{
-		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne,
+		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne, Crowded: found.crowded,
 		Elasticsearch: search != "", Redis: cache != "",
 	})
 	found.captured = slices.DeleteFunc(slices.Clone(found.tables), func(s *row.Schema) bool {

@@ -164,3 +164,21 @@ func TestInitAndCheckNameTheKeyToAdd(t *testing.T) {
 	db.Exec(fix)
 	runInit(t, t.TempDir()).want(t, "post_tags posts", "posts")
 }
+
+func TestInitCutsNoList(t *testing.T) {
+	db := devstack.Postgres(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1), (2);
+		CREATE TABLE order_lines (id int PRIMARY KEY, order_id int REFERENCES orders);
+		CREATE TABLE scans (id int PRIMARY KEY, order_id int REFERENCES orders);
+		INSERT INTO order_lines SELECT generate_series(1, 120), 1; INSERT INTO scans SELECT generate_series(1, 1200), 1; ANALYZE`)
+	dir := t.TempDir()
+	if code, _, stderr := lanternist("init", "--dir", dir); code != exitOK {
+		t.Fatalf("exit code %d\n%s", code, stderr)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "views", "orders.yaml"))
+	has := func(part string) bool { return strings.Contains(string(text), part) }
+	if err != nil || has("limit:") || !has("\n  order_lines:\n") || !has("\n  # scans: ") || !has("# too long for a document") {
+		t.Errorf("%v\n%s", err, text)
+	}
+}

@@ -24,6 +24,7 @@ type starterSource struct {
 	others   []*row.Schema // after roots, the best candidates for views
 	keys     []views.ForeignKey
 	oneToOne []views.ForeignKey     // the keys whose columns are unique
+	crowded  []views.ForeignKey     // the keys by which over listRowsMax rows reference one row
 	leftOut  []string               // tables that are captured only if a flag names them, with the reason
 	refused  []string               // tables that cannot be captured, with the reason
 	named    func(*row.Schema) bool // reports whether a flag names a table
@@ -56,10 +57,16 @@ func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read foreign keys: %w", err)
 	}
+	crowded, err := crowdedColumns(ctx, conn)
+	if err != nil {
+		return nil, fmt.Errorf("read statistics: %w", err)
+	}
 	for _, k := range keys {
 		found.keys = append(found.keys, views.ForeignKey{Table: k.Table, Columns: k.Columns, RefTable: k.References, RefColumns: k.ReferencedColumns})
 		if k.Unique {
 			found.oneToOne = append(found.oneToOne, found.keys[len(found.keys)-1])
+		} else if !slices.ContainsFunc(k.Columns, func(name string) bool { return !slices.Contains(crowded, k.Table+"."+name) }) {
+			found.crowded = append(found.crowded, found.keys[len(found.keys)-1])
 		}
 	}
 	if err := c.choose(ctx, conn, found, tables); err != nil {
@@ -69,6 +76,20 @@ func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 		return nil, badInput(fmt.Errorf("no table that can be captured matches %s\n%s", strings.Join(patterns, ", "), strings.Join(slices.Concat(found.refused, found.leftOut), "\n")))
 	}
 	return found, nil
+}
+
+// listRowsMax is the length of the longest list that init writes. Each change of a row rewrites all of its list.
+const listRowsMax = 1000
+
+// crowdedColumns returns the qualified columns in which over listRowsMax rows share a value, by the last ANALYZE.
+func crowdedColumns(ctx context.Context, conn *pgx.Conn) ([]string, error) {
+	rows, err := conn.Query(ctx, `SELECT concat_ws('.', schemaname, tablename, attname)
+		FROM pg_stats JOIN pg_namespace n ON nspname = schemaname JOIN pg_class ON relnamespace = n.oid AND relname = tablename
+		WHERE reltuples * coalesce(most_common_freqs[1], (1 - null_frac) / nullif(n_distinct, 0)) > $1`, listRowsMax)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
 // patterns returns the tables that init examines: those of the flags, or else the schemas of --views, or else public.

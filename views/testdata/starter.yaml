@@ -6,8 +6,8 @@ fields:
   name:
   parent_id:
   parent: {one: public.categories, on: {id: parent_id}, fields: {id: , name: , parent_id: }}
-  # products: {many: public.products, on: {category_id: id}, limit: 100, fields: {id: , sku: , name: , weight: , code: }}      # may be long: public.products has a file of its own
-  # categories: {many: public.categories, on: {parent_id: id}, limit: 100, fields: {id: , name: }}      # may be long: public.categories has a file of its own
+  # products: {many: public.products, on: {category_id: id}, fields: {id: , sku: , name: , weight: , code: }}      # may be long: public.products has a file of its own
+  # categories: {many: public.categories, on: {parent_id: id}, fields: {id: , name: }}      # may be long: public.categories has a file of its own
 # where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
@@ -22,7 +22,7 @@ fields:
   country:
   email:
   vip:
-  # orders: {many: public.orders, on: {customer_id: id}, limit: 100, fields: {id: , status: , total: , created_at: , tags: }}      # may be long: public.orders has a file of its own
+  # orders: {many: public.orders, on: {customer_id: id}, fields: {id: , status: , total: , created_at: , tags: }}      # may be long: public.orders has a file of its own
 # where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
@@ -44,7 +44,6 @@ fields:
   order_items:
     many: public.order_items
     on: {order_id: id}
-    limit: 100      # counts and sums are over all rows
     fields:
       line_no:
       product_id:
@@ -56,7 +55,6 @@ fields:
   payments:
     many: public.payments
     on: {order_id: id}
-    limit: 100      # counts and sums are over all rows
     fields:
       id:
       amount:
@@ -78,7 +76,7 @@ fields:
   weight:
   code:
   category: {one: public.categories, on: {id: category_id}, fields: {id: , name: , parent_id: }}
-  # order_items: {many: public.order_items, on: {product_id: id}, limit: 100, fields: {order_id: , line_no: , qty: , price: , discount: }}      # personal data
+  # order_items: {many: public.order_items, on: {product_id: id}, fields: {order_id: , line_no: , qty: , price: , discount: }}      # personal data
 # where: "row.id != null"      # keeps only the rows for which this is true
 alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
