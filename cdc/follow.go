@@ -388,6 +388,6 @@ func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []by
 func sameDefinition(registered, described *row.Schema) bool {
 	plain := *registered
 	plain.ID, plain.Version, plain.Unsent = described.ID, described.Version, described.Unsent
-	plain.Era = described.Era
+	plain.Era, plain.Heirs = described.Era, described.Heirs
 	return reflect.DeepEqual(&plain, described)
 }

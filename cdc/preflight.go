@@ -35,8 +35,6 @@ type Report struct {
 	Notes    []Problem     // of severity Note
 	Source   Source        // without ConfirmedFlush when there is no slot yet
 	Tables   []*row.Schema // definitions of the tables that exist
-	// Children has the OIDs of those among Tables that inherit from another one, by the OID of that one.
-	Children map[uint32][]uint32
 
 	publishing publishing
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // unloggedPartitions warns of the tables that have a partition whose changes are not in the log.
@@ -26,25 +28,25 @@ func (p *preflight) unloggedPartitions(ctx context.Context) error {
 	return nil
 }
 
-// inheritingTables warns of the tables for which SELECT also returns rows of other tables that are not captured. It
-// lists the captured ones in the report.
+// inheritingTables sets row.Schema.Heirs, and warns of the heirs that are not captured.
 func (p *preflight) inheritingTables(ctx context.Context) error {
 	rows, err := p.conn.Query(ctx, `
-		SELECT inhparent, inhparent::regclass::text, min(inhrelid::regclass::text) FILTER (WHERE inhrelid <> ALL($1)),
-		       array_agg(inhrelid) FILTER (WHERE inhrelid = ANY($1))
-		  FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
-		 WHERE inhparent = ANY($1::oid[]) AND NOT c.relispartition GROUP BY 1 ORDER BY 2`, oidsOf(p.found))
+		WITH RECURSIVE family (root, heir) AS (
+		     SELECT inhparent, inhrelid FROM pg_inherits JOIN pg_class c ON c.oid = inhparent WHERE inhparent = ANY($1::oid[]) AND c.relkind <> 'p'
+		     UNION SELECT root, inhrelid FROM family JOIN pg_inherits ON inhparent = heir)
+		SELECT root, json_object_agg(heir, nspname || '.' || relname), min(heir::regclass::text) FILTER (WHERE heir <> ALL($1))
+		  FROM family JOIN pg_class c ON c.oid = heir JOIN pg_namespace n ON n.oid = relnamespace GROUP BY 1 ORDER BY 1`, oidsOf(p.found))
 	if err == nil {
 		var oid uint32
-		var parent string
+		var heirs map[uint32]string
 		var uncaptured *string
-		var captured []uint32
-		p.Children = map[uint32][]uint32{}
-		_, err = pgx.ForEachRow(rows, []any{&oid, &parent, &uncaptured, &captured}, func() error {
-			p.Children[oid] = slices.Clone(captured)
+		_, err = pgx.ForEachRow(rows, []any{&oid, &heirs, &uncaptured}, func() error {
+			i := slices.IndexFunc(p.Tables, func(s *row.Schema) bool { return s.OID == oid })
+			parent := *p.Tables[i]
+			p.Tables[i], parent.Heirs, heirs = &parent, heirs, nil
 			if uncaptured != nil {
-				p.warn("table-inherited", fmt.Sprintf("views and events of %s lack the rows of the tables that inherit from it, such as %s", parent, *uncaptured),
-					"-- add these tables to source.tables and combine them with a union, or use partitions")
+				p.warn("table-inherited", fmt.Sprintf("events of %s lack the rows of the tables that inherit from it, such as %s", parent.QualifiedName(), *uncaptured),
+					"-- add these tables to source.tables, or use partitions")
 			}
 			return nil
 		})

@@ -211,10 +211,11 @@ func TestPreflightOfAnOrdinaryRole(t *testing.T) {
 func TestPreflightNamesInheritingTables(t *testing.T) {
 	s := newSource(t, devstack.Postgres(t), plainTable+`; CREATE SCHEMA parts; CREATE TABLE parts.t1 (PRIMARY KEY (id)) INHERITS (t)`)
 	expectProblems(t, preflight(t, s.cfg), "table-inherited such as parts.t1")
-	s.cfg.Tables = []string{"public.t", "parts.t1"}
+	s.Exec(`CREATE TABLE parts.t2 (PRIMARY KEY (id)) INHERITS (parts.t1)`)
+	s.cfg.Tables = []string{"public.t", "parts.t1", "parts.t2"}
 	report := preflight(t, s.cfg)
 	expectProblems(t, report)
-	if got := report.Children[report.Tables[0].OID]; len(got) != 1 || got[0] != report.Tables[1].OID {
-		t.Errorf("the children are %v", report.Children)
+	if got := report.Tables[0].Heirs; len(got) != 2 || got[report.Tables[2].OID] != "parts.t2" || len(report.Tables[1].Heirs) != 1 {
+		t.Errorf("the heirs are %v and %v", got, report.Tables[1].Heirs)
 	}
 }

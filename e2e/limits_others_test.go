@@ -8,7 +8,7 @@ func otherLimits() []limitRow {
 		testedBy("A deferrable primary key", "Needs REPLICA IDENTITY FULL, and a table that is not partitioned", "cdc.TestIdentityProblems"),
 		testedBy("Kinds of tables", "Ordinary and partitioned tables", "cdc.TestPreflightNamesEveryProblemAtOnce"),
 		testedBy("Inheritance", "A table has only its own rows, as with FROM ONLY",
-			"cdc.TestPreflightNamesInheritingTables", "internal/cli/check.TestViewWithoutAnInheritingTableIsNamed"),
+			"cdc.TestPreflightNamesInheritingTables", "views.TestViewWithoutAnInheritingTableIsRefused"),
 		testedBy("The publication", "No row filters", "e2e.TestRowFilterPausesViews"),
 		testedBy("What is replicated", "Rows, and logical messages as events", "cdc.TestReaderContinuesBetweenAMessageAndACommit"),
 		testedBy("The change of one row", "2 GiB, before and after together. It is held in memory", "e2e.TestFaultLargeRow"), // only 60 MiB

@@ -113,6 +113,9 @@ type Schema struct {
 	// Unsent has the columns of the table that the stream does not send, if they are known. It explains why a column is
 	// missing, and is not part of the definition.
 	Unsent []Unsent `json:"-"`
+	// Heirs has the qualified names of the tables that inherit from this one, at any depth, by OID. Only a check of the
+	// source sets it. It is not part of the definition.
+	Heirs map[uint32]string `json:"-"`
 	// Era counts the earlier tables with this OID, which the source has lost in a failover, a restore or a move.
 	// Definitions of two eras are of different tables. The registry sets it.
 	Era int `json:"-"`

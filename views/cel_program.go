@@ -138,7 +138,7 @@ func (c *compiler) condition(o *object, def *exprDef, withDoc bool, key, path st
 	if p == nil {
 		return nil
 	}
-	c.warnOfNullsKept(o, p)
+	c.refuseNullsKept(o, p)
 	if kind := p.celType.Kind(); kind != types.BoolKind && kind != types.DynKind {
 		c.failf(def.line, "%s must be true or false, and is %s", key, expr.TypeName(p.celType))
 		return nil

@@ -37,6 +37,7 @@ type View struct {
 	outline      []Line
 	def          *Definition
 	warnings     Problems
+	refusals     Problems // without those of branches
 	schemas      []*row.Schema
 	byRow        bool
 	filtered     bool

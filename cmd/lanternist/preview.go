@@ -74,7 +74,7 @@ func compilePreviewed(a *app, cfg *config.Config, def *views.Definition, tables 
 				def.Name, s.QualifiedName()))
 		}
 	}
-	for _, warning := range compiled[0].Warnings() {
+	for _, warning := range append(compiled[0].Refusals(), compiled[0].Warnings()...) {
 		fmt.Fprint(a.stderr, escape.Sprintf("warning: %s\n", warning.Error()))
 	}
 	return compiled[0], nil

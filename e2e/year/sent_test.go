@@ -35,7 +35,7 @@ const (
 	sentSchema = `CREATE TABLE customers (id int PRIMARY KEY, rev bigint NOT NULL DEFAULT 0);
 		CREATE TABLE orders (id int PRIMARY KEY, customer_id int NOT NULL, rev bigint NOT NULL DEFAULT 0, a int DEFAULT 0, b int DEFAULT 0);
 		INSERT INTO customers SELECT generate_series(0, 9); INSERT INTO orders SELECT i, i % 10, 0, 0, i % 3 FROM generate_series(0, 59) i`
-	sentView = `{view: orders, from: orders, where: "row.%[1]s != 2", postgres: {},
+	sentView = `{view: orders, from: orders, where: "row.%[1]s != 2 && row.%[1]s != null", postgres: {},
   fields: {rev: , mark: {column: %[1]s}, customer: {one: customers, on: {id: customer_id}, fields: {rev: }}}}`
 	sentQuery = `SELECT o.id::text, json_build_object('rev', o.rev, 'mark', %[1]s, 'customer', json_build_object('rev', c.rev))::text
 		FROM orders o JOIN customers c ON c.id = customer_id WHERE %[1]s <> 2`

@@ -219,6 +219,11 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if d.preparation != nil {
 		d.state.update(func(next *state) { setPreparation(next, d.preparation, d.prepared) })
 	}
+	for _, v := range now.wantedViews() {
+		for _, p := range v.Refusals() {
+			d.log.Warn("view differs from SQL, and apply refuses its file", "view", v.Name(), "problem", p.Error())
+		}
+	}
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
 		d.log.Error("callers with claims from a view get 503", "error", err)

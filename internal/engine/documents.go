@@ -97,7 +97,7 @@ func DocumentsIn(cfg *config.Config, open *stores.Stores) (all []Documents, err 
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := CompileViews(cfg, defs, open.Registry.Tables())
+	compiled, err := compileFor(cfg, sinks.Configured(cfg), nil, defs, open.Registry.Tables())
 	if err != nil {
 		return nil, err
 	}

@@ -76,11 +76,14 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 }
 
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
-// It also refuses groups whose keys are personal, and embedders that must not receive a view's texts.
+// It also refuses groups whose keys are personal, embedders that must not receive a view's texts, and views.View.Refusals.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := compileFor(c, sinks.Configured(c), nil, defs, catalog)
 	if err == nil {
 		err = checkEmbeddings(c, nil, compiled)
+	}
+	for _, v := range compiled {
+		err = errors.Join(append(v.Refusals().Unwrap(), err)...)
 	}
 	if err != nil {
 		return nil, err
@@ -88,8 +91,8 @@ func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Sch
 	return compiled, nil
 }
 
-// compileFor is CompileViews with the given sinks, and without the embedders. versions finds personal columns that were
-// renamed, and may be nil.
+// compileFor is CompileViews with the given sinks, and without embedders and refusals. versions finds personal columns
+// that were renamed, and may be nil.
 func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := views.Compile(defs, catalog)
 	if err != nil {

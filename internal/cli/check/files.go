@@ -79,8 +79,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 			accessWarnings(callers.TypeWarnings(cfg, defs, f.compiled)),
 			checkIndexed(cfg, f.compiled),
 			viewWarnings(f.compiled),
-			viewDifferences(f.compiled, f.usable),
-			inheritanceWarnings(f.compiled, report))
+			viewDifferences(f.compiled, f.usable))
 		f.notes = slices.Concat(scanNotes(f.compiled), joinNotes(ctx, cfg, f.compiled), inexactNotes(f.compiled, cfg.Elasticsearch != nil))
 	}
 	return f

@@ -54,7 +54,7 @@ func ownerOf(table string) clause {
 }
 
 func inStock(table string) []clause {
-	return []clause{{`where: "row.<` + table + `.stock> != 2"`, "r.stock IS DISTINCT FROM 2"}}
+	return []clause{{`where: "row.<` + table + `.stock> != 2 || row.<` + table + `.stock> == null"`, "r.stock IS DISTINCT FROM 2"}}
 }
 
 func itemView() *definition {
@@ -75,7 +75,7 @@ func ownerView() *definition {
 				"ORDER BY rank DESC, code LIMIT 1"),
 		},
 		clause{
-			"worth: {sum: stocked.<items.price~>}\nstocked: {" + items + `, where: "row.<items.stock> != 2", hidden: true}`,
+			"worth: {sum: stocked.<items.price~>}\nstocked: {" + items + `, where: "row.<items.stock> != 2 || row.<items.stock> == null", hidden: true}`,
 			"(SELECT sum(price) FROM items WHERE owner_id = r.id AND stock IS DISTINCT FROM 2)",
 		})
 	d.restricted = true

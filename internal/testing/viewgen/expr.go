@@ -165,7 +165,7 @@ func (g *generator) condition(s scope, depth int) *expr {
 		}
 	case 1:
 		if e := g.operand(s, ofType(celString)); e != nil {
-			return combine(boolKind, "%s != 'b'", "%s IS DISTINCT FROM 'b'", e)
+			return combine(boolKind, "%[1]s != 'b' || %[1]s == null", "%s IS DISTINCT FROM 'b'", e)
 		}
 	case 2:
 		if e := g.operand(s, ofType(celBool)); e != nil {
@@ -176,6 +176,9 @@ func (g *generator) condition(s scope, depth int) *expr {
 		}
 	}
 	e := g.integer(s)
-	test := pick(g, [][2]string{{"> 0", "> 0"}, {"< 3", "< 3"}, {">= 2", ">= 2"}, {"!= 2", "IS DISTINCT FROM 2"}, {"== 1", "IS NOT DISTINCT FROM 1"}})
-	return combine(boolKind, "%s "+test[0], "%s "+test[1], e)
+	test := pick(g, [][2]string{
+		{"> 0", "> 0"}, {"< 3", "< 3"}, {">= 2", ">= 2"},
+		{"!= 2 || %[1]s == null", "IS DISTINCT FROM 2"}, {"== 1 && %[1]s != null", "IS NOT DISTINCT FROM 1"},
+	})
+	return combine(boolKind, "%[1]s "+test[0], "%s "+test[1], e)
 }

@@ -1,0 +1,22 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+// A migration makes a running view differ from SQL. The daemon still starts with it, and its file is refused.
+func TestViewsThatDifferFromSQLAreRefused(t *testing.T) {
+	t.Parallel()
+	f := startFollowing(t, "follow", "CREATE TABLE posts (id int PRIMARY KEY, state text NOT NULL); INSERT INTO posts VALUES (1, 'open')",
+		`{view: v, from: posts, where: "row.state != 'draft'", fields: [state], postgres: {}}`, "public.posts")
+	f.restart("ALTER TABLE posts ALTER state DROP NOT NULL", "CREATE TABLE old_posts () INHERITS (posts)", "UPDATE posts SET state = 'closed'")
+	f.shows("1", "closed")
+	for _, command := range []string{"check", "apply"} {
+		code, out, stderr := f.run(command)
+		if out += stderr; code == 0 || !strings.Contains(out, "row.state is null") || !strings.Contains(out, "old_posts: {from: public.old_posts") {
+			t.Errorf("%s ends with %d:\n%s", command, code, out)
+		}
+	}
+	f.d.stop()
+}
