@@ -1,14 +1,17 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/views"
 )
 
 // searchSink returns the sink that answers searches. Its error is a Problem.
@@ -36,7 +39,8 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	}
 	box.Engine = sink.Documents.Search
 	var result *searchbox.Answer
-	if q.Filters, err = r.withStoredForms(q.Filters); err == nil {
+	q.Filters, err = r.withStoredForms(q.Filters)
+	if err = cmp.Or(err, r.refuseDropped(q)); err == nil {
 		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(query.WithCaller(ctx, r.caller), q) })
 	}
 	switch {
@@ -61,6 +65,26 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 		r.log.Debug("search by meaning used words alone", "view", r.name(), "error", result.EmbedderError)
 	}
 	return result, nil
+}
+
+// refuseDropped returns query.ErrBadQuery if a search uses the values of a dropped column, which documents show as null.
+func (r *viewReader) refuseDropped(q searchbox.Request) error {
+	if len(r.view.Definition.Aliases()) == 0 {
+		return nil
+	}
+	parts := []*views.View{r.view.Definition}
+	if tenants := r.scope().bySearch(q).tenants; tenants != nil {
+		parts = nil
+		for _, name := range tenants {
+			parts = append(parts, r.view.Definition.Tenant(name))
+		}
+	}
+	for _, path := range q.Paths() {
+		if r.sees(path) && slices.ContainsFunc(parts, func(v *views.View) bool { return v != nil && v.DroppedColumn(path) != "" }) {
+			return fmt.Errorf("%w: %q has no values, because a migration has dropped its column; leave it out", query.ErrBadQuery, path)
+		}
+	}
+	return nil
 }
 
 // restriction returns the grant in the form that the search engines apply. It is nil for an unrestricted caller.

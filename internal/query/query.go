@@ -1,6 +1,8 @@
 package query
 
 import (
+	"slices"
+
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/text/typed"
 )
@@ -73,6 +75,24 @@ type Query struct {
 	List []Ranked
 	// Union, unless it is nil, decides in place of List which documents match. List must have its IDs.
 	Union *Union
+}
+
+// Paths returns the fields whose values the query compares, orders or counts.
+func (q *Query) Paths() []string {
+	paths := slices.Concat(q.Facets, q.Stats, q.Grouping.Paths(), []string{q.Boost})
+	for _, f := range Leaves(q.Filters...) {
+		paths = append(paths, f.Field)
+	}
+	for _, s := range q.Sort {
+		paths = append(paths, s.Field)
+	}
+	for _, r := range q.Ranges {
+		paths = append(paths, r.Field)
+	}
+	if q.Near != nil {
+		paths = append(paths, q.Near.Field)
+	}
+	return paths
 }
 
 // WindowMax is how many hits numbered pages reach.
