@@ -30,6 +30,11 @@ func (p *preflight) tables(ctx context.Context) error {
 			}
 		}
 	}
+	for _, name := range p.used { // a pattern leaves such a table out, and only its views fail
+		if r, ok := relations.lookup(name); ok && !slices.Contains(names, name) && !p.kind(r) {
+			p.Problems[len(p.Problems)-1].Severity = Warning
+		}
+	}
 	if err := p.omit(ctx, append(names, p.used...)); err != nil {
 		return err
 	}

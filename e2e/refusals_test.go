@@ -20,3 +20,13 @@ func TestViewsThatDifferFromSQLAreRefused(t *testing.T) {
 	}
 	f.d.stop()
 }
+
+func TestViewOfATableThatCannotBeCaptured(t *testing.T) {
+	t.Parallel()
+	f := startFollowing(t, "follow", "CREATE TABLE posts (id int PRIMARY KEY); CREATE UNLOGGED TABLE visits (id int PRIMARY KEY)",
+		"{view: v, from: posts, fields: [id], postgres: {}}", "public.*")
+	f.put("visit", "{view: visit, from: visits, fields: [id], postgres: {}}")
+	f.want(t, 2, "public.visits is an unlogged table", "check")
+	f.want(t, 2, `table "visits" does not exist, or is no logged table`, "apply")
+	f.d.stop()
+}

@@ -5,8 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"os"
 	"sync"
+
+	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
 // certificateFiles is a TLS certificate that follows its files. It is safe for concurrent use.
@@ -46,8 +47,8 @@ func (c *certificateFiles) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // load replaces the pair if the files have changed, and reports whether it has.
 func (c *certificateFiles) load() (bool, error) {
-	certPEM, certErr := os.ReadFile(c.certFile)
-	keyPEM, keyErr := os.ReadFile(c.keyFile)
+	certPEM, certErr := textfile.Read(c.certFile)
+	keyPEM, keyErr := textfile.Read(c.keyFile)
 	if err := errors.Join(certErr, keyErr); err != nil {
 		return false, err
 	}

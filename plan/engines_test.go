@@ -45,3 +45,11 @@ func TestAddingAnEngine(t *testing.T) {
 		t.Errorf("another URL of an engine in use needs a restart, but the plan has %v", p.Restart)
 	}
 }
+
+func TestRemovedEngineHasOneLine(t *testing.T) {
+	kept := []Setting{{"postgres.url", "postgres://db/shop"}}
+	deployed := &Deployment{Settings: append(kept, Setting{"elasticsearch.url", "http://search"}, Setting{"elasticsearch.timeout", "30s"})}
+	if got := New(deployed, &Deployment{Settings: kept}, Options{}).Restart; len(got) != 1 || got[0].Name != "elasticsearch.url" {
+		t.Errorf("got %v", got)
+	}
+}

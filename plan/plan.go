@@ -369,7 +369,10 @@ func (p *Plan) restart(deployed, wanted *Deployment) {
 		delete(was, s.Name)
 	}
 	for name, value := range was {
-		p.Restart = append(p.Restart, SettingChange{Name: name, Deployed: value})
+		section, rest, _ := strings.Cut(name, ".")
+		if removed := slices.Contains(engineSections, section) && !wanted.hasSection(section); !removed || rest == "url" {
+			p.Restart = append(p.Restart, SettingChange{Name: name, Deployed: value})
+		}
 	}
 	p.Restart = slices.DeleteFunc(p.Restart, func(s SettingChange) bool {
 		return deployed.isOfObject(s.Name) || wanted.isOfObject(s.Name) || strings.HasPrefix(s.Name, settingExclusions)

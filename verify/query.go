@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
 const (
@@ -41,11 +41,11 @@ func ReadQuery(file string) (Query, error) {
 	if err != nil {
 		return Query{}, badinput.Mark(err)
 	}
-	q := Query{File: file, SQL: strings.TrimPrefix(string(text), "\uFEFF")}
+	q := Query{File: file, SQL: string(textfile.Decode(text))}
 	switch {
 	case len(text) > queryBytesMax:
 		return q, q.mistake(0, "a query may have up to 1 MiB")
-	case bytes.IndexByte(text, 0) >= 0:
+	case strings.IndexByte(q.SQL, 0) >= 0:
 		return q, q.mistake(0, "the file has a zero byte; save it as UTF-8")
 	}
 	return q, nil

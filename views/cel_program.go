@@ -93,6 +93,10 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 			c.failf(def.line, "CEL is not SQL: %s", hint)
 			return nil
 		}
+		if plainText.MatchString(def.text) {
+			c.failf(def.line, `%q is no expression; put quotes around text: "'%[1]s'"`, def.text)
+			return nil
+		}
 	}
 	for _, problem := range problems {
 		hint, kind := meant(problem.Message)
@@ -176,7 +180,7 @@ func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool)
 		if o.column(m[1]) >= 0 {
 			return fmt.Sprintf("; did you mean %q?", rowName+"."+m[1]), diag.Other
 		}
-		return "", diag.Other
+		return fmt.Sprintf(`; if it is a text, put quotes around it: "'%s'"`, m[1]), diag.Other
 	}
 	m := undefinedField.FindStringSubmatch(message)
 	if m == nil {

@@ -261,11 +261,13 @@ func (c *compiler) table(w word) *row.Schema {
 			names = append(names, s.QualifiedName())
 		}
 	}
-	brief, advice := fmt.Sprintf("table %q is not among the captured tables", w.text), "; correct the name, or add the table to source.tables"
+	hint, advice := "", "; correct the name, or add the table to source.tables"
 	if near, ok := tablename.Nearest(name, names); ok {
-		brief, advice = fmt.Sprintf("%s; did you mean %q?", brief, near), " If not, add it to source.tables"
+		hint, advice = fmt.Sprintf("; did you mean %q?", near), " If not, add it to source.tables"
 	}
-	c.problems.Causef(diag.Cause{Kind: diag.NoTable, Table: w.text, Brief: brief}, c.def.File, w.line, "%s%s", brief, advice)
+	ifListed := fmt.Sprintf("table %q does not exist, or is no logged table that can be captured%s", w.text, hint)
+	c.problems.Causef(diag.Cause{Kind: diag.NoTable, Table: w.text, Brief: ifListed}, c.def.File, w.line,
+		"table %q is not among the captured tables%s%s", w.text, hint, advice)
 	return nil
 }
 

@@ -44,6 +44,8 @@ func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
 		case p.fields == yamlfile.MaxMembers+1:
 			p.fail(key, "more than %d fields", yamlfile.MaxMembers)
 		case p.fields > yamlfile.MaxMembers:
+		case key.Tag == "!!merge" && !yamlfile.IsNull(value):
+			p.fail(key, "fields has <<; %s", noMerge)
 		case key.Value == "" || strings.ContainsAny(key.Value, ".\x00"):
 			p.fail(key, "%q cannot be the name of a field: it is empty or has a dot in it%s", key.Value, dottedHint(key.Value, value))
 		default:

@@ -13,12 +13,16 @@ const (
 	noWindow      = "window functions are not supported; for the first rows of each parent, give a many join order_by and limit"
 	noClock       = "a view cannot read the clock, because a document changes only with its rows; store the time, and compare it in the search"
 	noDescendants = "descendants are not supported; give each row its path with ancestors, and search for documents that have a node in it"
+	noMerge       = "anchors work, but merges do not: write an alias for a whole value, as in fields: *common"
 	noSubquery    = "subqueries are not supported; declare a join with hidden: true, and use it in an aggregate or as doc.NAME in an expression"
 
 	distinctForms     = "count different values with {count: items.product_id, distinct: true}; for one document for each value, use group_by"
 	computedAggregate = `compute the value in the fields of the join, as in amount: {cel: "row.qty * row.price"}, and then write {sum: items.amount}; a group has rows: {fields: …} for this`
-	joinForm          = "a join is a field, such as customer: {one: customers, on: {id: customer_id}, fields: [name]}"
-	aggregateForm     = "an aggregate is a field of its own, such as total: {sum: items.price}"
+	computedColumn    = `compute a value in a field of its own, such as amount: {cel: "row.qty * row.price"}`
+	computedKey       = "on and group_by cannot compute it; store it in a column that a trigger sets, " +
+		`or give each column its own join and choose in a field, as in {cel: "coalesce(doc.parent.name, row.name)"}`
+	joinForm      = "a join is a field, such as customer: {one: customers, on: {id: customer_id}, fields: [name]}"
+	aggregateForm = "an aggregate is a field of its own, such as total: {sum: items.price}"
 )
 
 // foreign describes keys that views do not have, but that users of SQL will try.
@@ -31,6 +35,7 @@ type foreign struct {
 
 // foreignKeys is searched in order.
 var foreignKeys = []foreign{
+	{[]string{"<<"}, "", nil, noMerge},
 	{[]string{"select", "columns"}, "fields", []string{"fields"}, "list the columns in fields, as in fields: [id, name]"},
 	{[]string{"sql", "query"}, "from", []string{"from", "fields"}, "a view is not written in SQL: name its table in from, and its columns and joins in fields"},
 	{[]string{"table"}, "from", []string{"from"}, "name the table in from"},
@@ -79,7 +84,9 @@ var (
 	sqlWindow     = regexp.MustCompile(`(?i)\)\s*over\b|\b(row_number|rank|dense_rank)\s*\(`)
 	sqlSelect     = regexp.MustCompile(`(?i)(^|\()\s*select\s`)
 	sqlCast       = regexp.MustCompile(`(?i)::|\bcast\s*\(`)
-	quotedText    = regexp.MustCompile(`'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
+	// plainText matches words, a path or a URL, without an operator or a quote.
+	plainText  = regexp.MustCompile(`^(/|\w+://|[\pL\d]+[,:!]? +[\pL\d])[^'"\\=<>&|(\[+*]*$`)
+	quotedText = regexp.MustCompile(`'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
 )
 
 // textHint is the answer to a text that matches a pattern.
@@ -105,7 +112,7 @@ var columnHints = []textHint{
 	{regexp.MustCompile(`(?i)\s(asc|desc)\s*(,|$)`), "write order_by: [-created_at, id], where - means descending"},
 	{regexp.MustCompile(`(?i)^\w+\s+as\s+\w+$`), "rename a column with NAME: {column: COLUMN}"},
 	{regexp.MustCompile(`^('.*'|\d+|true|false)$`), `compare with a constant in where or when, as in where: "row.kind == 'post'"; a constant field is {cel: "'post'"}`},
-	{regexp.MustCompile(`(?i)\|\||\s[-+*/]\s|^(case\s|coalesce\s*\()`), `compute a value in a field of its own, such as amount: {cel: "row.qty * row.price"}`},
+	{regexp.MustCompile(`(?i)\|\||\s[-+*/]\s|^(case\s|coalesce\s*\()`), computedColumn},
 }
 
 // sqlHint returns the right form for SQL that stands in the place of a column, or "" if the text is not such SQL.

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -34,9 +35,9 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if o.column(name) < 0 && unsent(o.schema, name) == "" {
 		var err error
 		if name, form, err = keyform.Parse(w.text); err != nil {
-			hint := sqlHint(w.text)
-			if hint == "" {
-				hint = err.Error()
+			hint := cmp.Or(sqlHint(w.text), err.Error())
+			if hint == computedColumn {
+				hint = computedKey
 			}
 			c.failf(w.line, "%q is not a column of %s or a form of one: %s", w.text, o.schema.QualifiedName(), hint)
 			return term{}, false

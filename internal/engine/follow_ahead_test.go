@@ -35,8 +35,9 @@ func TestFollowLacksOnlyNames(t *testing.T) {
 		if _, err = views.Compile(defs, []*row.Schema{items}); err == nil || follow.LacksOnlyNames(err, []string{"items", "public.stamps"}) != want {
 			t.Errorf("%s: want %v for: %v", text, want, err)
 		}
-		if reason := follow.Reason(err, []string{"items", "public.stamps"}); want && strings.Contains(reason, "source.tables") ||
-			!strings.HasPrefix(err.Error(), strings.Split(reason, "\n")[0]) || !want && reason != err.Error() {
+		reason, lacksListed := follow.Explain(err, []string{"items", "public.stamps"}).Error(), strings.Contains(err.Error(), `table "stamps" is not`)
+		if want && strings.Contains(reason, "source.tables") ||
+			lacksListed != strings.Contains(reason, `table "stamps" does not exist`) || !lacksListed && reason != err.Error() {
 			t.Errorf("%s: the reason is %q, for: %v", text, reason, err)
 		}
 	}

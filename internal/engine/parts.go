@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
@@ -96,7 +97,7 @@ func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Sch
 func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := views.Compile(defs, catalog)
 	if err != nil {
-		return nil, err
+		return nil, follow.Explain(err, c.Source.Tables)
 	}
 	if err := checkCompiled(c, names, versions, compiled...); err != nil {
 		return nil, err

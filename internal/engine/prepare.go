@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -45,7 +44,7 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 	for _, def := range withPrecedents(now, n.stores.Registry, t.defs...) {
 		list, err := CompileViews(&next, []*views.Definition{def}, usable)
 		if t.compiled = append(t.compiled, list...); err != nil && n.awaits(t) {
-			t.waiting[def.Name] = &preparedView{file: def, problem: follow.Reason(err, next.Source.Tables)}
+			t.waiting[def.Name] = &preparedView{file: def, problem: err.Error()}
 		} else if err != nil {
 			errs = append(errs, fmt.Errorf("%w; a file can wait for its migration only with schema_change: follow", err))
 		}

@@ -66,7 +66,7 @@ func compilePrepared(r *reconciler, now *state) (due []schedule.Step) {
 			made := &preparedView{file: was.file, tried: now.tables.version()}
 			switch view, err := r.compileFile(now, was.file); {
 			case err != nil:
-				made.problem = r.pauses.shorten(follow.Reason(err, follow.Union(now.tables.prepared, now.tables.configured)))
+				made.problem = r.pauses.shorten(follow.Explain(err, follow.Union(now.tables.prepared, now.tables.configured)).Error())
 			case view.Embedding() != nil && now.preparation != nil && slices.Contains(now.preparation.Embedders, view.Embedding().Embedder):
 				made.problem = "its embedder changes with the next apply"
 			case was.view != nil && view.Continues(was.view):

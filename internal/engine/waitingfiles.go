@@ -84,7 +84,7 @@ func (n *Daemon) compileFiles(ctx context.Context, t *target, tables []*row.Sche
 		_, misfit := views.Compile(withPrecedents(now, n.stores.Registry, def), tables)
 		if v := now.view(def.Name); misfit != nil && v.isBehind(def, now.tables, tables) {
 			if withRules := follow.Accepted(shared.Acceptance(v.accepted), def, n.stores.Registry); withRules != nil {
-				t.waiting[def.Name], paused = &preparedView{file: def, problem: follow.Reason(misfit, t.sinks.Source.Tables)}, append(paused, withRules)
+				t.waiting[def.Name], paused = &preparedView{file: def, problem: follow.Explain(misfit, t.sinks.Source.Tables).Error()}, append(paused, withRules)
 			}
 		} else if follow.LacksOnlyNames(misfit, t.sinks.Source.Tables) || misfit != nil && v.prepared != nil {
 			mayFitLater = true

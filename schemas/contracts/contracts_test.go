@@ -165,7 +165,15 @@ func TestLoadProblems(t *testing.T) {
 			t.Errorf("%s is a problem", not)
 		}
 	}
-	if len(problems) != 26 || t.Failed() {
+	if len(problems) != 25 || t.Failed() {
 		t.Errorf("%d problems:\n%s", len(problems), got)
+	}
+}
+
+func TestLoadSkipsAByteOrderMarkAndListsTheTypes(t *testing.T) {
+	files := fstest.MapFS{"order.placed/v1.json": {Data: []byte("\ufeff" + `{"type": "OBJECT"}`)}}
+	_, err := contracts.Load(contracts.Config{Dir: "events", Files: files})
+	if err == nil || !strings.Contains(err.Error(), "'object', 'string'") || strings.Contains(err.Error(), "want array") {
+		t.Errorf("got %v", err)
 	}
 }

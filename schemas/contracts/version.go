@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
 // dialect is the only draft that contracts are written in.
@@ -20,6 +23,7 @@ func (l *loader) loadVersion(t *Type, number int) *Version {
 	if !ok {
 		return nil
 	}
+	data = textfile.Decode(data)
 	doc, bad := readPlaced(data)
 	if bad != nil {
 		l.Addf(v.file, bad.line, "JSON: %s", bad.text)
@@ -73,7 +77,11 @@ func (l *loader) schemaProblems(v *Version, refs []placedText, err error) {
 	var invalid *jsonschema.SchemaValidationError
 	var several *jsonschema.ValidationError
 	if errors.As(err, &invalid) && errors.As(invalid.Err, &several) {
-		for _, leaf := range leaves(several, nil) {
+		all := leaves(several, nil)
+		for i, leaf := range all {
+			if i > 0 && slices.Equal(leaf.InstanceLocation, all[i-1].InstanceLocation) {
+				continue // a further form of the same keyword, such as the list of types
+			}
 			l.Addf(v.file, lineOf(v.lines, pointerOf(leaf.InstanceLocation)), "invalid JSON Schema: %s", describe(leaf))
 		}
 		return

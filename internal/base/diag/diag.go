@@ -35,7 +35,7 @@ const (
 type Cause struct {
 	Kind  Kind
 	Table string // of NoTable, as the file has it
-	Brief string // of NoTable: the text without the advice to capture the table
+	Brief string // of NoTable: the text for a table that source.tables includes
 }
 
 // CauseOf returns the cause of a problem.

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/base/textfile"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -94,7 +94,7 @@ func readSaved(file string) (*savedSchema, error) {
 		return nil, fmt.Errorf("%s is larger than %d MiB", file, savedBytesMax>>20)
 	}
 	s := &savedSchema{}
-	err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), s)
+	err = json.Unmarshal(textfile.Decode(text), s)
 	switch newer := jsonrecord.Check(s.Format, savedFormat); {
 	case newer != nil:
 		return nil, fmt.Errorf("read %s: %w", file, newer)

@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/textfile"
 	"github.com/lanternist/lanternist/internal/cli/dev"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
@@ -54,7 +54,7 @@ func NewClient(cfg *config.Config) (*Client, error) {
 	}
 	options, scheme := outgoing.Options{Timeout: ClientTimeout, Redirect: outgoing.FollowRedirects}, "http://"
 	if cfg.HTTP.TLSCert != "" {
-		pem, err := os.ReadFile(cfg.Path(cfg.HTTP.TLSCert))
+		pem, err := textfile.Read(cfg.Path(cfg.HTTP.TLSCert))
 		if err != nil {
 			return nil, fmt.Errorf("http.tls_cert: %w", err)
 		}

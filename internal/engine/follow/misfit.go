@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,31 +17,34 @@ import (
 // compilation.
 func LacksOnlyNames(misfit error, configured []string) bool {
 	problems, ok := errors.AsType[views.Problems](misfit)
-	covered := matcher(configured...)
 	return ok && !slices.ContainsFunc(problems, func(p views.Problem) bool {
-		cause := diag.CauseOf(p)
-		if cause.Kind != diag.NoTable {
-			return cause.Kind != diag.NoColumn
-		}
-		schema, table, qualified := strings.Cut(cause.Table, ".")
-		if !qualified {
-			schema, table = "public", cause.Table
-		}
-		return !covered(&row.Schema{Namespace: schema, Name: table})
+		return diag.CauseOf(p).Kind != diag.NoColumn && !lacksListedTable(p, configured)
 	})
 }
 
-// Reason returns the problems of a file that waits, without the advice to list tables that are listed.
-func Reason(misfit error, configured []string) string {
-	if !LacksOnlyNames(misfit, configured) {
-		return misfit.Error()
+// lacksListedTable reports whether a problem is a missing table that source.tables includes.
+func lacksListedTable(p views.Problem, configured []string) bool {
+	cause := diag.CauseOf(p)
+	schema, table, qualified := strings.Cut(cause.Table, ".")
+	if !qualified {
+		schema, table = "public", cause.Table
 	}
-	problems, _ := errors.AsType[views.Problems](misfit)
-	brief := slices.Clone(problems)
+	return cause.Kind == diag.NoTable && matcher(configured...)(&row.Schema{Namespace: schema, Name: table})
+}
+
+// Explain returns the error of a compilation without the advice to list tables that are listed.
+func Explain(misfit error, configured []string) error {
+	problems, ok := errors.AsType[views.Problems](misfit)
+	if !ok || !slices.ContainsFunc(problems, func(p views.Problem) bool { return lacksListedTable(p, configured) }) {
+		return misfit
+	}
+	problems = slices.Clone(problems)
 	for i, p := range problems {
-		brief[i].Text = cmp.Or(diag.CauseOf(p).Brief, p.Text)
+		if lacksListedTable(p, configured) {
+			problems[i].Text = diag.CauseOf(p).Brief
+		}
 	}
-	return brief.Error()
+	return problems
 }
 
 // Unmatched returns the entries of source.tables that include none of some tables.
