@@ -77,7 +77,7 @@ func (a *searchAnswer) result(p *plan) (*query.Result, error) {
 	}
 	scored := p.scored()
 	for i, hit := range a.Hits.Hits {
-		r.Hits[i] = query.Hit{ID: hit.ID, Version: hit.Version, Source: asComposed(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
+		r.Hits[i] = query.Hit{ID: hit.ID, Version: hit.Version, Source: p.companions.asComposed(hit.Source), Highlight: hit.Highlight, Ignored: hit.Ignored}
 		if scored {
 			r.Hits[i].Score = hit.Score
 		}

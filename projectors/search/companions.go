@@ -11,7 +11,7 @@ import (
 
 // A companion is a member with other forms of a field's values; see contains.go and numbers.go. It directly follows the
 // field, so that it belongs to the same element of a nested list. It stands between two carriage returns, by which reads
-// remove it. No composed document has that character, not even as white space.
+// remove that of any definition. No composed document has that character, not even as white space.
 const (
 	companionPrefix = idObject + "_"
 	companionStart  = "\r,\"" + companionPrefix
@@ -34,6 +34,7 @@ type companion struct {
 // companionWriter adds companions to documents. It is safe for concurrent use.
 type companionWriter struct {
 	list   []companion
+	fields []string // the path of each member
 	starts []string // of each member, up to its first element
 	paths  *jsonscan.Paths
 }
@@ -44,6 +45,7 @@ func (s *Store) addCompanions(view *views.View) {
 	var paths []string
 	for _, c := range w.list {
 		paths, w.starts = append(paths, c.path), append(w.starts, companionStart+fieldvalue.Digest(c.path)+`":[`)
+		w.fields = append(w.fields, companionField(c.path))
 		s.index.properties = overlay(s.index.properties, properties{companionField(c.path): c.mapping})
 	}
 	if len(paths) > 0 {

@@ -42,7 +42,7 @@ func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	if !doc.Found {
 		return query.Hit{}, false, nil
 	}
-	return query.Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
+	return query.Hit{ID: doc.ID, Version: doc.Version, Source: s.companions.asComposed(doc.Source), Definition: s.definition(doc.Index)}, true, nil
 }
 
 // get reads one document by id, refreshed or not.

@@ -13,7 +13,8 @@ type object = map[string]any
 // plan translates a checked query into the parts of requests.
 type plan struct {
 	*query.Plan
-	pathTexts bool // see Store.storesPathTexts
+	pathTexts  bool             // see Store.storesPathTexts
+	companions *companionWriter // may be nil
 }
 
 // plan checks a query against the mapping of the store's definition.
@@ -22,7 +23,7 @@ func (s *Store) plan(q query.Query) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{checked, s.storesPathTexts()}
+	p := &plan{checked, s.storesPathTexts(), s.companions}
 	return p, p.checkNestedKeys()
 }
 

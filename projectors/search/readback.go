@@ -34,7 +34,7 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 			return nil, fmt.Errorf("read document %s of %s: %s", d.ID, g.names.index, d.Error.text())
 		}
 		if d.Found {
-			held[places[i]].Body = asComposed(d.Source, d.ID)
+			held[places[i]].Body = g.store.companions.asComposed(d.Source)
 		}
 	}
 	return held, nil

@@ -1,8 +1,10 @@
 package search
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -52,6 +54,38 @@ func TestStoredIDIsNeverRead(t *testing.T) {
 		if want := string(d.Body); string(hit.Source) != want || string(held[0].Body) != want || hits[d.ID] != want {
 			t.Errorf("%s is read as %s, %s and %s", want, hit.Source, held[0].Body, hits[d.ID])
 		}
+	}
+}
+
+// A pipeline encodes each document again, with its members in another order.
+func TestIngestPipelineShowsNoHiddenMember(t *testing.T) {
+	c := client(t)
+	pipeline := c.cfg.Prefix + "pipeline"
+	raw(t, c, http.MethodPut, "/_ingest/pipeline/"+pipeline, object{"processors": []object{}}, nil)
+	s := c.Store(notesView(t, "search: {settings: {default_pipeline: "+pipeline+"}}\naccess: prepared\ncontains: [note]\ntext: {fields: [note]}"))
+	g := live(t, s, 1).(*Generation)
+	const want = `{"note":"lantern"}`
+	put(t, g, 1, doc("1", want))
+	if stored, err := c.get(t.Context(), s.names.alias, "1"); err != nil || bytes.IndexByte(stored.Source, companionEnd) >= 0 {
+		t.Fatalf("the pipeline has not encoded %q again: %v", stored.Source, err)
+	}
+	hit, _, err := s.Get(t.Context(), "1")
+	held, heldErr := g.Documents(t.Context(), []string{"1"})
+	if err := errors.Join(err, heldErr); err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range [][]byte{hit.Source, held[0].Body, found(t, s, query.Query{After: 1}).Hits[0].Source} {
+		if string(got) != want {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
+func TestHiddenMembersAreRemovedByName(t *testing.T) {
+	w := &companionWriter{fields: []string{"items._lanternist_1"}}
+	const source = `{"_lanternist.id":"1","items":[{"_lanternist_1":[1],"a":{"_lanternist_1": 2}},null],"_lanternist.keys":{},"b": {"_lanternist.id": 3}}`
+	if got := w.asComposed([]byte(source)); string(got) != `{"items":[{"a":{"_lanternist_1": 2}},null],"b": {"_lanternist.id": 3}}` {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
 	"github.com/lanternist/lanternist/views"
@@ -96,32 +97,38 @@ func (w *write) withMembers(request []byte, d *views.Document) []byte {
 	return append(appendIDMember(open, d.ID), '\n')
 }
 
-// asComposed returns a document without its companions and the members of withMembers. It may change source.
-func asComposed(source json.RawMessage, id string) json.RawMessage {
-	source = withoutCompanions(source)
-	var member [128]byte
-	open, ok := bytes.CutSuffix(source, appendIDMember(member[:0], id))
-	if !ok {
-		return source
+// asComposed returns a document without its companions and the members of withMembers. It may change source. It also
+// finds them by their names, because an ingest pipeline changes the order of members and removes white space.
+func (w *companionWriter) asComposed(source json.RawMessage) json.RawMessage {
+	paths := []string{idMember, keysMember, termsMember}
+	if w != nil {
+		paths = append(paths, w.fields...)
 	}
-	if rest, ok := bytes.CutSuffix(open, []byte(",")); ok || string(open) == "{" {
-		return withoutMember(withoutMember(append(rest, '}'), termsStart), keysStart)
-	}
-	return source
+	return withoutPaths(withoutCompanions(source), "", paths)
 }
 
-// withoutMember returns a document without its last member, if that begins with start. It may change source.
-func withoutMember(source json.RawMessage, start string) json.RawMessage {
-	if !bytes.HasSuffix(source, []byte(memberEnd+"}")) {
-		return source
+// withoutPaths returns valid JSON without the members at some paths. prefix is the value's own path, with a dot.
+func withoutPaths(value []byte, prefix string, paths []string) []byte {
+	isBelow := func(path string) bool { return strings.HasPrefix(path, prefix) }
+	s := jsonscan.New(value)
+	open := s.Peek()
+	if open != '{' && open != '[' || !slices.ContainsFunc(paths, isBelow) || !bytes.Contains(value, []byte(`"`+idObject)) {
+		return value
 	}
-	at := bytes.LastIndex(source, []byte(start))
-	if at < 0 {
-		return source
+	kept, end := []byte{open}, bytes.IndexByte(value, open)+1
+	for s.Enter(); s.More(); {
+		inner := prefix
+		if open == '{' {
+			inner += string(jsonscan.Unquote(s.Name())) + "."
+		}
+		member := s.Value()
+		lead := value[end : cap(value)-cap(member)] // the comma and the name
+		if end += len(lead) + len(member); len(kept) == 1 {
+			lead = bytes.TrimPrefix(lead, []byte(","))
+		}
+		if !slices.Contains(paths, strings.TrimSuffix(inner, ".")) {
+			kept = append(append(kept, lead...), withoutPaths(member, inner, paths)...)
+		}
 	}
-	value := source[at+len(start):]
-	if s := jsonscan.New(value); len(s.Value()) != len(value)-1 { // the name is a key inside a json field
-		return source
-	}
-	return slices.Clip(append(bytes.TrimSuffix(source[:at], []byte(",")), '}'))
+	return append(kept, value[end:]...)
 }
