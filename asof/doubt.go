@@ -75,8 +75,8 @@ func isInside(ctx context.Context, j *journal.Journal, d mirror.Doubt, at Moment
 		return false, nil
 	}
 	order, err := compareWith(ctx, j, offset, d.Right)
-	if err != nil || order < 0 || d.Open {
-		return order >= 0, err
+	if isAfter := order >= 0 || d.Right == 0; err != nil || !isAfter || d.Open {
+		return isAfter, err
 	}
 	order, err = compareWith(ctx, j, offset, d.Ended.LSN)
 	return order < 0, err

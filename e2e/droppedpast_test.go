@@ -27,3 +27,18 @@ func TestPastOfADroppedColumn(t *testing.T) {
 	f.awaitAnswer("/v1/views/v/1/history", http.StatusOK, reason)
 	f.d.stop()
 }
+
+func TestHistoryOfAColumnThatIsAddedAgain(t *testing.T) {
+	t.Parallel()
+	f := startFollowing(t, "follow", "CREATE TABLE posts (id int PRIMARY KEY, note text, tag text); INSERT INTO posts VALUES (1)",
+		"{view: v, from: posts, fields: [note], postgres: {}}\n---\n{view: tags, from: posts, fields: [tag], postgres: {}}", "public.posts")
+	f.database.Exec("UPDATE posts SET note = 'former', tag = 'former'")
+	f.awaitAnswer("/v1/views/tags/1/history", http.StatusOK, `"is":"former"`)
+	f.database.Exec("ALTER TABLE posts DROP note")
+	f.awaitAnswer("/v1/views/v/1/history", http.StatusOK, "which was dropped")
+	f.database.Exec("ALTER TABLE posts ADD note text, DROP tag, ADD tag text")
+	for _, view := range []string{"v", "tags"} {
+		f.awaitAnswer("/v1/views/"+view+"/1/history", http.StatusOK, "public.posts may have changed without events")
+	}
+	f.d.stop()
+}

@@ -72,6 +72,11 @@ func (s *Service) Changes(ctx context.Context, v *views.View, id string, r Range
 	if page.Next == 0 && (err == nil || errors.Is(err, io.EOF)) { // a drop has no event at which the walk would end
 		err = cmp.Or(w.checkDrops(*cmp.Or(r.From, &asof.Moment{})), err)
 	}
+	if page.Next == 0 && (err == nil || errors.Is(err, io.EOF) || errors.Is(err, mirror.ErrNotKnown)) {
+		// The changes of a replaced column are null before and after, so the walk has not stopped at them.
+		oldest := asof.Moment{Time: w.reached}
+		err = cmp.Or(asof.CheckReplacements(ctx, w.mirror, w.journal, w.tenant(), oldest, max(from, w.next)), err)
+	}
 	page.EndSummary = summarize(err)
 	page.End, err = w.end(err)
 	return page, err
@@ -107,6 +112,7 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 		if err != nil {
 			return err
 		}
+		w.next = at
 		full := len(page.Changes) == limit || bytes > w.cfg.Page
 		switch {
 		case at == 0:

@@ -30,6 +30,7 @@ type walk struct {
 	composer   *views.Composer
 	reads      *views.Reads             // of the document that was composed last
 	admit      func(body []byte) []byte // nil unless the service is restricted
+	next       event.Offset             // the newest offset that changes has not undone
 	checkDrops func(asof.Moment) error  // see asof.Service.DropCheck
 
 	sequence uint64         // of the oldest batch that was read
