@@ -47,6 +47,8 @@ func (c *Catalog) planContains(f Filter) (planned PlannedFilter, err error) {
 		err = fmt.Errorf("%q cannot be searched with ~: add its text to the view as a field with cel, and list that in \"contains\"", f.Field)
 	case len(f.Values) != 1 || len(f.Values[0]) > ContainedBytesMax:
 		err = fmt.Errorf("%q: ~ takes one value of at most %d bytes", f.Field, ContainedBytesMax)
+	case strings.ContainsRune(f.Values[0], 0):
+		err = fmt.Errorf("%q: no text has the character U+0000; leave it out", f.Field)
 	default:
 		planned.Values = []string{terms.Fold(f.Values[0])}
 	}

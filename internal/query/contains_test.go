@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 )
@@ -25,5 +26,21 @@ func TestTildeIsTheOperatorOnlyWithoutAnother(t *testing.T) {
 	}
 	if filters, _ := ParseFilters(`a~b:1`); filters[0].Field != "a~b" || filters[0].Op != In {
 		t.Errorf("a~b:1 is read as %#v", filters)
+	}
+}
+
+func TestValuesThatAnIndexWouldChangeAreRefused(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "name", Type: "keyword"}, {Path: "data", Type: "flattened"}})
+	c.AllowContains([]string{"name"})
+	for expression, refused := range map[string]bool{
+		"name~a\x00b": true, "data.n>1e5000": true, "data.n<=-1.5E-5000": true, "name~ab": false, "data.n>1e300": false, "data.n:1e5000": false,
+	} {
+		filters, err := ParseFilters(expression)
+		if err == nil {
+			_, err = c.Plan(Query{Filters: filters})
+		}
+		if errors.Is(err, ErrBadQuery) != refused {
+			t.Errorf("%q: %v", expression, err)
+		}
 	}
 }

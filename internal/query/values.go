@@ -55,6 +55,10 @@ func (f *Field) check(value string, op Op) error {
 		}
 	case KindDate:
 		wrong = checkDate(value)
+	case KindString:
+		if f.Keyed && op != In && op != Prefix && longExponent.MatchString(value) { // it would be compared as a text
+			wrong = errRange
+		}
 	case KindIP:
 		_, addrErr := netip.ParseAddr(value)
 		_, netErr := netip.ParsePrefix(value)
@@ -76,6 +80,8 @@ func (f *Field) check(value string, op Op) error {
 
 var (
 	notFinite = regexp.MustCompile(`(?i)^([+-]?inf(inity)?|nan)$`)
+	// longExponent matches a number that validNumber refuses for its exponent.
+	longExponent = regexp.MustCompile(`^[+-]?(\d+(\.\d*)?|\.\d+)[eE][+-]?\d{4,}$`)
 	// belowMillisecond matches a time with a fraction of a millisecond.
 	belowMillisecond = regexp.MustCompile(`[.,]\d{3}0*[1-9]`)
 )

@@ -3,9 +3,11 @@ package search
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
 )
@@ -71,6 +73,19 @@ func (p *plan) grouping() *grouping {
 	g.levels = append(outer, g.levels...)
 	g.all = !g.best && (g.NeedsAll() || order.By != query.ByKey || len(g.levels) > 0 && len(g.Keys) > 1)
 	return g
+}
+
+// checkHours refuses hours in a zone whose clocks change by a part of an hour. The engine would join two of its hours.
+func (p *plan) checkHours() error {
+	for i := 0; p.Grouping != nil && i < len(p.Grouping.Keys); i++ {
+		now := time.Now().In(p.Grouping.Zones[i])
+		_, winter := time.Date(now.Year(), time.January, 1, 0, 0, 0, 0, now.Location()).Zone()
+		_, summer := time.Date(now.Year(), time.July, 1, 0, 0, 0, 0, now.Location()).Zone()
+		if key := p.Grouping.Keys[i]; key.Period == query.Hour && (summer-winter)%3600 != 0 {
+			return fmt.Errorf("%w: group_by: Elasticsearch cannot find the hours of %s as SQL does; use those of UTC", query.ErrBadQuery, key.Zone)
+		}
+	}
+	return nil
 }
 
 // fewValues returns how many values each key may have within fewBuckets, or 0 if the periods alone make more.

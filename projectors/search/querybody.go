@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -24,7 +25,7 @@ func (s *Store) plan(q query.Query) (*plan, error) {
 		return nil, err
 	}
 	p := &plan{checked, s.storesPathTexts(), s.companions}
-	return p, p.checkNestedKeys()
+	return p, cmp.Or(p.checkNestedKeys(), p.checkHours())
 }
 
 // queryBody returns the query clause. Filters do not affect the score, text does.
