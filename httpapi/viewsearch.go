@@ -67,7 +67,7 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	return result, nil
 }
 
-// refuseDropped returns query.ErrBadQuery if a search uses the values of a dropped column, which documents show as null.
+// refuseDropped returns query.ErrBadQuery if a search uses a dropped column, which documents show as null.
 func (r *viewReader) refuseDropped(q searchbox.Request) error {
 	if len(r.view.Definition.Aliases()) == 0 {
 		return nil

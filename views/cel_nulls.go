@@ -22,7 +22,8 @@ func (c *compiler) refuseNullsKept(o *object, p *program) {
 	tested := testedForNull(p.program.Tree())
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(ast.NewAST(p.program.Tree(), nil)), ast.KindMatcher(ast.CallKind)) {
 		name, negated := e.AsCall().FunctionName(), false
-		for outer, ok := e.Parent(); ok && outer.Kind() == ast.CallKind; outer, ok = outer.Parent() { // NOT EXISTS keeps nulls, too
+		// A negation around a loop does not count, because NOT EXISTS keeps nulls, too.
+		for outer, ok := e.Parent(); ok && outer.Kind() == ast.CallKind; outer, ok = outer.Parent() {
 			negated = negated != (outer.AsCall().FunctionName() == operators.LogicalNot)
 		}
 		for i, arg := range e.AsCall().Args() {

@@ -77,7 +77,7 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 }
 
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
-// It also refuses groups whose keys are personal, embedders that must not receive a view's texts, and views.View.Refusals.
+// It also refuses groups with personal keys, embedders that must not receive a view's texts, and views.View.Refusals.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := compileFor(c, sinks.Configured(c), nil, defs, catalog)
 	if err == nil {
