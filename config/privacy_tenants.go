@@ -23,9 +23,11 @@ func (t subjectTable) conflicts(other subjectTable) bool {
 }
 
 // sharesUnasked reports whether two entries give the same table of two schemas the same subjects without saying so.
+// The schema of folds is no tenant.
 func (t subjectTable) sharesUnasked(other subjectTable) bool {
 	_, table, _ := strings.Cut(t.name, ".")
-	return t.kind == other.kind && strings.HasSuffix(other.name, "."+table) && (!t.Shared || !other.Shared)
+	isFold := t.name == "folds."+table || other.name == "folds."+table
+	return t.kind == other.kind && strings.HasSuffix(other.name, "."+table) && !isFold && (!t.Shared || !other.Shared)
 }
 
 // validateTenantSubjects checks that patterns leave no doubt about the subject of a value.

@@ -17,6 +17,7 @@ func TestSubjectsOfTenants(t *testing.T) {
 		"user: {t_*.u: SHARED, public.o: OWN}":                      "",
 		"user: {t_*.u: OWN}, agent: {t_*.u: {id: x, columns: [b]}}": "",
 		"user: {t_a.u: SHARED, t_b.u: SHARED, t_a.o: OWN}":          "",
+		"user: {public.u: OWN, folds.u: OWN}":                       "",
 		"user: {t_a.u: OWN, t_b.u: OWN}":                            "would erase the same id in t_a.u",
 		"user: {t_*.u: OWN, public.o: OWN}":                         "would not reach",
 		"user: {t_*.u: OWN, t_*.o: SHARED}":                         "would not reach",
