@@ -13,8 +13,8 @@ import (
 
 const description = `Query API of Lanternist: documents that follow a Postgres database.
 
-Read your own writes: after a commit, pass ` + "`SELECT pg_current_wal_flush_lsn()`" + ` (or ` + "`xid:`" + ` and
-` + "`pg_current_xact_id()`" + ` of the transaction) as ` + "`after=`" + `. The answer then reflects the commit, or is 504 when that takes
+Read your own writes: get a token from the function ` + "`position_token()`" + `, which the manual and the clients have,
+and pass it after the commit as ` + "`after=`" + `. The answer then reflects the commit, or is 504 when that takes
 longer than ` + "`wait=`" + `. Every answer names the position that it reflects in ` + "`Lanternist-Position`" + `, which is such a token itself.`
 
 // routes returns the handler for everything that the server answers. It fails if a route has no scope.

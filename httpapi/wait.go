@@ -19,7 +19,7 @@ import (
 
 // Freshness is what a request says about how new its answer must be.
 type Freshness struct {
-	After string `query:"after" format:"token" minLength:"1" maxLength:"96" doc:"A token: the answer reflects everything that committed before it. A position (pg_current_wal_flush_lsn() after the commit, or a header Lanternist-Position), or xid: and a transaction id (pg_current_xact_id() in the transaction)." example:"0/16B3748"`
+	After string `query:"after" format:"token" minLength:"1" maxLength:"96" doc:"A token: the answer reflects everything that committed before it. The result of position_token() after the write, or a header Lanternist-Position. It is a position in the log, or xid: and a transaction id." example:"0/16B3748"`
 	Wait  string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
 }
 
