@@ -53,7 +53,7 @@ type Relay struct {
 	// Endpoint replaces the provider's public address. Default none.
 	Endpoint string `yaml:"endpoint,omitempty"`
 	// Mode is the mode of CloudEvents: binary (attributes in headers, the data as the body) or structured (the whole event
-	// as the body). Default: binary if the target's protocol has that mode.
+	// as the body). Default: binary if the target's protocol has that mode, but structured for a webhook with a secret.
 	Mode string `yaml:"mode,omitempty"`
 	// Timeout is the longest time that a request may take. Default: that of the target, 30s for a webhook.
 	Timeout Duration `yaml:"timeout,omitempty"`

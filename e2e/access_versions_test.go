@@ -52,7 +52,7 @@ func (v projectVersion) yaml() string {
 		for _, field := range slices.Sorted(maps.Keys(r.rows)) {
 			rows = append(rows, field+": user."+r.rows[field])
 		}
-		text += fmt.Sprintf("  - {rule: r%d, %srows: %s, fields: %s}\n", i, ifElse(r.role == 0, "", fmt.Sprintf("when: user.role == %d, ", r.role)),
+		text += fmt.Sprintf("  - {rule: r%d, %srows: %s, fields: %s}\n", i, ifElse(r.role == 0, "when: '!has(user.banned)', ", fmt.Sprintf("when: user.role == %d, ", r.role)),
 			ifElse(rows == nil, "all", "{"+strings.Join(rows, ", ")+"}"), ifElse(r.fields == nil, "all", "["+strings.Join(r.fields, ", ")+"]"))
 	}
 	return text

@@ -40,7 +40,6 @@ func hashOfKey(key string) string { return access.HashOf(key).String() }
 func TestKeys(t *testing.T) {
 	t.Parallel()
 	const pull, read = "POST /v1/queues/work/pull", "GET /v1/views/job/1"
-	const jobView = "view: job\nfrom: jobs\nfields: {id: , owner: }\npostgres:\n"
 	admin, metrics, worker, second, third := access.NewKey(), access.NewKey(), access.NewKey(), access.NewKey(), access.NewKey()
 	secret := strings.Repeat("signing-secret-", 3)
 	in, _ := installQueue(t, "{queue: {}}, other: {queue: {}}", "")
@@ -115,6 +114,8 @@ func TestKeys(t *testing.T) {
 	shown := operator.allTexts("/v1/deployment", "/v1/apply", "/v1/status")
 
 	in.write("lanternist.yaml", []byte(open))
+	operator.want(t, 2, "would restrict nobody", "apply")
+	in.put("job", jobView)
 	operator.want(t, 0, "the API refuses every caller until a restart", "apply")
 	check(t, errors.Join(in.answersWith(http.StatusUnauthorized, "", read), in.answersWith(http.StatusUnauthorized, admin, read)))
 	d.stop()
@@ -123,6 +124,30 @@ func TestKeys(t *testing.T) {
 			t.Errorf("an answer, the stored state or the log has %s", private)
 		}
 	}
+}
+
+const jobView = "view: job\nfrom: jobs\nfields: {id: , owner: }\npostgres:\n"
+
+// TestRulesNeedACredential also restarts with such rules, which holds back only their view.
+func TestRulesNeedACredential(t *testing.T) {
+	const ruled = jobView + "access: [{rule: owner, rows: {owner: user.owner}, fields: all}]\n"
+	in, _ := installQueue(t, "{queue: {}}", "")
+	in.database.Exec("INSERT INTO jobs VALUES (1, 7, '')")
+	in.put("job", ruled)
+	in.want(t, 2, "would restrict nobody", "run")
+	in.put("job", jobView)
+	d := in.start()
+	d.ready()
+	in.put("job", ruled)
+	in.edit("http: {", "http: {prefix: /api, ")
+	in.want(t, 2, "would restrict nobody", "apply")
+	in.want(t, 2, "everyone who reaches the proxy", "check")
+	d.stop()
+	in.start().ready()
+	check(t, errors.Join(
+		in.answersWith(http.StatusServiceUnavailable, "not.a.jwt", "GET /v1/views/job/1"),
+		in.answersWith(http.StatusNotFound, "", "GET /api/v1/status"), in.answersWith(http.StatusOK, "", "GET /v1/status"),
+	))
 }
 
 // allTexts returns the answers to some requests, and the files of the control store.

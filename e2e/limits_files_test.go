@@ -128,9 +128,10 @@ func (s *limitSite) checkFile(kind, text string, moreTables ...string) string {
 	dir := s.t.TempDir()
 	file := filepath.Join(dir, "lanternist.yaml")
 	s.t.Setenv("URL", s.database.URL())
+	s.t.Setenv("TOKEN", "a-token-for-views-with-access-rules")
 	check(s.t, os.WriteFile(filepath.Join(dir, "file.yaml"), []byte(text), 0o600))
 	check(s.t, os.WriteFile(file, []byte("source: {url: '${URL}', tables: [public.t, lanternist.events"+
-		strings.Join(moreTables, "")+"]}\npostgres: {url: '${URL}'}\nevents: {store: {url: '${URL}'}, "+settings+"\n"), 0o600))
+		strings.Join(moreTables, "")+"]}\nhttp: {token: '${TOKEN}'}\npostgres: {url: '${URL}'}\nevents: {store: {url: '${URL}'}, "+settings+"\n"), 0o600))
 
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

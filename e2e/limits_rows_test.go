@@ -192,7 +192,7 @@ func accessLimits() []limitRow {
 			limitProbe{size: 100_000, margin: 1000, try: reads(oneRow, withNumber("claims: {n: §}"), "/§"), within: "^200 ", beyond: "^404 .*view_not_found",
 				setup: ruled("{rule: r, when: '" + costly + "', rows: all, fields: all}, {rule: later, rows: all, fields: all}")},
 			limitProbe{size: 100_000, margin: 1000, try: reads(oneRow, withNumber("claims: {n: §}"), "/§"), within: "^200 ", beyond: "^404 ",
-				setup: ruled(`{rule: r, when: user.n > 0, rows: {body: "` + costly + ` ? 'v0' : ''"}, fields: all}, {rule: later, rows: all, fields: all}`)}),
+				setup: ruled(`{rule: r, when: "!has(user.role)", rows: {body: "` + costly + ` ? 'v0' : ''"}, fields: all}, {rule: later, when: has(user.n), rows: all, fields: all}`)}),
 		probed("The document with a caller's claims", "256 KiB, from 20,000 rows of together 20 MiB",
 			claims(limitProbe{size: 256 << 10, margin: 100, memory: 1000 << 20}, longRow),
 			claims(limitProbe{size: 20_000, times: 10}, withParts("§ - 1", "0")),

@@ -35,6 +35,8 @@ type Config struct {
 	Rules func(view string) *rules.Set
 	// Policy replaces Rules for views whose definitions can change. Default: the rules fit all generations.
 	Policy func(view string) *rules.Policy
+	// RulesNeedCredential withholds the views that have rules if there is neither Token nor Access. Default false.
+	RulesNeedCredential bool
 	// MaxStaleness returns how old documents may be for a caller whose rule compares rows. Default, or 0: no bound.
 	MaxStaleness func() time.Duration
 	// Reopens reports that another Server follows at once in the Lobby. That one then answers the waiting reads. Optional.

@@ -48,6 +48,10 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			writeProblem(w, problem(codeHostNotAllowed, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
 			return
 		}
+		if !g.cfg.authenticates() && (r.Header["Forwarded"] != nil || r.Header["X-Forwarded-For"] != nil) {
+			writeProblem(w, problem(codeHostNotAllowed, "this server needs no credential, and so accepts no requests through a proxy; set http.token"))
+			return
+		}
 		if g.cfg.isToken(credentialOf(r)) { // also if the request is refused below
 			trustConnection(r.Context())
 		}

@@ -34,3 +34,11 @@ func TestPrefixOfAProxy(t *testing.T) {
 		t.Errorf("status %d, redirected to %q", redirected.Code, at)
 	}
 }
+
+func TestProxyNeedsACredential(t *testing.T) {
+	open, guarded := newWorld(t, nil), newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token = "secret" })
+	for _, header := range []string{"Forwarded", "X-Forwarded-For"} {
+		open.do(http.MethodGet, "/v1/views", header, "192.0.2.1").want(t, 421)
+		guarded.do(http.MethodGet, "/v1/views", header, "192.0.2.1", "Authorization", "Bearer secret").want(t, 200)
+	}
+}

@@ -70,6 +70,8 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 		return s.openRestricted(ctx, p, name)
 	case !p.Has(access.Read.Of(name)):
 		return nil, problem(codeMissingScope, "the key lacks the scope %q", access.Read.Of(name))
+	case !s.cfg.authenticates() && s.cfg.RulesNeedCredential && s.cfg.policyOf(name).Set() != nil:
+		return nil, problem(codeViewWithheld, "view %s has access rules, and the API needs no credential; add the section access, and restart the daemon", name)
 	}
 	v := s.get(name)
 	if v == nil {

@@ -15,8 +15,31 @@ type orderedRule struct {
 	claims [][]string    // for each of its Alternatives, the claims that the conditions read
 }
 
-// ruleOrder warns of rules that never apply, and of those whose callers get more by losing a claim.
+// ruleOrder warns of rules that never apply, and refuses those whose callers get more by losing a claim.
 func (c *compiler) ruleOrder(rules []Rule) {
+	all := ordered(rules)
+	for i, r := range all {
+		at := Problem{File: c.def.File, Line: c.def.rules.list[i].name.line}
+		if at.Text = shadowedRule(r, all[:i]); at.Text != "" {
+			c.made.warnings = append(c.made.warnings, at)
+		} else if at.Text, _ = escapableRule(all, i); at.Text != "" {
+			c.made.refusedRules = append(c.made.refusedRules, at)
+		}
+	}
+}
+
+// SafeRules returns how many of the first rules may apply. A caller could get the next one by losing a claim.
+func SafeRules(rules []Rule) int {
+	all, safe := ordered(rules), len(rules)
+	for i, r := range all {
+		if _, wider := escapableRule(all, i); wider < safe && shadowedRule(r, all[:i]) == "" {
+			safe = wider
+		}
+	}
+	return safe
+}
+
+func ordered(rules []Rule) []orderedRule {
 	all := make([]orderedRule, len(rules))
 	for i, r := range rules {
 		all[i].Rule = r
@@ -31,15 +54,7 @@ func (c *compiler) ruleOrder(rules []Rule) {
 			all[i].claims = append(all[i].claims, claims)
 		}
 	}
-	for i, r := range all {
-		text := shadowedRule(r, all[:i])
-		if text == "" && !r.isForAll() {
-			text = escapableRule(all[i:])
-		}
-		if text != "" {
-			c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: c.def.rules.list[i].name.line, Text: text})
-		}
-	}
+	return all
 }
 
 func claimsOf(expression string) []string {
@@ -72,22 +87,27 @@ func shadowedRule(r orderedRule, earlier []orderedRule) string {
 	return ""
 }
 
-// escapableRule returns a warning if a caller of the first rule can get more from a later one by losing a claim, or "".
-func escapableRule(rules []orderedRule) string {
-	r := rules[0]
+// escapableRule returns a problem and the index of a later rule from which a caller of a rule gets more by losing a
+// claim. Without one, it returns "" and the number of rules.
+func escapableRule(all []orderedRule, at int) (problem string, wider int) {
+	r := all[at]
 	shared := userexpr.Common(slices.Concat(r.claims...), userexpr.Paths(r.when))
-	for _, later := range rules[1:] {
+	for i := at + 1; i < len(all) && !r.isForAll(); i++ {
+		later := all[i]
+		if slices.ContainsFunc(later.Rows, func(c RuleRow) bool { return oneLine(c.Expression) == "[]" }) {
+			continue // it grants nothing
+		}
 		for _, claim := range shared {
 			if slices.ContainsFunc(later.claims, func(needed []string) bool { return !slices.Contains(needed, claim) }) {
 				return fmt.Sprintf("rule %q reads %s in both when and rows, so a caller who loses that value can get rule %q; "+
-					"let when test another claim, such as a role", r.Name, claim, later.Name)
+					"let when test another claim, such as a role", r.Name, claim, later.Name), i
 			}
 		}
 		if later.isForAll() && later.isWiderThan(&r.Rule) {
-			return fmt.Sprintf("rule %q grants less than rule %q, which a caller gets who lacks the claims of its when; give rule %[2]q a when", r.Name, later.Name)
+			return fmt.Sprintf("rule %q grants less than rule %q, which a caller gets who lacks the claims of its when; give rule %[2]q a when", r.Name, later.Name), i
 		}
 	}
-	return ""
+	return "", len(all)
 }
 
 // isWiderThan reports whether the texts of two rules show that r shows more fields than the other, or the same

@@ -32,11 +32,11 @@ func (v *View) hasSeveralElements(path string) bool {
 	return f != nil && f.Many
 }
 
-// RefusedRules returns a problem for each rule with a SharedList. Compile accepts these rules, which grant nothing, so that a
-// daemon still starts with them. The commands check and apply refuse them.
+// RefusedRules returns a problem for each rule with a SharedList, and for each whose callers get more by losing a claim;
+// see SafeRules. Compile accepts them, so that a daemon still starts. check, apply and a first start refuse them.
 func (v *View) RefusedRules() Problems { return v.refusedRules }
 
-// ruleLists finds the RefusedRules.
+// ruleLists finds the rules with a SharedList.
 func (c *compiler) ruleLists(rules []Rule) {
 	for i, r := range rules {
 		for _, rows := range r.Alternatives() {

@@ -155,6 +155,7 @@ func TestOrderOfRules(t *testing.T) {
 		{"when: has(user.tags), " + either, own, `:11: rule "a" reads user.tags in both`},
 		{"when: has(user.id), " + own, either, `:11: rule "a" reads user.id in both`},
 		{"when: user.guest, " + own, either, `:11: rule "a" grants less than rule "b"`},
+		{"when: has(user.id), " + own, `rows: {id: "[]"}, fields: all`, ""},
 		{"when: user.member, " + either, own, ""},
 		{"when: user.support, rows: all, fields: [id]", own, ""},
 		{"when: user.admin, " + all, own, ""},
@@ -162,7 +163,11 @@ func TestOrderOfRules(t *testing.T) {
 		{"when: user.known, " + own, "rows: all, fields: [id]", ""},
 		{"when: user.id == 1, " + own, "rows: {tags: user.id}, fields: all", ""},
 	} {
-		w := compileView(t, ruledView+fmt.Sprintf("access:\n- {rule: a, %s}\n- {rule: b, %s}", c[0], c[1])).Warnings()
+		v := compileView(t, ruledView+fmt.Sprintf("access:\n- {rule: a, %s}\n- {rule: b, %s}", c[0], c[1]))
+		w, refused := slices.Concat(v.Warnings(), v.RefusedRules()), len(v.RefusedRules())
+		if leaks := strings.Contains(c[2], "in both") || strings.Contains(c[2], "grants less"); leaks != (refused == 1) || SafeRules(v.Declared().Rules()) != 2-refused {
+			t.Errorf("%q: refused: %v", c, v.RefusedRules())
+		}
 		if len(w) != min(1, len(c[2])) || len(w) == 1 && !strings.Contains(w[0].Error(), c[2]) {
 			t.Errorf("%q: warnings: %v", c, w)
 		}

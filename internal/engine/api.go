@@ -99,15 +99,20 @@ func (rs *runners) newServer(cfg httpapi.Config, parts httpapi.Parts, check veri
 func roleConfig(c *config.Config, o Options, lineage capture.Lineage) httpapi.Config {
 	cfg := apiConfig(c, o.Version, o.access)
 	cfg.Epoch, cfg.Deployment, cfg.Embed = lineage.Epoch, lineage.Deployment, o.embedders.Query
+	cfg.RulesNeedCredential = o.slot == nil
 	return cfg
 }
 
 // apiConfig returns the configuration of the API.
 func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Config {
 	connections, live := resources.Connections(c)
+	prefix := c.HTTP.Prefix
+	if c.HTTP.Token.IsZero() && a.Authenticator() == nil {
+		prefix = "" // the requests of a proxy find no route
+	}
 	return httpapi.Config{
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
-		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), RenewableSourceURL: c.Source.URL.Renewable(), Version: version,
+		Prefix: prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), RenewableSourceURL: c.Source.URL.Renewable(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
 		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,

@@ -173,7 +173,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
 		OnNames:         func(names []string) { d.state.update(func(next *state) { next.tables.names = names }) },
 		OnTables:        func(tables []*row.Schema) { d.declareFirstColumns(slices.Concat(defs, d.prepared), tables) },
-		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
+		CheckFirstStart: func(tables []*row.Schema) error { return d.checkFirstStart(ctx, defs, tables) },
 	})
 }
 
@@ -225,6 +225,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		}
 	}
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
+	if err := callers.CheckCredential(d.cfg, defs, d.options.slot != nil); err != nil {
+		d.log.Error("requests are refused until the API has a credential", "error", err)
+	}
 	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
 		d.log.Error("callers with claims from a view get 503", "error", err)
 	}

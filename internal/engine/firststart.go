@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -18,14 +17,14 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
 
 // checkFirstStart returns errors that would end a first start after it has created the replication slot. They are found
 // before, because Postgres retains WAL for a slot that no daemon reads.
-func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.Registry, defs []*views.Definition, tables []*row.Schema) error {
-	declared, err := events.DeclaredFolds(cfg, types, tables)
+func (d *Deployment) checkFirstStart(ctx context.Context, defs []*views.Definition, tables []*row.Schema) error {
+	cfg := d.cfg
+	declared, err := events.DeclaredFolds(cfg, d.contracts, tables)
 	if err != nil {
 		return err
 	}
@@ -34,8 +33,12 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 	if err != nil {
 		return err
 	}
+	refused := callers.CheckCredential(cfg, defs, d.options.slot != nil)
+	for _, problem := range callers.RefusedRules(compiled) {
+		refused = errors.Join(refused, errors.New(problem))
+	}
 	var open sinks.Set
-	return errors.Join(CheckOverrides(cfg, compiled), callers.CheckClaims(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
+	return errors.Join(refused, CheckOverrides(cfg, compiled), callers.CheckClaims(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
 }
 
 // explainSlot adds to the error of a first start that its slot stays. The slot is not dropped, because the next start

@@ -95,7 +95,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 		defs, err = files.Target.Definitions()
 	}
 	parsed := err == nil
-	add(err)
+	add(errors.Join(err, callers.CheckCredential(cfg, defs, n.options.slot != nil)))
 	t = &target{defs: defs, sinks: &merged, config: adopted, files: files, renewed: running.RenewedLogins(cfg)}
 	t.embedders = changedEmbedders(now.config, adopted)
 	if files != nil {

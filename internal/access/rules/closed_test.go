@@ -48,3 +48,14 @@ func TestConditionsBelowOneListGrantNothing(t *testing.T) {
 		t.Error("a list with at most one element does not match")
 	}
 }
+
+func TestPolicyOmitsARuleThatALostClaimReaches(t *testing.T) {
+	v, _ := compileView(t, allFields, `{rule: guest, when: "user.role == 'guest'", rows: {text: user.teams}, fields: [id]}`+widerRule)
+	s := NewPolicy(v.Declared(), nil).Set()
+	if _, ok := s.Grant(v, map[string]any{"role": "guest", "teams": "a"}); !ok {
+		t.Error("a guest has no rule")
+	}
+	if g, ok := s.Grant(v, map[string]any{"teams": "a"}); ok {
+		t.Errorf("a caller without a role gets rule %s", g.Rule())
+	}
+}

@@ -31,10 +31,14 @@ type otherDefinition struct {
 	standsIn bool
 }
 
-// NewPolicy returns the policy of a definition. earlier has the Versions of the policy that it replaces.
+// NewPolicy returns the policy of a definition. earlier has the Versions of the policy that it replaces. It omits the
+// rules that are not views.SafeRules.
 func NewPolicy(def *views.Definition, earlier []Version) *Policy {
 	own := Version{Definition: DigestOf(def), Rules: def.Rules()}
 	p := &Policy{set: New(own.Rules), definition: def, versions: []Version{own}}
+	if p.set != nil {
+		p.set.rules = p.set.rules[:views.SafeRules(own.Rules)]
+	}
 	for _, v := range earlier {
 		if len(p.versions) < versionsMax && !slices.ContainsFunc(p.versions, func(known Version) bool { return known.Definition == v.Definition }) {
 			p.versions = append(p.versions, v)

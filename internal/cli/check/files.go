@@ -29,7 +29,11 @@ func checkFiles(cfg *config.Config, loading error) (defs []*views.Definition, pr
 	defs, err := engine.ParseViews(cfg)
 	problems = append(problems, problemsOf("views", err)...)
 	if !anyBlocks(problems) { // otherwise keys or views may be missing
-		problems = append(problems, accessWarnings(callers.Warnings(cfg, defs, time.Now()))...)
+		if refused := problemsOf("access", callers.CheckCredential(cfg, defs, false)); len(refused) > 0 {
+			problems = append(problems, refused...)
+		} else {
+			problems = append(problems, accessWarnings(callers.Warnings(cfg, defs, time.Now()))...)
+		}
 	}
 	return defs, slices.Concat(problems, problemsOf("contracts", events.CheckContracts(cfg)), problemsOf("consumers", checkConsumers(cfg)))
 }

@@ -533,7 +533,7 @@ properties:
                             - binary
                             - structured
                         - $ref: '#/definitions/reference'
-                      description: 'mode is the mode of CloudEvents: binary (attributes in headers, the data as the body) or structured (the whole event as the body). Default: binary if the target''s protocol has that mode.'
+                      description: 'mode is the mode of CloudEvents: binary (attributes in headers, the data as the body) or structured (the whole event as the body). Default: binary if the target''s protocol has that mode, but structured for a webhook with a secret.'
                     nats:
                       $ref: '#/definitions/string'
                       description: 'nats is the address of a subject: nats://host:4222/subject.'

@@ -59,3 +59,19 @@ func TestHeaderWithLineBreak(t *testing.T) {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 }
+
+func TestSignedEventIsInTheBody(t *testing.T) {
+	for _, c := range []struct {
+		secret string
+		mode   relay.Mode
+		prefix string // of the headers with attributes
+	}{{secret, "", ""}, {secret, relay.Binary, "ce-"}, {"", "", "ce-"}} {
+		opened, err := Open(t.Context(), relay.Address{URL: "https://partner.example", Secret: c.secret, Mode: c.mode})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := opened.Capabilities().Binding.Prefix; got != c.prefix {
+			t.Errorf("%+v: attributes are in the headers %q", c, got)
+		}
+	}
+}

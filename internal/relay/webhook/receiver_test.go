@@ -91,7 +91,7 @@ func (r *receiver) open() *target { return open(r.t, r.URL+"/hooks") }
 
 func open(t *testing.T, url string) *target {
 	t.Helper()
-	opened, err := Open(t.Context(), relay.Address{URL: url, Secret: secret})
+	opened, err := Open(t.Context(), relay.Address{URL: url, Secret: secret, Mode: relay.Binary})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ type target struct {
 	name          string            // of the receiver, for errors: without the path, which may be secret
 	hide          *strings.Replacer // replaces secrets in the receiver's texts
 	keys          [][]byte
+	binding       relay.Binding
 	secretHeaders map[string]string
 	timeout       time.Duration
 	noAnswer      error // after the timeout
@@ -47,7 +48,10 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
 	t.noAnswer = logsafe.Mark(t.noAnswer, t.name+": "+t.noAnswer.Error())
-	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0 // t.timeout applies, and may be longer
+	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0       // t.timeout applies, and may be longer
+	if t.binding.Escape = true; len(keys) == 0 || address.Mode == relay.Binary { // a signature covers only the body
+		t.binding.Prefix = "ce-"
+	}
 	if address.Batch > 0 {
 		return batching{t, address.Batch}, nil
 	}
@@ -56,7 +60,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 
 // Capabilities implements relay.Target. The receiver decides about sizes, and whether it drops duplicates.
 func (t *target) Capabilities() relay.Capabilities {
-	return relay.Capabilities{Order: true, Concurrency: t.client.Parallel, Binding: relay.Binding{Prefix: "ce-", Escape: true}}
+	return relay.Capabilities{Order: true, Concurrency: t.client.Parallel, Binding: t.binding}
 }
 
 // Close implements relay.Target.
