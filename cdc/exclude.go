@@ -264,6 +264,26 @@ func (s *columnState) record(m match, applies bool) (added bool) {
 	return added
 }
 
+// Excludes returns a function that reports whether entries of Config.ExcludeColumns match a column of a stored
+// definition. ended reports whether the source has lost the table of one, so that its numbers mean nothing.
+func (m *ColumnMemory) Excludes(configured []string, ended func(*row.Schema) bool) (func(*row.Schema, *row.Column) bool, error) {
+	entries, err := parseExclusions(configured)
+	x, state := &exclusions{columns: map[uint32][]excludedColumn{}}, &m.cloneExcluded().state
+	for _, e := range entries {
+		x.entries = append(x.entries, state.aliases(e)...)
+		for _, c := range state.Excluded[e.String()] {
+			x.columns[c.Table] = append(x.columns[c.Table], c)
+		}
+	}
+	return func(s *row.Schema, c *row.Column) bool {
+		t := x.of(s.OID, s.Namespace, s.Name)
+		if ended(s) {
+			t.columns = nil
+		}
+		return t.has(c)
+	}, err
+}
+
 // tableExclusions is what is excluded of one table.
 type tableExclusions struct {
 	names   []string // of the entries that have the table's name

@@ -8,6 +8,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // columnTest is a part of an expression that depends on a column without reading it: has(after.x), or 'x' in changed.
@@ -30,12 +31,14 @@ func columnTestsOf(root ast.Expr) (tests []columnTest) {
 	return tests
 }
 
-// checkStored returns an error if a value is a row that lacks a column because it was unused. "" stands for all columns.
+// checkStored returns an error if a value is a row that lacks a column because it was unused. "" stands for all columns
+// but the secret and excluded ones, which a whole row omits.
 func checkStored(value any, column string) error {
 	r, ok := value.(*rowValue)
 	for i := 0; ok && i < len(r.schema.Columns); i++ {
 		c := &r.schema.Columns[i]
-		if c.Switches > 0 && (column == "" || column == c.Name) && (c.Unused() || r.values[i].Kind == row.Unchanged) {
+		lacks := c.Switches > 0 && (c.Unused() || r.values[i].Kind == row.Unchanged)
+		if lacks && (column == c.Name || column == "" && !c.Withheld && !views.IsSecret(r.schema, *c)) {
 			return fmt.Errorf("column %s is not known: it was unused before this change", c.Name)
 		}
 	}

@@ -24,13 +24,14 @@ func TestExcludeColumns(t *testing.T) {
 	w := newWard(t, options{})
 	before, after := rand.Text(), rand.Text()
 	w.database.Exec(`ALTER TABLE parcels ADD pin text`, `UPDATE parcels SET pin = '`+before+`' WHERE id = 1`)
+	w.setInSource("reviewed_columns: [public.parcels.pin]")
 	w.begin()
 
 	w.setInSource("exclude_columns: [public.parcels.pim]")
 	w.want(t, 2, `did you mean "pin"?`, "check")
 	w.edit("parcels.pim", "parcels.pin")
 	w.want(t, 0, "Next: lanternist apply", "check")
-	w.edit("parcels.pin", "parcels.pim")
+	w.edit("exclude_columns: [public.parcels.pin", "exclude_columns: [public.parcels.pim")
 	w.want(t, 2, "matches no column", "apply")
 	w.d.stop()
 	if len(filesWith(t, w.data("mirror"), before)) == 0 {

@@ -27,9 +27,9 @@ func TestSecretsOfTenants(t *testing.T) {
 			INSERT INTO %[1]s.users VALUES (1, NULL, '%[2]s')`, name, secret))
 	}
 	addTenant("t_a")
+	in.setInSource("reviewed_columns: [t_*.users.password]")
 	d := in.start()
 	d.ready()
-	awaitLog(t, d, "t_*.users.password")
 	d.stop()
 	in.setInSource("exclude_columns: [t_*.users.password if exists]")
 	d = in.start()
@@ -52,15 +52,12 @@ func TestSecretsOfTenants(t *testing.T) {
 	}
 
 	in.database.Exec(`UPDATE t_b.users SET email = 'new@b'`, `ALTER SCHEMA t_b RENAME TO t_c`, `ALTER TABLE t_c.users ADD totp_secret text`)
-	awaitLog(t, d, "t_c.users.totp_secret")
+	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/deployment", "t_c.users.totp_secret") })
 	in.want(t, 0, "lanternist erase t_b.user 1", "erase", "t_c.user", "1")
 	in.want(t, 0, "in t_c.users", "erase", "t_c.user", "1", "--dry-run")
 
-	in.want(t, 0, "t_*.users.totp_secret", "apply", "--wait")
-	in.setInSource("reviewed_columns: [t_*.users.totp_secret]")
-	if code, stdout, _ := in.run("apply", "--wait"); code != 0 || strings.Contains(stdout, "totp_secret") {
-		t.Errorf("apply exited with %d:\n%s", code, stdout)
-	}
+	in.edit("reviewed_columns: [t_*.users.password]", "reviewed_columns: [t_*.users.totp_secret]")
+	in.want(t, 0, "t_c.users.totp_secret  was unused", "apply", "--wait")
 	d.stop()
 	if files := filesWith(t, in.dir, secret); len(files) > 0 {
 		t.Errorf("an excluded value is in %v", files)

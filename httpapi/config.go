@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
-	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -54,7 +53,7 @@ type Config struct {
 	// it, and requests may have it. Default: none.
 	Prefix string
 	// CORS lists the origins, such as "https://app.example.com", whose web pages may use the API. "*" lets all pages
-	// read, and is refused with Token or Access. Default: none.
+	// read. Package config checks the entries. Default: none.
 	CORS []string
 	// Origins returns the present value of CORS, for each request. Default: nil, CORS never changes.
 	Origins func() []string
@@ -175,14 +174,6 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("http.listen: %w", err))
 	} else if !c.authenticates() && !isLoopback(host) {
 		errs = append(errs, fmt.Errorf("http.listen: %s can be reached from other machines: set http.token, or listen on 127.0.0.1", c.Listen))
-	}
-	if err := checkOrigins(c.CORS); err != nil {
-		errs = append(errs, err)
-	}
-	if c.Token != "" && slices.Contains(c.CORS, anyOrigin) {
-		errs = append(errs, errors.New(`http.cors: "*" and http.token exclude each other: name the origins`))
-	} else if c.Access != nil && slices.Contains(c.CORS, anyOrigin) {
-		errs = append(errs, errors.New(`http.cors: "*" and the section access exclude each other: name the origins`))
 	}
 	return errors.Join(errs...)
 }

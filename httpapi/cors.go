@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -27,20 +25,6 @@ var (
 
 // preflightAge is how long browsers may remember the answer to a preflight request. Some of them use a shorter time.
 const preflightAge = 2 * time.Hour
-
-// checkOrigins returns an error for each entry of Config.CORS that is not an origin.
-func checkOrigins(entries []string) error {
-	var errs []error
-	for _, entry := range entries {
-		if entry == anyOrigin {
-			continue
-		}
-		if err := http.NewCrossOriginProtection().AddTrustedOrigin(entry); err != nil {
-			errs = append(errs, fmt.Errorf("http.cors: %w", err))
-		}
-	}
-	return errors.Join(errs...)
-}
 
 // sameOrigin refuses the requests of other origins that change something.
 var sameOrigin = http.NewCrossOriginProtection()

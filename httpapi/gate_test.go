@@ -107,9 +107,6 @@ func TestCredentialsAreChecked(t *testing.T) {
 	if g.server.Handler().ServeHTTP(answer, r); answer.Code != http.StatusOK {
 		t.Errorf("by another name than localhost: %d", answer.Code)
 	}
-	if err := (Config{Epoch: epoch, Access: &g.keys, CORS: []string{anyOrigin}}).Validate(); err == nil || !strings.Contains(err.Error(), "http.cors") {
-		t.Errorf("all origins: %v", err)
-	}
 	_, err := OpenPort(t.Context(), Config{Listen: "127.0.0.1:0", Access: &g.keys}, &answeringNode{}, prometheus.NewRegistry(), quiet)
 	if err == nil || !strings.Contains(err.Error(), "http.token") {
 		t.Errorf("a node without a token: %v", err)

@@ -52,8 +52,6 @@ func TestValidate(t *testing.T) {
 		"http.listen":                  {Epoch: epoch, Listen: "8080"},
 		"epoch is not known":           {},
 		"is not <system identifier>":   {Epoch: "primary"},
-		"name the origins":             {Epoch: epoch, Token: "t", CORS: []string{"*"}},
-		"scheme is required":           {Epoch: epoch, CORS: []string{"app.example.com"}},
 	} {
 		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", cfg, err, want)

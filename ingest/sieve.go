@@ -53,7 +53,7 @@ func (s *sieve) Sift(ctx context.Context, changes []cdc.Change) error {
 	}
 	events := make([]event.Event, len(changes))
 	for i, c := range changes {
-		events[i] = event.Event{Op: c.Op, Schema: s.table, Before: withoutUnused(s.table, c.Before), After: withoutUnused(s.table, c.After)}
+		events[i] = event.Event{Op: c.Op, Schema: s.table, Before: s.table.WithoutUnused(c.Before), After: s.table.WithoutUnused(c.After)}
 	}
 	return s.pump.Do(ctx, func(context.Context) error {
 		batch := s.pump.mirror.Begin()

@@ -15,6 +15,7 @@ import (
 // clearUnused gives changes the definitions with which they are stored, and removes the values of unused columns.
 func (p *Pump) clearUnused(ctx context.Context, txs []cdc.Transaction) (err error) {
 	var sent, stored *row.Schema
+	clears := false
 	for i := range txs {
 		for k := range txs[i].Changes {
 			c := &txs[i].Changes[k]
@@ -26,32 +27,14 @@ func (p *Pump) clearUnused(ctx context.Context, txs []cdc.Transaction) (err erro
 				if stored, p.partial[sent.OID], err = p.registry.Storing(ctx, sent); err != nil {
 					return err
 				}
+				clears = slices.ContainsFunc(stored.Columns, func(c row.Column) bool { return c.Unused() })
 			}
-			if c.Schema = stored; p.partial[stored.OID] {
-				c.Before, c.After = withoutUnused(stored, c.Before), withoutUnused(stored, c.After)
+			if c.Schema = stored; clears {
+				c.Before, c.After = stored.WithoutUnused(c.Before), stored.WithoutUnused(c.After)
 			}
 		}
 	}
 	return nil
-}
-
-// withoutUnused returns a copy of a row with nulls in the unused columns.
-func withoutUnused(s *row.Schema, r row.Row) row.Row {
-	if r == nil {
-		return nil
-	}
-	var room [32]row.Value
-	values, size := r.Values(room[:0]), len(r)
-	for i := range values {
-		if s.Columns[i].Unused() {
-			size, values[i] = size-len(values[i].Text), row.Value{Kind: row.Null}
-		}
-	}
-	rest := row.AppendHeader(make([]byte, 0, size), len(values))
-	for _, v := range values {
-		rest = row.AppendValue(rest, v)
-	}
-	return rest
 }
 
 // isEmpty reports whether a part is a whole transaction without events.
@@ -110,7 +93,7 @@ func (r recoveryTask) withSwitched(was, now *row.Schema) (recoveryTask, bool) {
 	}
 	why := "unused columns are removed from the mirror"
 	if len(loaded) > 0 {
-		why = "with source.columns: used, it was stored without " + strings.Join(slices.Sorted(maps.Keys(loaded)), ", ")
+		why = "it was stored without " + strings.Join(slices.Sorted(maps.Keys(loaded)), ", ")
 	}
 	return r.withColumns(why, numbers, loaded), true
 }

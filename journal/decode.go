@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -59,7 +60,8 @@ type decoder struct {
 	lsn     pglogrepl.LSN // of the part before
 	commit  int64         // time of the part before
 	schema  *row.Schema   // of the event before
-	opened  int64         // bytes that sealed rows take beside the entry
+	clears  bool          // that schema has withheld columns
+	opened  int64         // bytes that opened and cleared rows take beside the entry
 	alone   bool          // it reads what AppendEvent has written, which may be an existing row
 }
 
@@ -205,9 +207,13 @@ func (d *decoder) event(e *event.Event, expected uint32) error {
 		}
 	}
 	if isSealed(e.Before) || isSealed(e.After) {
-		return d.open(e)
+		err = d.open(e)
 	}
-	return nil
+	if err == nil && e.Schema != nil && d.clears {
+		e.Before, e.After = e.Schema.WithoutUnused(e.Before), e.Schema.WithoutUnused(e.After)
+		d.opened += int64(len(e.Before) + len(e.After))
+	}
+	return err
 }
 
 // check refuses events whose kind, flags and table definition do not fit together.
@@ -235,7 +241,7 @@ func (d *decoder) definition(id uint32) (*row.Schema, error) {
 	if !ok {
 		return nil, fmt.Errorf("%w %d", ErrUnknownSchema, id)
 	}
-	d.schema = s
+	d.schema, d.clears = s, slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Withheld })
 	return s, nil
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Deployment describes the captured tables, the views and the settings, as they are or as a configuration asks for.
 type Deployment struct {
-	Unused []string `json:"unused_columns,omitempty" doc:"The columns that source.columns: used does not store."`
+	Unused []string `json:"unused_columns,omitempty" doc:"The columns that are not stored because no file uses them: secrets, and with source.columns: used all others."`
 
 	Tables []Table `json:"tables"`
 	// Folds are tables that are made of streams of events, as far as views use them. They are not captured.

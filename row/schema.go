@@ -93,6 +93,8 @@ type Column struct {
 	Missing *string `json:"missing,omitempty"`
 	// Switches counts how often the storage of the column has ended or begun again; see Unused. The registry sets it.
 	Switches int `json:"switches,omitempty"`
+	// Withheld reports that the column is Unused for readers, although stored rows may have its values.
+	Withheld bool `json:"-"`
 }
 
 // Schema is one version of a table's definition. It is immutable once shared.

@@ -11,3 +11,22 @@ func (s *Schema) Keeps(c *Column) bool {
 	}
 	return c.Switches == 0
 }
+
+// WithoutUnused returns a copy of a row with nulls in the unused columns.
+func (s *Schema) WithoutUnused(r Row) Row {
+	if r == nil {
+		return nil
+	}
+	var room [32]Value
+	values, size := r.Values(room[:0]), len(r)
+	for i := range min(len(values), len(s.Columns)) {
+		if s.Columns[i].Unused() {
+			size, values[i] = size-len(values[i].Text), Value{Kind: Null}
+		}
+	}
+	rest := AppendHeader(make([]byte, 0, size), len(values))
+	for _, v := range values {
+		rest = AppendValue(rest, v)
+	}
+	return rest
+}

@@ -7,9 +7,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Use returns a function that selects the used columns of a table, or nil if all its columns and updates are needed. It
-// must not register anything.
-type Use func(*row.Schema) func(*row.Column) bool
+// Use returns a function that selects the used columns of a table, or nil if all are needed. partial reports that an
+// update which changes none of them is not needed. It must not register anything.
+type Use func(*row.Schema) (selects func(*row.Column) bool, partial bool)
 
 // SetUse sets which columns later definitions store besides the key. A column that was stored before stays so until
 // Release. Before the first call, new columns are stored, and the others stay as they are.
@@ -41,7 +41,7 @@ type storage struct {
 }
 
 // Storing returns the definition with which rows of a registered one are stored now. It differs only in
-// row.Column.Switches. partial reports that only the used columns of the table are needed.
+// row.Column.Switches. partial is that of the Use.
 func (r *Registry) Storing(ctx context.Context, s *row.Schema) (as *row.Schema, partial bool, err error) {
 	known := r.known.Load()
 	cached, _ := known.storing.Load(s)
@@ -53,7 +53,9 @@ func (r *Registry) Storing(ctx context.Context, s *row.Schema) (as *row.Schema, 
 			return nil, false, err
 		}
 	}
-	partial = known.use != nil && known.use(s) != nil
+	if known.use != nil {
+		_, partial = known.use(s)
+	}
 	known.storing.Store(s, storage{as, partial})
 	return as, partial, nil
 }
@@ -62,7 +64,7 @@ func (r *Registry) Storing(ctx context.Context, s *row.Schema) (as *row.Schema, 
 func (d *definitions) withSwitches(s *row.Schema, release bool) *row.Schema {
 	var selects func(*row.Column) bool
 	if d.use != nil {
-		selects = d.use(s)
+		selects, _ = d.use(s)
 	}
 	with, versions := s, d.current(s.OID)
 	if selects == nil && !slices.ContainsFunc(versions, hasSwitches) {

@@ -27,8 +27,8 @@ func TestColumnIsStoredFromItsUseUntilItsRelease(t *testing.T) {
 	} {
 		r, err := schemas.Open(t.Context(), kv)
 		if err == nil && step.used != nil {
-			r.SetUse(func(*row.Schema) func(*row.Column) bool {
-				return func(c *row.Column) bool { return slices.Contains(step.used, c.Name) }
+			r.SetUse(func(*row.Schema) (func(*row.Column) bool, bool) {
+				return func(c *row.Column) bool { return slices.Contains(step.used, c.Name) }, true
 			})
 		}
 		if err == nil && step.release {

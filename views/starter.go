@@ -197,7 +197,7 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 	}
 	switch {
 	case isKey:
-	case isSecret(s, c):
+	case IsSecret(s, c):
 		g.line(indent, "# %s      # may hold a secret", text)
 		return false
 	case indent == inList && isPersonal(c):
@@ -363,7 +363,7 @@ func briefFields(s *row.Schema, columns []row.Column, without []string) string {
 	for _, c := range columns {
 		switch {
 		case len(names) == starterColumns, slices.Contains(without, c.Name), strings.Contains(c.Name, "."):
-		case starter.HoldsFile(s, c), c.Type.Class == row.JSON, isSecret(s, c):
+		case starter.HoldsFile(s, c), c.Type.Class == row.JSON, IsSecret(s, c):
 		default:
 			names = append(names, yamlWord(c.Name)+": ")
 		}

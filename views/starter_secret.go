@@ -24,7 +24,11 @@ var secretPair = regexp.MustCompile(`\b(api|private|access|auth|encryption|signi
 	`^pin$|\b(access|security|login|user|card|hashed) pin$|^(pin|key) hash$|\bauth config$|\b(auth|request|extra|custom) headers$|` +
 	`\b(database|db|connection|jdbc|postgres|postgresql|mysql|mongo|mongodb|redis|amqp|broker|smtp|webhook|web hook) ur[il]s?\b|` +
 	`\b(connection|conn) (strings?|str)\b|` +
-	`\bcard number$|\w digest$`)
+	`\w digest$`)
+
+// personalNumber matches the end of a name that stands for the number of a person or of a payment card.
+var personalNumber = regexp.MustCompile(`\b(ssn|cpf|aadhaar|cardnumber|social security|` +
+	`(ssn|social security|social insurance|national insurance|national id|passport|drivers? licen[sc]e|card|cc) (number|num|no))$`)
 
 // aboutSecret matches the last words of a name that only refers to a credential or describes it, as in api_key_id and
 // token_type. A secret_id can be a credential itself.
@@ -36,9 +40,9 @@ var cardTable = regexp.MustCompile(`(bank|credit|debit|payment)cards?$`)
 // contentWords name columns whose meaning is that of their table: "key" of the table "api_keys".
 var contentWords = []string{"key", "value", "hash", "sha256", "digest", "code", "data"}
 
-// isSecret reports whether the name of a column indicates that it holds a credential, such as a password, a token or a
-// private key. Columns that are only about one, such as password_changed_at and token_count, do not hold any.
-func isSecret(s *row.Schema, c row.Column) bool {
+// IsSecret reports whether the name of a column indicates that it holds a credential, such as a password, a token or a
+// private key, or a personal number. Columns that are only about one, such as password_changed_at and token_count, do not hold any.
+func IsSecret(s *row.Schema, c row.Column) bool {
 	words := nameWords(c.Name)
 	if len(words) == 0 || !canHoldSecret(c.Type.Class, words) {
 		return false
@@ -61,6 +65,14 @@ func isSecret(s *row.Schema, c row.Column) bool {
 	return isContent && isSecretName(nameWords(s.Name))
 }
 
+// WasSecret reports whether a column IsSecret in one of the definitions of its table. So a rename exposes nothing.
+func WasSecret(c *row.Column, versions []*row.Schema) bool {
+	return slices.ContainsFunc(versions, func(s *row.Schema) bool {
+		at, _ := s.Locate(c)
+		return at >= 0 && IsSecret(s, s.Columns[at])
+	})
+}
+
 // canHoldSecret reports whether a column of the class can hold a credential. A number can only be one itself, as in
 // otp.
 func canHoldSecret(class row.Class, words []string) bool {
@@ -69,14 +81,15 @@ func canHoldSecret(class row.Class, words []string) bool {
 		row.Point, row.Geometry, row.Vector, row.Network:
 		return false
 	case row.Int:
-		return isSecretName(words[len(words)-1:])
+		return isSecretName(words[len(words)-1:]) || personalNumber.MatchString(strings.Join(words, " "))
 	}
 	return true
 }
 
 // isSecretName reports whether the words of a name stand for a credential.
 func isSecretName(words []string) bool {
-	return slices.ContainsFunc(words, secretWord.MatchString) || secretPair.MatchString(strings.Join(words, " "))
+	name := strings.Join(words, " ")
+	return slices.ContainsFunc(words, secretWord.MatchString) || secretPair.MatchString(name) || personalNumber.MatchString(name)
 }
 
 // nameWords splits a name into its words, in lower case: "two_factor_secret", "twoFactorSecret" and "TwoFactorSECRET"

@@ -48,7 +48,7 @@ func Unsuitable(s *row.Schema) string {
 		return "it is bookkeeping of a framework"
 	}
 	for _, i := range s.Key {
-		if isSecret(s, s.Columns[i]) {
+		if IsSecret(s, s.Columns[i]) {
 			return "its key, " + s.Columns[i].Name + ", may hold a secret, and would be the id of its documents"
 		}
 	}
@@ -60,7 +60,7 @@ func Unsuitable(s *row.Schema) string {
 func SecretColumns(s *row.Schema) []string {
 	var names []string
 	for i, c := range s.Columns {
-		if !slices.Contains(s.Key, i) && isSecret(s, c) {
+		if !slices.Contains(s.Key, i) && IsSecret(s, c) {
 			names = append(names, c.Name)
 		}
 	}

@@ -117,8 +117,8 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 		}
 	}
 	if len(secrets) > 0 {
-		printList(out, "Columns that the daemon drops and never stores, because their names indicate secrets. Check the list, and add what is missing.\n"+
-			"To use such a column, delete it from source.exclude_columns and remove the # before it in its view:", secrets)
+		printList(out, "Columns that the daemon does not store, because their names indicate secrets. Add others to source.exclude_columns.\n"+
+			"To use such a column, remove the # before it in its view:", secrets)
 	}
 	if len(found.others) > 0 {
 		c.reportOthers(out, found)

@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -57,13 +56,6 @@ func TestInit(t *testing.T) {
 	name := strings.TrimPrefix(cfg.Source.Slot, "lanternist_")
 	if !strings.Contains(db.URL(), "/"+name) || cfg.Elasticsearch.Prefix != name+"-" || cfg.Redis.URL.Reveal() != "redis://:hunter2@localhost:1" {
 		t.Errorf("slot %s, prefix %s, Redis %s", cfg.Source.Slot, cfg.Elasticsearch.Prefix, cfg.Redis.URL)
-	}
-	excluded := []string{
-		"public.users.encrypted_password", "public.users.reset_password_token", "public.users.otp_secret", "public.users.twoFactorSecret",
-		`public."weird.name".access_token`,
-	}
-	if !slices.Equal(cfg.Source.ExcludeColumns, excluded) {
-		t.Errorf("excluded are %q, want %q", cfg.Source.ExcludeColumns, excluded)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "lanternist.yaml"))
 	if err != nil {

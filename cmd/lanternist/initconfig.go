@@ -3,30 +3,24 @@ package main
 import (
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/starter"
-	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/row"
 )
 
 // defaultListen is where the API listens unless the port is in use.
 const defaultListen = "127.0.0.1:8080"
 
-// configuration returns the text of lanternist.yaml. It also excludes the secrets of tables that are not captured yet,
-// so that adding a table later publishes none.
+// configuration returns the text of lanternist.yaml.
 func (c *initCmd) configuration(found *starterSource, listen string) []byte {
 	file := starter.Config{Name: identifierOf(found.database), Listen: listen}
 	file.Elasticsearch, file.Redis = c.sinkURLs()
 	for _, t := range found.captured {
 		file.Tables = append(file.Tables, yamlName(tableName(t)))
-	}
-	for _, entry := range sensitive.Exclusions(slices.Concat(c.Tables, c.Views), found.tables) {
-		file.ExcludeColumns = append(file.ExcludeColumns, yamlName(entry))
 	}
 	return []byte(file.Text())
 }

@@ -114,10 +114,6 @@ func TestInitOnALargeSchema(t *testing.T) {
 	first := runInit(t, dir)
 	first.want(t, "articles categories line_items orders product_images products stock_records suppliers users", "articles categories orders products")
 	first.wantProduct(t)
-	excluded := []string{"public.integrations.api_key", "public.product_alerts.key", "public.users.password", "public.wishlists.key"}
-	if !slices.Equal(first.source.ExcludeColumns, excluded) {
-		t.Errorf("excluded are %v, want %v", first.source.ExcludeColumns, excluded)
-	}
 
 	t.Run("the printed command adds a view", func(t *testing.T) {
 		_, flags, _ := strings.Cut(first.stdout, "lanternist init --force --dir "+dir)

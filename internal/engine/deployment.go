@@ -173,7 +173,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
 		OnNames:         func(names []string) { d.state.update(func(next *state) { next.tables.names = names }) },
 		OnTables:        func(tables []*row.Schema) { d.declareFirstColumns(slices.Concat(defs, d.prepared), tables) },
-		CheckFirstStart: func(tables []*row.Schema) error { return d.checkFirstStart(ctx, defs, tables) },
+		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d, defs, tables) },
 	})
 }
 
@@ -188,9 +188,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		version: d.options.Version, state: d.state, embedders: d.options.embedders,
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
-	if d.cfg.Source.Columns == config.ColumnsUsed {
-		r.columns.readers = used.ReadersOf(d.cfg)
-	}
+	r.columns.readers = used.ReadersOf(d.cfg)
 	d.reconciler, r.host, d.host.OwnTables = r, d.host, ownTables{r}
 	if l := d.options.leader; l != nil {
 		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm
@@ -276,6 +274,9 @@ func (d *Deployment) setFirstRules(ctx context.Context, defs []*views.Definition
 func (d *Deployment) openJournal(ctx context.Context) error {
 	captured := func() []*row.Schema { return d.state.get().tables.captured() }
 	if err := d.source.OpenJournal(ctx, d.options.Version, captured(), func() event.Offset { return d.highestOffset(ctx) }); err != nil {
+		return err
+	}
+	if err := stores.ForgetWithheld(ctx, d.Stores); err != nil {
 		return err
 	}
 	d.host.StartedOver = d.source.StartedOver

@@ -22,7 +22,7 @@ import (
 
 // checkFirstStart returns errors that would end a first start after it has created the replication slot. They are found
 // before, because Postgres retains WAL for a slot that no daemon reads.
-func (d *Deployment) checkFirstStart(ctx context.Context, defs []*views.Definition, tables []*row.Schema) error {
+func checkFirstStart(ctx context.Context, d *Deployment, defs []*views.Definition, tables []*row.Schema) error {
 	cfg := d.cfg
 	declared, err := events.DeclaredFolds(cfg, d.contracts, tables)
 	if err != nil {

@@ -62,7 +62,7 @@ func (t *target) narrowToPreparation(ctx context.Context, n *Daemon, file *confi
 			t.warnings = append(t.warnings, "the new sink "+sink+" is opened by the next apply, which then builds its views")
 		}
 	}
-	t.wanted, err = Describe(ctx, &next, t.tables, now.keepServed(t.compiled), t.waiting.files()...)
+	t.wanted, err = Describe(ctx, &next, n.stores.Registry, t.tables, now.keepServed(t.compiled), t.waiting.files()...)
 	return callers.RefusedRules(t.compiled), err
 }
 

@@ -34,7 +34,7 @@ var rules = []func(*reconciler, *state) []schedule.Step{
 	(*reconciler).forgetReplaced,   // when no document is made of the table
 	changeObjects,                  // when the object differs from its definition, and that is ready
 	runObjects,                     // when the object is open
-	keepColumns,                    // every second, with source.columns: used
+	keepColumns,                    // every second
 	(*reconciler).updateRecord,     // every second
 }
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/schedule"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/row"
@@ -25,12 +25,14 @@ type columnUse struct {
 	coming   *target // of an apply that has begun and not ended; may be nil
 	declared string  // the state.columnUsers that the registry has
 	released string  // likewise, after the other columns were released
+	whole    string  // the version of the tables, if all their columns are stored whatever the files read
 }
 
 // declareFirstColumns declares the columns of the files, before a start registers and loads tables.
 func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row.Schema) {
-	if d.cfg.Source.Columns != config.ColumnsUsed {
-		d.Registry.SetUse(func(*row.Schema) func(*row.Column) bool { return nil })
+	readers := used.ReadersOf(d.cfg)
+	if !readers.MayOmit(tables) { // no view has to be compiled for the secrets that a migration may add
+		d.Registry.SetUse(readers.With(nil, d.Registry, defs...))
 		return
 	}
 	// Later steps report errors. A view that compiles only with its earlier names is left to keepColumns.
@@ -44,14 +46,11 @@ func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row
 			coming = append(coming, def)
 		}
 	}
-	d.Registry.SetUse(used.ReadersOf(d.cfg).With(list, d.Registry, coming...))
+	d.Registry.SetUse(readers.With(list, d.Registry, coming...))
 }
 
 // beginWithColumns declares the columns of a target, and calls begin. So its first events and new tables have them.
 func beginWithColumns(r *reconciler, t *target, begin func() error) error {
-	if r.cfg.Source.Columns != config.ColumnsUsed {
-		return begin()
-	}
 	u := &r.columns
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -59,8 +58,10 @@ func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 	now := r.state.get()
 	users, _ := now.columnUsers()
 	r.stores.Registry.SetUse(readers.With(append(users, t.compiled...), r.stores.Registry, append(now.waiting().files(), t.waiting.files()...)...))
-	r.tables.Look()
-	u.declared, u.released = "", ""
+	if readers.MayOmit(now.tables.captured()) {
+		r.tables.Look()
+	}
+	u.declared, u.released, u.whole = "", "", ""
 	err := begin()
 	if err == nil {
 		u.readers, u.coming = readers, t
@@ -107,14 +108,15 @@ func (s *state) isAtRest() bool {
 
 // keepColumns declares the columns that are used. While nothing changes, it releases the others.
 func keepColumns(r *reconciler, _ *state) []schedule.Step {
-	if r.cfg.Source.Columns != config.ColumnsUsed {
-		return nil
-	}
 	return []schedule.Step{{Name: "keep used columns", Periodic: true, Background: true, Run: func(ctx context.Context) error {
 		u, registry, m := &r.columns, r.stores.Registry, r.stores.Mirror
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		now := r.state.get()
+		if tables := now.tables.version(); u.whole == tables || u.declared == "" && !u.readers.MayOmit(now.tables.captured()) {
+			u.whole = tables
+			return nil
+		}
 		users, version := now.columnUsers()
 		files := now.waiting().files()
 		if u.coming != nil {
@@ -143,8 +145,11 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 				return err
 			}
 		}
-		u.released = version
-		return nil
+		err := stores.ForgetWithheld(ctx, r.stores)
+		if err == nil {
+			u.released = version
+		}
+		return err
 	}}}
 }
 

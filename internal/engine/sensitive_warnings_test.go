@@ -1,7 +1,6 @@
 package engine_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -28,10 +27,10 @@ func TestSensitiveWarnings(t *testing.T) {
 	for name, c := range map[string]struct {
 		tables, excluded, reviewed, personal, want string
 	}{
-		"secret":           {tables: "public.u:id,totp_secret", want: "add public.u.totp_secret to source.exclude_columns"},
+		"secret":           {tables: "public.u:id,totp_secret"},
 		"key":              {tables: "public.login_token:token", want: "source.tables without public.login_token"},
 		"reviewed":         {tables: "t_a.u:token,password", reviewed: "t_*.u.token t_a.u.password"},
-		"tenants":          {tables: "org1.u:id,password org2.u:id,password", want: "add org*.u.password to"},
+		"tenants":          {tables: "org1.u:token org2.u:token", want: "add org*.u.token to"},
 		"sibling excludes": {tables: "t_a.u:id t_b.u:id,notes", excluded: "t_a.u.notes", want: "add t_*.u.notes to source.exclude_columns"},
 		"no siblings":      {tables: "auth.u:id,x public.u:id,notes", excluded: "auth.u.notes"},
 		"sibling encrypts": {tables: two, personal: "t_a.u", want: "t_*.u: {id: id, columns: [email]}"},
@@ -49,12 +48,5 @@ func TestSensitiveWarnings(t *testing.T) {
 		if len(got) != min(1, len(c.want)) || len(got) == 1 && !strings.Contains(got[0].What+got[0].Fix, c.want) {
 			t.Errorf("%s: %v, want %q", name, got, c.want)
 		}
-	}
-}
-
-func TestSensitiveExclusions(t *testing.T) {
-	got := sensitive.Exclusions(nil, tablesOf("public.u:id,pw t_a.u:id,pw,salt,token t_b.u:token,pw"))
-	if want := []string{"public.u.pw", "t_*.u.pw", "t_*.u.salt if exists", "t_a.u.token"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/used"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -145,7 +146,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 		return nil, problems, nil
 	}
 	t.compiled = compiled
-	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled), t.waiting.files()...)
+	wanted, err := Describe(ctx, &merged, n.stores.Registry, tables, n.state.get().keepServed(compiled), t.waiting.files()...)
 	if away = capture.Away(err); away != nil {
 		return nil, nil, away
 	}
@@ -165,7 +166,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 	standIns := callers.StandInsOf(cfg.Access, compiled, now.servedViews())
 	rebuilt := slices.DeleteFunc(slices.Clone(defs), func(d *views.Definition) bool { return standIns[d.Name] != "" })
 	t.warnings = slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(t.waiting.fitting(defs), compiled),
-		sensitiveTexts(&merged, used.Mark(&merged, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))
+		sensitiveTexts(&merged, used.Mark(&merged, n.stores.Registry, tables, compiled), n.stores.Registry), callers.TypeWarnings(cfg, t.waiting.fitting(defs), compiled), follow.Warnings(compiled))
 	t.claimWarnings = n.options.access.ClaimWarnings(cfg, rebuilt, n.checkClaim)
 	return t, problems, nil
 }
@@ -225,14 +226,16 @@ func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, p
 	return report.Tables, problems, nil
 }
 
-// Describe returns the deployment that a configuration wants.
-func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, compiled []*views.View, coming ...*views.Definition) (*plan.Deployment, error) {
+// Describe returns the deployment that a configuration wants. registry may be nil.
+func Describe(
+	ctx context.Context, cfg *config.Config, registry *schemas.Registry, tables []*row.Schema, compiled []*views.View, coming ...*views.Definition,
+) (*plan.Deployment, error) {
 	d := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
 	rows, err := cdc.EstimateRows(ctx, capture.SourceConfig(cfg), tables)
 	if err != nil {
 		return nil, err
 	}
-	for i, s := range used.Mark(cfg, tables, compiled, coming...) {
+	for i, s := range used.Mark(cfg, registry, tables, compiled, coming...) {
 		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
 		d.Unused = append(d.Unused, used.Unstored(s)...)
 	}

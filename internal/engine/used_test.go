@@ -45,9 +45,33 @@ func TestUnusedColumnsOfANewTenant(t *testing.T) {
 		"privacy":     {config.Config{Privacy: &config.Privacy{Subjects: personal}}, "email"},
 	} {
 		c.cfg.Source.Columns = config.ColumnsUsed
-		omitted := used.Omitted(used.Mark(&c.cfg, table(2, "tb"), compiled)[0])
+		omitted := used.Omitted(used.Mark(&c.cfg, nil, table(2, "tb"), compiled)[0])
 		if got := strings.ReplaceAll(strings.Join(omitted, " "), "tb.users.", ""); got != c.want {
 			t.Errorf("%s: %q are unused, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestSecretsAreStoredOnlyForTheirReaders(t *testing.T) {
+	consumer := func(types, when string) config.Config {
+		return config.Config{Events: config.Events{Consumers: map[string]config.Consumer{"c": {Types: map[string]int{types: 0}, When: when}}}}
+	}
+	personal := map[string]map[string]config.Personal{"user": {"public.users": {ID: "id", Columns: []string{"ssn"}}}}
+	for name, c := range map[string]struct {
+		cfg  config.Config
+		want string
+	}{
+		"no file":        {config.Config{}, "password ssn"},
+		"reviewed":       {config.Config{Source: config.Source{ReviewedColumns: []string{"public.users.ssn"}}}, "password"},
+		"whole rows":     {consumer("users.*", ""), "password ssn"},
+		"filter":         {consumer("users.*", "data.after.password != null"), "ssn"},
+		"another filter": {consumer("posts.*", "data.after.password != null"), "password ssn"},
+		"privacy":        {config.Config{Privacy: &config.Privacy{Subjects: personal}}, "password"},
+		"outbox":         {config.Config{Events: config.Events{Outbox: config.Outboxes{{Table: "public.users"}}}}, ""},
+	} {
+		omitted := used.Omitted(used.Mark(&c.cfg, nil, tablesOf("public.users:id,name,password,ssn"), nil)[0])
+		if got := strings.ReplaceAll(strings.Join(omitted, " "), "public.users.", ""); got != c.want {
+			t.Errorf("%s: %q are omitted, want %q", name, got, c.want)
 		}
 	}
 }

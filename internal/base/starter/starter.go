@@ -14,8 +14,8 @@ type Config struct {
 	Name   string
 	Listen string
 
-	Tables, ExcludeColumns []string // as YAML
-	Elasticsearch, Redis   string   // URLs, as YAML; "" for none
+	Tables               []string // as YAML
+	Elasticsearch, Redis string   // URLs, as YAML; "" for none
 }
 
 // Text returns the text of lanternist.yaml.
@@ -27,12 +27,11 @@ source:
   url: ${DATABASE_URL}
   slot: lanternist_%s   # must differ for each database of a server
   tables:
-%s`, c.Name, list(c.Tables))
-	if len(c.ExcludeColumns) == 0 {
-		b.WriteString("  # exclude_columns: [public.users.password]   # never copied\n")
-	} else {
-		b.WriteString("  exclude_columns:   # never copied, because their names indicate secrets\n" + list(c.ExcludeColumns))
+`, c.Name)
+	for _, table := range c.Tables {
+		fmt.Fprintf(&b, "    - %s\n", table)
 	}
+	b.WriteString("  # exclude_columns: [public.users.password]   # never copied\n")
 	b.WriteString("\n# Where the results are stored.\n")
 	if c.Elasticsearch != "" {
 		fmt.Fprintf(&b, "elasticsearch: {url: %s, prefix: %s-}\n", c.Elasticsearch, c.Name)
@@ -44,13 +43,5 @@ source:
 		b.WriteString("postgres: {url: \"${DATABASE_URL}\"}   # this database or another\n")
 	}
 	fmt.Fprintf(&b, "\nhttp: {listen: %q}\nviews: [views/*.yaml]\n", c.Listen)
-	return b.String()
-}
-
-func list(items []string) string {
-	var b strings.Builder
-	for _, item := range items {
-		fmt.Fprintf(&b, "    - %s\n", item)
-	}
 	return b.String()
 }

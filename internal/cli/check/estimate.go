@@ -20,12 +20,14 @@ const savingMin = 100 << 20
 
 // estimate returns the cost of the deployment that the files describe.
 func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
-	use := used.ReadersOf(s.cfg).With(s.compiled, nil)
+	least := *s.cfg
+	least.Source.Columns = config.ColumnsUsed
+	use := used.ReadersOf(&least).With(s.compiled, nil)
 	return sizing.Run(ctx, sizing.Request{
 		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !*s.cfg.Mirror.IndexColumns},
 		Tables: s.report.Tables, Views: s.compiled, SinksOf: sinks.Configured(s.cfg).Of,
 		IsUsed: func(table *row.Schema, column string) bool {
-			selects := use(table)
+			selects, _ := use(table)
 			return selects == nil || selects(&table.Columns[table.Column(column)])
 		},
 		OnlyUsed: s.cfg.Source.Columns == config.ColumnsUsed,

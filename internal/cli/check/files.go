@@ -29,11 +29,7 @@ func checkFiles(cfg *config.Config, loading error) (defs []*views.Definition, pr
 	defs, err := engine.ParseViews(cfg)
 	problems = append(problems, problemsOf("views", err)...)
 	if !anyBlocks(problems) { // otherwise keys or views may be missing
-		if refused := problemsOf("access", callers.CheckCredential(cfg, defs, false)); len(refused) > 0 {
-			problems = append(problems, refused...)
-		} else {
-			problems = append(problems, accessWarnings(callers.Warnings(cfg, defs, time.Now()))...)
-		}
+		problems = slices.Concat(problems, problemsOf("access", callers.CheckCredential(cfg, defs, false)), accessWarnings(callers.Warnings(cfg, defs, time.Now())))
 	}
 	return defs, slices.Concat(problems, problemsOf("contracts", events.CheckContracts(cfg)), problemsOf("consumers", checkConsumers(cfg)))
 }
@@ -71,7 +67,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	f.compiled, err = engine.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).Follows), f.usable)
 	f.problems = slices.Concat(f.problems,
 		problemsOf("privacy", engine.CheckPrivacy(cfg, f.usable, memory.Personal)),
-		engine.SensitiveColumns(cfg, used.Mark(cfg, catalog, f.compiled), memory.Personal),
+		engine.SensitiveColumns(cfg, used.Mark(cfg, nil, catalog, f.compiled), memory.Personal),
 		events.CheckNames(cfg, types, catalog),
 		events.ClearFolds(cfg, declared),
 		processes.CheckTables(cfg, f.usable),

@@ -103,7 +103,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	wanted, err := engine.Describe(ctx, cfg, tables, compiled)
+	wanted, err := engine.Describe(ctx, cfg, nil, tables, compiled)
 	if err != nil {
 		return nil, "", err
 	}

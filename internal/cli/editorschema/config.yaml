@@ -812,7 +812,7 @@ properties:
         description: 'How many requests may wait for a token at once. Default: 10000.'
       prefix:
         $ref: '#/definitions/string'
-        description: 'Path under which a reverse proxy serves the API, such as /lanternist. Default: none.'
+        description: 'Path under which a reverse proxy serves the API, such as /lanternist. It needs http.token or access. Default: none.'
       read_timeout:
         $ref: '#/definitions/Duration'
         description: 'How long a sink may take to answer a read, after the wait for a token. Default: 10s.'
@@ -1169,7 +1169,7 @@ properties:
         $ref: '#/definitions/string'
         description: 'Name of the publication, which tells Postgres the tables to send. Default: lanternist.'
       reviewed_columns:
-        description: 'Needs no restart. List in the same form: columns that are captured on purpose, and get no warning. Default: none.'
+        description: 'Needs no restart. List in the same form: columns that are stored although they look like secrets, and get no warning. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:

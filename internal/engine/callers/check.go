@@ -18,11 +18,7 @@ import (
 func Warnings(cfg *config.Config, defs []*views.Definition, now time.Time) (warnings []string) {
 	warn := func(setting, text string) { warnings = append(warnings, cfg.Problem(setting, text).Error()) }
 	if cfg.Access == nil {
-		for _, view := range slices.Sorted(maps.Keys(declaredRules(defs))) {
-			warnings = append(warnings, fmt.Sprintf("the rules of view %s restrict no caller, because %s has no access section; "+
-				"add one with an issuer, or with keys that have claims", view, cfg.File))
-		}
-		return warnings
+		return nil
 	}
 	names := scopeNames(cfg, defs)
 	keys, _, _ := cfg.Access.Resolve()

@@ -46,9 +46,6 @@ func GivesClaims(cfg *config.Config, view string) bool {
 	return len(claimedFields(cfg.Access)[view]) > 0
 }
 
-// UsesClaimViews reports whether a section, which may be nil, has a claims_from.
-func UsesClaimViews(section *config.Access) bool { return len(claimsFrom(section)) > 0 }
-
 // CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks. A field
 // that shows a dropped column is a problem, too. The views of waiting files are not checked.
 func CheckClaims(cfg *config.Config, compiled []*views.View, waiting ...*views.Definition) error {

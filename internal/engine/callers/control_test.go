@@ -82,7 +82,7 @@ func TestAccessWarnings(t *testing.T) {
 		{"{id: jwt.oid}", "{uid: jwt.oid}", `rule owner of view orders uses user.id, which is in the claims of no key and no issuer`},
 		{", admin", "", "no caller has the scope admin"},
 		{"admin]", "admin], expires: 2030-01-01", "has expired; remove it, or set a later time\nl.yaml:4: access: no caller has the scope admin"},
-		{accessSettings[strings.Index(accessSettings, "access:"):], "", "the rules of view orders restrict no caller"},
+		{accessSettings[strings.Index(accessSettings, "access:"):], "", ""},
 	} {
 		got := strings.Join(Warnings(accessConfig(t, c[0], c[1]), defs, now), "\n")
 		if !strings.Contains(got, c[2]) || strings.Count(got, "\n") != strings.Count(c[2], "\n") || c[2] == "" && got != "" {

@@ -137,6 +137,9 @@ func (f *Follower) examineJournal(ctx context.Context) (settled, ahead bool, err
 // openJournal opens the journal, and makes sure that the mirror can continue with it.
 func (f *Follower) openJournal(ctx context.Context) (err error) {
 	open := f.stores
+	if err := stores.ReadExclusions(ctx, open); err != nil {
+		return err
+	}
 	if open.Journal, err = journal.OpenFollowing(ctx, open.Log, open.Sealing.Schemas, f.log); err != nil {
 		return err
 	}

@@ -26,6 +26,14 @@ func consumerRules(c *config.Consumer) relay.Rules {
 	return rules
 }
 
+// ColumnsOf returns the names of the columns that the rules of a consumer read.
+func ColumnsOf(c *config.Consumer) (names []string) {
+	for _, use := range consumerRules(c).Columns() {
+		names = append(names, use.Column)
+	}
+	return names
+}
+
 // mayReadDeletes reports whether the types of a consumer may include the deletes of a table.
 func mayReadDeletes(c *config.Consumer) bool {
 	return len(c.Types) == 0 || slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), func(name string) bool {

@@ -15,7 +15,7 @@ var copyAffix = regexp.MustCompile(`^(new|tmp|temp|old|_pgroll_new)_|_(new|tmp|t
 
 // copyWarnings returns the columns in clear text that seem to be copies of personal ones: email_new beside email, and
 // email in a table users_backup that has the columns of users.
-func copyWarnings(rules privacy.Rules, all []family, reviewed columnList, versions privacy.Versions) (warnings []Warning) {
+func copyWarnings(rules privacy.Rules, all []family, reviewed Columns, versions privacy.Versions) (warnings []Warning) {
 	personal, originals := map[*row.Schema][]string{}, map[[2]string][]*row.Schema{}
 	for _, f := range all {
 		for _, s := range f.tables {
@@ -36,7 +36,7 @@ func copyWarnings(rules privacy.Rules, all []family, reviewed columnList, versio
 			}
 			for _, c := range s.Columns {
 				if len(copied) > 0 && slices.Contains(copied, copyAffix.ReplaceAllString(c.Name, "")) &&
-					!slices.Contains(personal[s], c.Name) && !reviewed.has(s, c.Name) {
+					!slices.Contains(personal[s], c.Name) && !reviewed.Has(s, c.Name) {
 					copies[c.Name] = append(copies[c.Name], s)
 				}
 			}

@@ -8,16 +8,17 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
 )
 
 // privacyWarnings returns the tenants that lack the personal columns of the others.
-func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions privacy.Versions) (warnings []Warning) {
+func (f family) privacyWarnings(c *config.Privacy, reviewed Columns, versions privacy.Versions) (warnings []Warning) {
 	if len(f.tables) < 2 {
 		return nil
 	}
-	rules := rulesOf(c)
+	rules := stores.PrivacyRules(c)
 	examined := map[string]bool{} // columns
 	for _, kind := range slices.Sorted(maps.Keys(c.Subjects)) {
 		for _, name := range slices.Sorted(maps.Keys(c.Subjects[kind])) {
@@ -29,7 +30,7 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions
 			for _, column := range t.Columns {
 				ending := orReviewed(entryOf(f.schema, f.name, column))
 				one := privacy.Rules{kind: {name: {Columns: []string{column}}}}
-				lacking := listed.where(func(s *row.Schema) bool { return len(one.Columns(s, versions)) == 0 && !reviewed.has(s, column) })
+				lacking := listed.where(func(s *row.Schema) bool { return len(one.Columns(s, versions)) == 0 && !reviewed.Has(s, column) })
 				if len(lacking) > 0 && len(lacking) < len(listed.tables) {
 					warnings = append(warnings, Warning{"privacy", describe(lacking, column) + " does not exist, although it is personal in " + name,
 						"if the column has another name there, add that to privacy.subjects." + kind + " and restart the daemon" + ending})
@@ -39,7 +40,7 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions
 				}
 				examined[column] = true
 				open := f.where(func(s *row.Schema) bool {
-					return s.Column(column) >= 0 && !slices.Contains(rules.Columns(s, versions), column) && !reviewed.has(s, column)
+					return s.Column(column) >= 0 && !slices.Contains(rules.Columns(s, versions), column) && !reviewed.Has(s, column)
 				})
 				if len(open) > 0 {
 					warnings = append(warnings, Warning{"privacy",
@@ -65,16 +66,4 @@ func (f family) usePattern(kind string, t config.Personal) string {
 		entry += ", shared: true"
 	}
 	return fmt.Sprintf("in privacy.subjects.%s, replace the entries of this table by %s: {%s} and restart the daemon", kind, yamlText(f.schema+"."+f.name), entry)
-}
-
-// rulesOf returns which columns are personal.
-func rulesOf(c *config.Privacy) privacy.Rules {
-	rules := privacy.Rules{}
-	for kind, tables := range c.Subjects {
-		rules[kind] = map[string]privacy.Table{}
-		for name, t := range tables {
-			rules[kind][name] = privacy.Table{Columns: t.Columns, Shared: t.Shared}
-		}
-	}
-	return rules
 }

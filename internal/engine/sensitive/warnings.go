@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/columnname"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
 )
@@ -22,7 +23,7 @@ type Warning struct {
 
 // Warnings examines the captured tables. A finding in several tenants is one warning. versions may be nil.
 func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Versions) (warnings []Warning) {
-	excluded, reviewed := parseColumns(cfg.Source.ExcludeColumns), parseColumns(cfg.Source.ReviewedColumns)
+	excluded, reviewed := ParseColumns(cfg.Source.ExcludeColumns), ParseColumns(cfg.Source.ReviewedColumns)
 	all := families(cfg.Source.Tables, tables)
 	for _, f := range all {
 		if f.schema == "lanternist" { // the tables of the event store
@@ -34,16 +35,17 @@ func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Version
 		}
 	}
 	if cfg.Privacy != nil {
-		warnings = append(warnings, copyWarnings(rulesOf(cfg.Privacy), all, reviewed, versions)...)
+		warnings = append(warnings, copyWarnings(stores.PrivacyRules(cfg.Privacy), all, reviewed, versions)...)
 	}
 	return warnings
 }
 
-// columnList has the entries of a setting, by the names of table and column.
-type columnList map[[2]string][]columnname.Name
+// Columns has the entries of a setting, by the names of table and column.
+type Columns map[[2]string][]columnname.Name
 
-func parseColumns(entries []string) columnList {
-	list := columnList{}
+// ParseColumns reads entries in the form of source.exclude_columns.
+func ParseColumns(entries []string) Columns {
+	list := Columns{}
 	for _, entry := range entries {
 		if n, err := columnname.Parse(entry); err == nil { // package config reports the others
 			key := [2]string{n.Table, n.Column}
@@ -53,7 +55,8 @@ func parseColumns(entries []string) columnList {
 	return list
 }
 
-func (l columnList) has(s *row.Schema, column string) bool {
+// Has reports whether an entry names a column of a table.
+func (l Columns) Has(s *row.Schema, column string) bool {
 	return slices.ContainsFunc(l[[2]string{s.Name, column}], func(n columnname.Name) bool { return n.MatchesTable(s.Namespace, s.Name) })
 }
 

@@ -146,6 +146,9 @@ func (s *Stores) OpenJournal(ctx context.Context, first func() uint64) error {
 }
 
 func openJournalWith(ctx context.Context, s *Stores, c journal.Config) (err error) {
+	if err := ReadExclusions(ctx, s); err != nil { // a start has matched the entries since the stores were opened
+		return err
+	}
 	if s.Journal, err = journal.Open(ctx, s.Log, s.Sealing.Schemas, c, s.log); err != nil {
 		return err
 	}

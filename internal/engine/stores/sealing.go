@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"
+	"github.com/lanternist/lanternist/row"
 )
 
 // Sealing has the personal columns of a configuration and the keys for them.
@@ -20,7 +21,7 @@ type Sealing struct {
 	Keys  *keys.Store // nil without a privacy section
 	// Sealer encrypts; nil without keys.
 	Sealer *privacy.Sealer
-	// Schemas are the registered definitions. With them, encrypted values can be read.
+	// Schemas are the registered definitions. With them, encrypted values can be read, and withheld ones cannot.
 	Schemas journal.Schemas
 
 	recorded bool       // the control store identifies Keys
@@ -30,10 +31,11 @@ type Sealing struct {
 // openSealing opens the keys. They are in the control store in a cluster, with a journal in Postgres, and after they
 // were once copied there. Otherwise they are in their folder.
 func openSealing(ctx context.Context, s *Stores) error {
-	s.Sealing.Schemas = s.Registry
+	s.withheld = &withholding{registry: s.Registry, excludes: func(*row.Schema, *row.Column) bool { return false }}
+	s.Sealing.Schemas = s.withheld
 	c := s.cfg.Privacy
-	if c == nil {
-		return nil
+	if err := ReadExclusions(ctx, s); err != nil || c == nil {
+		return err
 	}
 	record, _, err := s.Control.Get(ctx, keys.Record)
 	if err != nil {
@@ -49,7 +51,7 @@ func openSealing(ctx context.Context, s *Stores) error {
 	}
 	opened.Rules = PrivacyRules(c)
 	opened.Sealer = privacy.NewSealer(opened.Rules, opened.Keys, s.Registry)
-	opened.Schemas = journal.WithSealer(s.Registry, opened.Sealer)
+	opened.Schemas = journal.WithSealer(s.withheld, opened.Sealer)
 	s.Sealing = opened
 	return nil
 }

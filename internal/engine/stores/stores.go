@@ -39,6 +39,7 @@ type Stores struct {
 	Vectors   *vectorstore.Store // opened with the mirror
 	Sinks     sinks.Set
 
+	withheld *withholding
 	cfg      *config.Config
 	log      *slog.Logger
 	disks    Disks
