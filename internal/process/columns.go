@@ -3,14 +3,19 @@ package process
 import (
 	"fmt"
 	"regexp"
-
-	"github.com/lanternist/lanternist/consumers"
 )
+
+// ColumnUse is a column that a definition reads in the changes of a table.
+type ColumnUse struct {
+	Setting, Column string
+	// Optional reports that the definition expects changes without the column.
+	Optional bool
+}
 
 var fallback = regexp.MustCompile(`\b(has|coalesce)\(`)
 
 // ColumnUses returns the columns that the definition reads in the changes of a type.
-func (p *Process) ColumnUses(typ string) (uses []consumers.ColumnUse) {
+func (p *Process) ColumnUses(typ string) (uses []ColumnUse) {
 	if p.Versions.Named[typ] != 0 { // a cast may provide them
 		return nil
 	}
@@ -18,7 +23,7 @@ func (p *Process) ColumnUses(typ string) (uses []consumers.ColumnUse) {
 	if typ == p.Start {
 		readers = append(readers, p.Locks...)
 		for i := range p.Columns { // the row fills those that it has
-			uses = append(uses, consumers.ColumnUse{Setting: p.File + ": columns", Column: p.Columns[i].Name, Optional: true})
+			uses = append(uses, ColumnUse{Setting: p.File + ": columns", Column: p.Columns[i].Name, Optional: true})
 		}
 	}
 	for _, e := range readers {
@@ -27,7 +32,7 @@ func (p *Process) ColumnUses(typ string) (uses []consumers.ColumnUse) {
 		}
 		for _, path := range e.MemberPaths("data") {
 			if len(path) > 1 && (path[0] == "after" || path[0] == "before") {
-				uses = append(uses, consumers.ColumnUse{Setting: fmt.Sprintf("%s:%d: %s", p.File, e.Line, e.What), Column: path[1], Optional: fallback.MatchString(e.Text)})
+				uses = append(uses, ColumnUse{fmt.Sprintf("%s:%d: %s", p.File, e.Line, e.What), path[1], fallback.MatchString(e.Text)})
 			}
 		}
 	}

@@ -11,7 +11,12 @@ import (
 func namesOf(p *process.Process, tables consumers.Tables) *consumers.Names {
 	types := p.Types()
 	return consumers.NewNames(consumers.Reading{
-		Reads:   func(eventType string) bool { return slices.Contains(types, eventType) },
-		Columns: p.ColumnUses,
+		Reads: func(eventType string) bool { return slices.Contains(types, eventType) },
+		Columns: func(eventType string) (uses []consumers.ColumnUse) {
+			for _, use := range p.ColumnUses(eventType) {
+				uses = append(uses, consumers.ColumnUse(use))
+			}
+			return uses
+		},
 	}, tables)
 }
