@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -317,7 +318,7 @@ func (c *consumerObjects) forget(ctx context.Context, projector string) error {
 // letters do not count. The journal may no longer have the events after it. It is 0 if it is not of this journal.
 func (c *consumerObjects) finished(ctx context.Context, projector string) (event.Offset, bool, error) {
 	cp, found, err := c.position(ctx, projector)
-	if !c.isOfJournal(cp) {
+	if !isOfJournal(c.Journal, cp) {
 		return 0, found, err
 	}
 	return cp.Offset, found, err
@@ -383,7 +384,7 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()}, GapAtExpiry: true,
 	}
 	cp, found, err := c.checkpoint(ctx, spec.projector)
-	dropped := found && !c.isOfJournal(cp)
+	dropped := found && !isOfJournal(c.Journal, cp)
 	if dropped {
 		_, err = c.DropUnusable(ctx, spec.projector)
 	}
@@ -394,7 +395,7 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 	return cfg, sender, c.BeginAfter(ctx, spec.projector, spec.After)
 }
 
-// isOfJournal reports whether a checkpoint is a position of this journal. The events after it may have expired.
-func (c *consumerObjects) isOfJournal(cp stream.Checkpoint) bool {
-	return cp.JournalID == c.Journal.Identity() && cp.Offset <= c.Journal.Head().Offset
+// isOfJournal reports whether a checkpoint is a position of a journal. The events after it may have expired.
+func isOfJournal(j *journal.Journal, cp stream.Checkpoint) bool {
+	return cp.JournalID == j.Identity() && cp.Offset <= j.Head().Offset
 }
