@@ -115,7 +115,7 @@ func withoutPaths(value []byte, prefix string, paths []string) []byte {
 	if open != '{' && open != '[' || !slices.ContainsFunc(paths, isBelow) || !bytes.Contains(value, []byte(`"`+idObject)) {
 		return value
 	}
-	kept, end := []byte{open}, bytes.IndexByte(value, open)+1
+	kept, end := append(make([]byte, 0, len(value)), open), bytes.IndexByte(value, open)+1
 	for s.Enter(); s.More(); {
 		inner := prefix
 		if open == '{' {
