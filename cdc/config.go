@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/row"
 )
 
 // Config says which tables of which database are captured, and how. A zero value of a field that names a
@@ -33,6 +34,9 @@ type Config struct {
 	// ExcludeColumns are left out of definitions, changes and copies: "public.users.password". " if exists" may follow;
 	// see CheckExclusions. The publication is not changed for them. Default: none.
 	ExcludeColumns []string `yaml:"exclude_columns"`
+	// SecretKey returns a column of a table's key that must not be captured, or "". Such a table is not added to the
+	// publication. Default: none.
+	SecretKey func(*row.Schema) string `yaml:"-"`
 	// NamedTables is Tables as a person wrote it, if the program changes Tables. A table that has all columns of one with
 	// an excluded column has that column excluded too, unless it is named here. Default: Tables.
 	NamedTables []string `yaml:"-"`

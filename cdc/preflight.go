@@ -88,14 +88,14 @@ func (r *Report) warn(code, what, fix string) {
 // Tables in used are not left out; their names have the form of Config.Tables.
 func Preflight(ctx context.Context, cfg Config, used ...string) (*Report, error) {
 	p := &preflight{}
-	return p.run(ctx, cfg, used, p.server, p.role, p.replication, p.tables, p.publication, p.slot, p.retention, p.failover)
+	return p.run(ctx, cfg, used, p.server, p.role, p.replication, p.tables, p.keysPublic, p.publication, p.slot, p.retention, p.failover)
 }
 
 // PreflightSchema is like Preflight, but checks only the definitions of the tables. The result does not depend on the
 // settings of the server or the privileges of the role.
 func PreflightSchema(ctx context.Context, cfg Config, used ...string) (*Report, error) {
 	p := &preflight{schemaOnly: true}
-	return p.run(ctx, cfg, used, p.role, p.tables, p.keysCaptured)
+	return p.run(ctx, cfg, used, p.role, p.tables, p.keysCaptured, p.keysPublic)
 }
 
 // run connects to the source, and runs some parts of the check.

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // selection has the tables that the names of Config.Tables refer to.
@@ -83,8 +85,15 @@ func omissions(ctx context.Context, conn *pgx.Conn, cfg Config, tables catalogRe
 	if err != nil {
 		return nil, err
 	}
+	secret, err := secretKeys(ctx, conn, cfg, p, oidsOf(tables))
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range tables {
 		what, fix := rights[r.oid].problem(r)
+		if why := secret[r.oid]; why != "" {
+			what, fix = why, reviewKey
+		}
 		if why := keyless[r.oid]; why != "" {
 			what, fix = why, fmt.Sprintf("-- give %s another key; or, %s", r.name, captureCopy)
 		}
@@ -96,10 +105,33 @@ func omissions(ctx context.Context, conn *pgx.Conn, cfg Config, tables catalogRe
 			fix = publicationSQL(cfg.Publication, p, catalogRelations{r}) + ";"
 		}
 		if what != "" {
-			omitted = append(omitted, omission{r, what, fix, keyless[r.oid] == "" && identities[r.oid] == nil})
+			omitted = append(omitted, omission{r, what, fix, keyless[r.oid]+secret[r.oid] == "" && identities[r.oid] == nil})
 		}
 	}
 	return omitted, nil
+}
+
+const reviewKey = "-- if the column is no secret, add it to source.reviewed_columns"
+
+// secretKeyProblem returns "" unless a table has a SecretKey.
+func (c Config) secretKeyProblem(s *row.Schema) string {
+	if c.SecretKey == nil || c.SecretKey(s) == "" {
+		return ""
+	}
+	return s.QualifiedName() + "." + c.SecretKey(s) + " looks like a secret, and as a key it would be in every event"
+}
+
+// secretKeys returns the problems of the tables that have a Config.SecretKey, and that a publication lacks. p may be nil.
+func secretKeys(ctx context.Context, conn *pgx.Conn, cfg Config, p *publication, oids []uint32) (map[uint32]string, error) {
+	if oids = slices.DeleteFunc(oids, func(oid uint32) bool { return p != nil && slices.Contains(p.tables, oid) }); cfg.SecretKey == nil || len(oids) == 0 {
+		return nil, nil
+	}
+	definitions, err := loadDefinitions(ctx, conn, cfg.Publication, oids)
+	problems := map[uint32]string{}
+	for oid, s := range definitions {
+		problems[oid] = cfg.secretKeyProblem(s)
+	}
+	return problems, err
 }
 
 // tableRights are the rights of the connection's role.

@@ -98,10 +98,10 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	defer receiver.Close()
 	in, c := installQueue(t, `{queue: {key: event_id}}, hook: {to: {webhook: "`+receiver.URL+`"}}`, "")
 	s.installation = in
-	in.edit("source: {", "source: {exclude_columns: [], reviewed_columns: [public.jobs.api_key], ", "events: {", "events: {rules: [rules.yaml], ")
+	in.edit("source: {", "source: {exclude_columns: [], reviewed_columns: [public.jobs.api_key], ", "events: {", "events: {rules: [rules.yaml], ", "[public.jobs]", "[public.*]")
 	in.write("rules.yaml", []byte("event: job.saved\non: {public.jobs: [insert, update]}\ndata: {job: after}\n"))
 	in.database.Exec("ALTER TABLE jobs ADD salary text, ADD api_key text, ADD password_hash text DEFAULT 'Secret' || 'Value', REPLICA IDENTITY FULL",
-		"INSERT INTO jobs (id) VALUES (-1)")
+		"CREATE TABLE logins (token text PRIMARY KEY); INSERT INTO logins VALUES ('"+secretMark+"')", "INSERT INTO jobs (id) VALUES (-1)")
 	d := in.start()
 	d.ready()
 	in.database.Exec("INSERT INTO jobs (id, note, salary, api_key) VALUES (-2, 'refused', '" + earlyMark + "', '" + earlyMark + "')")
@@ -118,7 +118,7 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	d.ready()
 	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/deployment", "public.jobs.api_key") })
 	sentBefore := len(s.received())
-	in.database.Exec("ALTER TABLE jobs ADD ssn text")
+	in.database.Exec("ALTER TABLE jobs ADD ssn text", "INSERT INTO logins VALUES ('"+secretMark+"2')")
 	s.columns = append(s.columns, "password_hash", "ssn")
 	s.change(secretMark)
 	in.database.Exec("ALTER TABLE jobs RENAME password_hash TO legacy")
@@ -152,4 +152,6 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	if files := filesWith(t, in.dir, secretMark); len(files) > 0 {
 		t.Errorf("a marked value is in %v", files)
 	}
+	in.edit("[public.*]", "[public.jobs, public.logins]")
+	in.want(t, 2, "public.logins.token looks like a secret", "check")
 }

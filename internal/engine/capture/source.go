@@ -8,6 +8,7 @@
 package capture
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"strconv"
@@ -24,6 +25,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
@@ -89,6 +91,7 @@ func SourceConfig(c *config.Config) cdc.Config {
 	s.Slot = c.Source.Slot
 	s.Publication = c.Source.Publication
 	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns
+	s.SecretKey = sensitive.ParseColumns(c.Source.ReviewedColumns).SecretKey
 	s.Gather = c.Source.Gather.D()
 	s.CreateSlot, s.CreatePublication = *c.Source.Create, *c.Source.Create
 	s.BatchBytes = int(c.Source.BatchBytes)
@@ -104,6 +107,9 @@ func (s *Source) Config() cdc.Config {
 	source := SourceConfig(s.cfg)
 	source.Tables, source.Columns, source.TakeSlot = s.deployed.CapturedNames(), s.columns, s.confirm
 	source.Temporary = s.Temporary
+	source.SecretKey = func(table *row.Schema) string { // apply changes the list
+		return sensitive.ParseColumns(cmp.Or(s.deployed.ConfigInForce(), s.cfg).Source.ReviewedColumns).SecretKey(table)
+	}
 	return source
 }
 

@@ -7,6 +7,16 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
+// SecretKey returns a column of a table's key that looks like a secret and is not in the list, or "".
+func (l Columns) SecretKey(s *row.Schema) string {
+	for _, at := range s.Key {
+		if c := s.Columns[at]; s.Namespace != "lanternist" && views.IsSecret(s, c) && !l.Has(s, c.Name) {
+			return c.Name
+		}
+	}
+	return ""
+}
+
 // secretWarnings returns the columns of keys that look like secrets, and the stored columns that another tenant excludes.
 func (f family) secretWarnings(excluded, reviewed Columns) (warnings []Warning) {
 	for _, column := range f.columns() {
