@@ -13,10 +13,10 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Maintain repairs the SQL view of the live generation, and keeps its home and its dictionary current. It does nothing
-// if owned returns an error for the generation.
+// Maintain protects the tables. It repairs the SQL view of the live generation, and keeps its home and its dictionary
+// current, unless owned returns an error for the generation.
 func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) error) error {
-	repairErr := errors.Join(s.repairSQLView(ctx, owned), s.watchObjects(ctx))
+	repairErr := errors.Join(s.keepProtected(ctx), s.repairSQLView(ctx, owned), s.watchObjects(ctx))
 	if err := s.recordHome(ctx, owned); err != nil {
 		repairErr = errors.Join(repairErr, fmt.Errorf("record the home of %s: %w", s.view, classify(err)))
 	}

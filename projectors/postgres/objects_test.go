@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
 )
 
 // plainView returns a built view, the daemon's role and a second role. The daemon's role is a member of the second
@@ -78,4 +79,36 @@ func TestHarmlessChanges(t *testing.T) {
 	v.maintain()
 	v.wantRow("qty bigint 4")
 	v.wantWarning()
+}
+
+// A role that may read everything gets documents only with a grant, once the source table has row-level security.
+func TestRowSecurityOfTheSource(t *testing.T) {
+	v, _, other := plainView(t)
+	reader := v.db.Name() + "_reader"
+	source := v.store.definition.(interface{ Schemas() []*row.Schema }).Schemas()[0].QualifiedName()
+	v.db.Exec("CREATE ROLE "+reader+" IN ROLE pg_read_all_data", "CREATE TABLE IF NOT EXISTS "+source+" ()", "GRANT USAGE ON SCHEMA lanternist_views TO "+other)
+	t.Cleanup(func() { v.db.Exec("DROP OWNED BY "+reader, "DROP ROLE "+reader) })
+	conn := connected(t, v.db)
+	want := func(role, relation, rows string) {
+		t.Helper()
+		ask(t, conn, "SELECT set_config('role', '"+role+"', false)")
+		if got := ask(t, conn, "SELECT count(*)::text FROM lanternist_views."+relation); got != rows {
+			t.Errorf("%s reads %s rows of %s, want %s", role, got, relation, rows)
+		}
+	}
+	want(reader, "t", "1")
+
+	v.db.Exec("ALTER TABLE "+source+" ENABLE ROW LEVEL SECURITY", "GRANT SELECT ON lanternist_views.t TO "+other)
+	for _, change := range []func(){v.maintain, func() { v.build(`{"qty":1}`) }} {
+		change()
+		table := tableName("t", v.number)
+		want(reader, "t", "0")
+		want(reader, table, "0")
+		want(reader, sideTable(table, dictionarySuffix), "0")
+		want(other, "t", "1")
+		v.wantRow("qty bigint 1")
+		v.wantWarning()
+	}
+	v.db.Exec("GRANT " + other + " TO " + reader)
+	want(reader, "t", "1")
 }

@@ -30,7 +30,13 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 	if present.foreign {
 		return nil, s.errTaken(s.view)
 	}
-	repair = repair && present.reads(r.table)
+	var protected, filters bool
+	err = tx.QueryRow(ctx, `SELECT `+hasPolicy+`, coalesce(pg_get_viewdef(to_regclass($2)) LIKE '%row_security_active(%', false)
+		FROM (SELECT to_regclass($1)::oid AS oid) c`, s.client.table(r.table), s.client.table(s.view)).Scan(&protected, &filters)
+	if err != nil {
+		return nil, err
+	}
+	repair = repair && present.reads(r.table) && protected == filters
 	fields := s.shownFields(r)
 	remembered, err := s.rememberedColumns(ctx, tx)
 	if err != nil {
@@ -50,7 +56,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 	columns := fields.place(present.columns)
 	retyped := fields.retyped(columns)
 	if !slices.Equal(columns, retyped) && len(present.dependents) == 0 && (!repair || len(fields.misfits(columns)) > 0) {
-		err := s.recreateSQLView(ctx, tx, s.createSQLView(r, fields, retyped, present.options))
+		err := s.recreateSQLView(ctx, tx, s.createSQLView(r, fields, retyped, present.options, protected))
 		if err == nil {
 			return nil, s.rememberColumns(ctx, tx, r, retyped)
 		}
@@ -64,7 +70,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		if err := s.yieldToReaders(ctx, tx, s.view); err != nil {
 			return nil, err
 		}
-		if _, err := tx.Exec(ctx, s.createSQLView(r, fields, columns, present.options)); err != nil {
+		if _, err := tx.Exec(ctx, s.createSQLView(r, fields, columns, present.options, protected)); err != nil {
 			return nil, err
 		}
 	}
@@ -81,11 +87,14 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 }
 
 // createSQLView returns the statement that creates or replaces the SQL view. Without a generation, it has no rows.
-func (s *Store) createSQLView(r *record, fields shownFields, columns []sqlColumn, options []string) string {
+func (s *Store) createSQLView(r *record, fields shownFields, columns []sqlColumn, options []string, protected bool) string {
 	list := []string{"t._id", "t._version", "t._doc AS document"}
 	from := `(SELECT '' COLLATE "C" AS _id, 0::bigint AS _version, NULL::json AS _doc) AS t WHERE false`
 	if r != nil {
 		from = s.client.documents(r).sql()
+	}
+	if protected {
+		from += " AND " + s.isGranted(r.table)
 	}
 	for _, c := range columns {
 		value := c.typ.cast("NULL")
@@ -175,6 +184,6 @@ func (s *Store) detachSQLView(ctx context.Context, tx *pgx.Conn, tables []string
 	if err := s.yieldToReaders(ctx, tx, slices.Concat(tables, []string{s.view})...); err != nil {
 		return err
 	}
-	_, err = tx.Exec(ctx, s.createSQLView(nil, shownFields{}, present.columns, present.options))
+	_, err = tx.Exec(ctx, s.createSQLView(nil, shownFields{}, present.columns, present.options, false))
 	return err
 }

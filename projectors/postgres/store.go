@@ -25,6 +25,7 @@ import (
 type Store struct {
 	client      *Client
 	view        string
+	definition  View
 	layout      layout                 // of generations that it creates
 	hash        string                 // of the definition
 	sourceTypes map[string]string      // by path
@@ -63,7 +64,7 @@ func newStore(c *Client, view View) *Store {
 // Redefined returns a store of the same documents with another definition of the view.
 func (s *Store) Redefined(view View) *Store {
 	return &Store{
-		client: s.client, view: s.view, layout: layoutOf(view), hash: view.Hash(), section: cmp.Or(view.Postgres(), &views.PostgresOptions{}),
+		client: s.client, view: s.view, definition: view, layout: layoutOf(view), hash: view.Hash(), section: cmp.Or(view.Postgres(), &views.PostgresOptions{}),
 		sourceTypes: sourceTypes(map[string]string{}, view.Fields()), shared: s.shared,
 	}
 }
@@ -177,6 +178,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 			return err
 		}
 		if _, err := tx.Exec(ctx, s.client.createTable(r)); err != nil {
+			return err
+		}
+		if err := s.protect(ctx, tx, r.table); err != nil {
 			return err
 		}
 		if err := s.client.insertRecord(ctx, tx, s.view, r); err != nil {
