@@ -19,11 +19,9 @@ func appendArray(dst []byte, t *Type, text []byte) ([]byte, bool) {
 
 // arrayParser walks the text form of an array once.
 type arrayParser struct {
-	text      []byte
-	at        int
+	quotedText
 	elem      *Type
 	delimiter byte
-	scratch   []byte // an element without its quotes and backslashes
 }
 
 // newArrayParser returns a parser that begins at the first brace. It reports false when t is not an array.
@@ -31,7 +29,7 @@ func newArrayParser(t *Type, text []byte) (arrayParser, bool) {
 	if t.Elem == nil {
 		return arrayParser{}, false
 	}
-	p := arrayParser{text: text, elem: t.Elem, delimiter: ','}
+	p := arrayParser{quotedText: quotedText{text: text}, elem: t.Elem, delimiter: ','}
 	switch {
 	case p.elem.Delim != 0:
 		p.delimiter = p.elem.Delim
@@ -112,7 +110,6 @@ func (p *arrayParser) appendElement(dst []byte) ([]byte, bool) {
 
 // element returns the text of the next element, without quotes and escapes. It is valid until the next call.
 func (p *arrayParser) element() ([]byte, bool) {
-	p.scratch = p.scratch[:0]
 	if p.peek() != '"' {
 		from := p.at
 		for p.at < len(p.text) {
@@ -126,22 +123,8 @@ func (p *arrayParser) element() ([]byte, bool) {
 		}
 		return nil, false
 	}
-	for p.at++; p.at < len(p.text); p.at++ {
-		switch c := p.text[p.at]; c {
-		case '"':
-			p.at++
-			return p.scratch, true
-		case '\\':
-			p.at++
-			if p.at == len(p.text) {
-				return nil, false
-			}
-			p.scratch = append(p.scratch, p.text[p.at])
-		default:
-			p.scratch = append(p.scratch, c)
-		}
-	}
-	return nil, false
+	p.at++
+	return p.unquote()
 }
 
 // isNullWord reports whether an unquoted element is NULL, in any case of letters.

@@ -3,7 +3,7 @@ package row
 // appendHStore appends an hstore in text form (`"a"=>"1", "b"=>NULL`) as a JSON object of strings and nulls.
 // It reports false, and gives dst back as it was, when text is not an hstore.
 func appendHStore(dst, text []byte) ([]byte, bool) {
-	p := hstoreParser{text: text}
+	p := hstoreParser{quotedText{text: text}}
 	out := append(dst, '{')
 	for first := true; p.at < len(text); first = false {
 		if !first {
@@ -34,7 +34,10 @@ func appendHStore(dst, text []byte) ([]byte, bool) {
 }
 
 // hstoreParser walks the text that hstore_out writes once.
-type hstoreParser struct {
+type hstoreParser struct{ quotedText }
+
+// quotedText is a place in a text that has strings in double quotes.
+type quotedText struct {
 	text    []byte
 	at      int
 	scratch []byte // a string without its quotes and backslashes
@@ -54,6 +57,11 @@ func (p *hstoreParser) quoted() ([]byte, bool) {
 	if !p.take(`"`) {
 		return nil, false
 	}
+	return p.unquote()
+}
+
+// unquote returns the string whose opening quote was just passed. It is valid until the next call.
+func (p *quotedText) unquote() ([]byte, bool) {
 	p.scratch = p.scratch[:0]
 	for ; p.at < len(p.text); p.at++ {
 		switch c := p.text[p.at]; c {
