@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -113,7 +114,9 @@ func newWorld(t testing.TB, retention journal.Retention) *world {
 	check(t, m.SetJournalID(j.Identity()))
 	head := j.Head()
 	check(t, m.Begin().Commit(head.Offset, 0, true))
-	store := bloburl.NewLazy("file://"+filepath.Join(w.dir, "archive"), "")
+	store := bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
+		return bloburl.Open(ctx, "file://"+filepath.Join(w.dir, "archive"), "")
+	})
 	w.closers = append(w.closers, store.Close)
 	copies := checkpoint.New(store.Bucket, j.Identity(), checkpoint.Config{}, log)
 	w.keeper = checkpoint.NewKeeper(checkpoint.KeeperConfig{Dir: filepath.Join(w.dir, "mirror-checkpoint"), Every: time.Hour, Epoch: "e"}, copies, m, j, catalog, log)

@@ -24,6 +24,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
@@ -110,7 +111,9 @@ func open(t *testing.T, dir string) *world {
 	w.must(err)
 	w.closers = append(w.closers, j.Close)
 	w.lsn = max(w.lsn, j.Head().EndLSN)
-	bucket := bloburl.NewLazy("file://"+filepath.Join(dir, "archive"), "")
+	bucket := bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
+		return bloburl.Open(ctx, "file://"+filepath.Join(dir, "archive"), "")
+	})
 	w.closers = append(w.closers, bucket.Close)
 	id, err := journal.ParseID(j.Identity())
 	w.must(err)

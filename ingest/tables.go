@@ -451,13 +451,6 @@ func (t *Tables) Reload(ctx context.Context, names []string) error {
 		return err
 	}
 	defer t.end()
-	if err := t.reload(ctx, names); err != nil {
-		return fmt.Errorf("reload tables: %w", err)
-	}
-	return nil
-}
-
-func (t *Tables) reload(ctx context.Context, names []string) error {
 	tables, err := LoadCatalog(ctx, t.source, t.registry, names)
 	if err != nil {
 		return err

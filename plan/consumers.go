@@ -16,12 +16,6 @@ type Consumer struct {
 	Letters   int          `json:"letters" doc:"Dead letters of a relay, with the events that wait behind them."`
 }
 
-// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It names what is lost if the
-// backlog is deleted. One with a new name does not continue its work.
-func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
-	return removalWarnings(deployed, wanted, deletionEffect)
-}
-
 func deletionEffect(c Consumer) string {
 	lost := fmt.Sprintf("the events after offset %s are not delivered", c.Offset)
 	if c.Messages > 0 {
@@ -49,16 +43,17 @@ func (p *Plan) removalEffect(c Consumer) string {
 		"The events after offset %s expire with journal.retention", kept, c.Projector, c.Offset)
 }
 
-func removalWarnings(deployed, wanted []Consumer, effect func(Consumer) string) (warnings []string) {
+// removalWarnings returns a warning for each deployed relay or queue that is not wanted.
+func (p *Plan) removalWarnings(deployed, wanted []Consumer) (warnings []string) {
 	isIn := func(list []Consumer, c Consumer) bool {
 		return slices.ContainsFunc(list, func(other Consumer) bool { return other.Projector == c.Projector })
 	}
 	for _, c := range deployed {
-		if isIn(wanted, c) || effect(c) == "" {
+		if isIn(wanted, c) || p.removalEffect(c) == "" {
 			continue
 		}
 		kind, name, _ := strings.Cut(c.Projector, ".")
-		text := fmt.Sprintf("%s %s is not configured any more, so %s", kind, name, effect(c))
+		text := fmt.Sprintf("%s %s is not configured any more, so %s", kind, name, p.removalEffect(c))
 		for _, next := range wanted {
 			if strings.HasPrefix(next.Projector, kind+".") && !isIn(deployed, next) {
 				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until "+

@@ -178,7 +178,7 @@ func (p *Plan) objects(deployed, wanted *Deployment) {
 		was := deployed.object(c.Projector)
 		return successors[c.Projector] != "" || was != nil && was.Kept
 	})
-	p.Warnings = append(p.Warnings, removalWarnings(running, wanted.Consumers, p.removalEffect)...)
+	p.Warnings = append(p.Warnings, p.removalWarnings(running, wanted.Consumers)...)
 }
 
 // runs reports whether an object is deployed, and not only its data.

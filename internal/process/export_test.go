@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"maps"
 	"time"
 
@@ -40,4 +41,12 @@ func (t *Trial) Continue(key string, at *Instance, inputs int) {
 	for id, call := range at.Calls {
 		t.calls = append(t.calls, Call{ID: uuid.MustParse(id), Step: call.Step, Undo: call.Undo})
 	}
+}
+
+// Ask delivers an operator's request.
+func (t *Trial) Ask(a Asked) error {
+	if err := errors.Join(a.Validate(), t.Process.Allows(t.At, a)); err != nil {
+		return err
+	}
+	return t.append(asked, a)
 }

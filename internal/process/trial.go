@@ -144,14 +144,6 @@ func (t *Trial) checkKey(in *Input) error {
 	return nil
 }
 
-// Ask delivers an operator's request.
-func (t *Trial) Ask(a Asked) error {
-	if err := errors.Join(a.Validate(), t.Process.Allows(t.At, a)); err != nil {
-		return err
-	}
-	return t.append(asked, a)
-}
-
 // append adds an event that is not the decider's to the stream, and delivers it.
 func (t *Trial) append(typ string, data any) error {
 	text, err := json.Marshal(data)

@@ -14,13 +14,8 @@ type Lazy struct {
 	bucket *blob.Bucket
 }
 
-// NewLazy returns the store of a URL without opening it. Relative folders begin at dir.
-func NewLazy(address, dir string) *Lazy {
-	return NewLazyFunc(func(ctx context.Context) (*blob.Bucket, error) { return Open(ctx, address, dir) })
-}
-
-// NewLazyFunc returns the store that open returns, without calling it yet.
-func NewLazyFunc(open func(context.Context) (*blob.Bucket, error)) *Lazy {
+// NewLazy returns the store that open returns, without calling it yet.
+func NewLazy(open func(context.Context) (*blob.Bucket, error)) *Lazy {
 	return &Lazy{open: open, lock: make(chan struct{}, 1)}
 }
 

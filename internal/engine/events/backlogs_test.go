@@ -37,8 +37,9 @@ func TestRemovedRelayLosesItsLetters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	removed := plan.New(&plan.Deployment{Consumers: stored}, &plan.Deployment{Consumers: []plan.Consumer{{Projector: "relay.ab"}}}, plan.Options{DeleteBacklogs: "relay.a"})
 	const want = "relay a is not configured any more, so it is removed: its dead letters (1) can no longer be redriven, and the events after offset 1.1"
-	if got := plan.LostBacklogs(stored, []plan.Consumer{{Projector: "relay.ab"}}); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+	if got := removed.Warnings; len(got) != 1 || !strings.HasPrefix(got[0], want) {
 		t.Errorf("got %q", got)
 	}
 }

@@ -32,7 +32,7 @@ func ArchiveAtRoot(journalID string) (what, fix string) {
 // ArchiveStore returns the blob store with the archive of a journal. It connects when it is first used.
 func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *bloburl.Lazy {
 	address, dir := cfg.Archive.URL.Reveal(), cfg.Dir
-	return bloburl.NewLazyFunc(func(ctx context.Context) (*blob.Bucket, error) {
+	return bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
 		b, atRoot, err := bloburl.Locate(ctx, address, dir, ArchiveFolders(journalID))
 		if atRoot {
 			what, fix := ArchiveAtRoot(journalID)

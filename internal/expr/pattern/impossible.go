@@ -13,7 +13,7 @@ import (
 //     of a field, has that.
 //   - an operator without the list around it, such as {"total": {"numeric": [">", 9]}}. It is read as a field.
 //
-// It returns nothing if it found none. Contradictions within one list are errors of Compile.
+// It returns nothing if it found none. Contradictions within one list are errors of FromValue.
 func (p *Pattern) Impossible() []string {
 	var all []string
 	p.root.each(func(c *condition) {

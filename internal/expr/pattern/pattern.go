@@ -26,16 +26,6 @@ type Pattern struct {
 	fields       *node
 }
 
-// Compile returns the pattern that a JSON text describes. If the text is not a valid pattern, the error lists all
-// problems, each on a line with the place in the pattern and the correction.
-func Compile(text []byte) (*Pattern, error) {
-	tree, err := readText(text)
-	if err != nil {
-		return nil, err
-	}
-	return compile(tree)
-}
-
 // FromValue returns the pattern that a decoded document describes, such as a part of a YAML file. It accepts the types
 // map[string]any, []any, string, bool, nil, int, int64, uint64, float64 and json.Number.
 //
@@ -72,17 +62,6 @@ func compile(tree any) (*Pattern, error) {
 	}
 	p.fields = index(p.conditions)
 	return p, nil
-}
-
-// Paths returns the fields that the pattern compares, in its order: "detail.total".
-func (p *Pattern) Paths() []string {
-	var paths []string
-	p.root.each(func(c *condition) {
-		if !slices.Contains(paths, c.path) {
-			paths = append(paths, c.path)
-		}
-	})
-	return paths
 }
 
 // problems collects the mistakes of a pattern.

@@ -1,9 +1,7 @@
 package pattern
 
 import (
-	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -23,62 +21,6 @@ type member struct {
 }
 
 var errSize = fmt.Errorf("the pattern is larger than %d KiB; write several patterns", TextMax>>10)
-
-// readText returns the tree of a JSON text.
-func readText(text []byte) (any, error) {
-	if len(text) > TextMax {
-		return nil, errSize
-	}
-	var syntax *json.SyntaxError
-	if err := json.Unmarshal(text, new(json.RawMessage)); errors.As(err, &syntax) {
-		before := text[:min(max(int(syntax.Offset)-1, 0), len(text))]
-		line := 1 + bytes.Count(before, []byte("\n"))
-		column := len(before) - bytes.LastIndexByte(before, '\n')
-		return nil, fmt.Errorf("the pattern is not JSON: line %d, column %d: %w", line, column, err)
-	} else if err != nil {
-		return nil, fmt.Errorf("the pattern is not JSON: %w", err)
-	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	return nextValue(d)
-}
-
-// nextValue reads one value. The text is valid JSON.
-func nextValue(d *json.Decoder) (any, error) {
-	token, err := d.Token()
-	if err != nil {
-		return nil, err
-	}
-	switch token {
-	case json.Delim('{'):
-		o := object{}
-		for d.More() {
-			name, err := d.Token()
-			if err != nil {
-				return nil, err
-			}
-			value, err := nextValue(d)
-			if err != nil {
-				return nil, err
-			}
-			o = append(o, member{name: name.(string), value: value})
-		}
-		_, err = d.Token()
-		return o, err
-	case json.Delim('['):
-		list := []any{}
-		for d.More() {
-			value, err := nextValue(d)
-			if err != nil {
-				return nil, err
-			}
-			list = append(list, value)
-		}
-		_, err = d.Token()
-		return list, err
-	}
-	return token, nil
-}
 
 // readValue returns the tree of a decoded document.
 func readValue(v any) (any, error) {
