@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -129,34 +130,27 @@ const (
 )
 
 func (c Config) withDefaults() Config {
-	def(&c.Listen, "127.0.0.1:8080")
-	def(&c.Wait, 2*time.Second)
-	def(&c.MaxWait, 30*time.Second)
-	def(&c.MaxWaiters, 10_000)
-	def(&c.WaitFor, fromSink)
-	def(&c.MaxComposing, max(1, runtime.GOMAXPROCS(0)/2))
-	def(&c.MaxStreams, 256)
-	def(&c.StreamHeartbeat, 15*time.Second)
-	def(&c.StreamStall, 30*time.Second)
-	def(&c.MaxLive, 10_000)
-	def(&c.LiveMemory, 256<<20)
-	def(&c.MaxRequests, c.MaxWaiters+c.MaxStreams+c.MaxLive+1024)
-	def(&c.ReadTimeout, 10*time.Second)
-	def(&c.SearchAge, time.Second)
-	def(&c.PageSize, 100)
-	def(&c.MaxPageSize, 1000)
-	def(&c.StopTimeout, 5*time.Second)
-	def(&c.Version, "unknown")
+	c.Listen = cmp.Or(c.Listen, "127.0.0.1:8080")
+	c.Wait = cmp.Or(c.Wait, 2*time.Second)
+	c.MaxWait = cmp.Or(c.MaxWait, 30*time.Second)
+	c.MaxWaiters = cmp.Or(c.MaxWaiters, 10_000)
+	c.WaitFor = cmp.Or(c.WaitFor, fromSink)
+	c.MaxComposing = cmp.Or(c.MaxComposing, max(1, runtime.GOMAXPROCS(0)/2))
+	c.MaxStreams = cmp.Or(c.MaxStreams, 256)
+	c.StreamHeartbeat = cmp.Or(c.StreamHeartbeat, 15*time.Second)
+	c.StreamStall = cmp.Or(c.StreamStall, 30*time.Second)
+	c.MaxLive = cmp.Or(c.MaxLive, 10_000)
+	c.LiveMemory = cmp.Or(c.LiveMemory, 256<<20)
+	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxWaiters+c.MaxStreams+c.MaxLive+1024)
+	c.ReadTimeout = cmp.Or(c.ReadTimeout, 10*time.Second)
+	c.SearchAge = cmp.Or(c.SearchAge, time.Second)
+	c.PageSize = cmp.Or(c.PageSize, 100)
+	c.MaxPageSize = cmp.Or(c.MaxPageSize, 1000)
+	c.StopTimeout = cmp.Or(c.StopTimeout, 5*time.Second)
+	c.Version = cmp.Or(c.Version, "unknown")
 	c.Wait = min(c.Wait, c.MaxWait)
 	c.PageSize = min(c.PageSize, c.MaxPageSize)
 	return c
-}
-
-func def[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // Validate returns an error that names every problem of the configuration.

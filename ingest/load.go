@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,15 +39,9 @@ type LoadConfig struct {
 }
 
 func (c LoadConfig) withDefaults() LoadConfig {
-	if c.Workers == 0 {
-		c.Workers = 4
-	}
-	if c.Session == 0 {
-		c.Session = 5 * time.Minute
-	}
-	if c.RangeRows == 0 {
-		c.RangeRows = 50_000
-	}
+	c.Workers = cmp.Or(c.Workers, 4)
+	c.Session = cmp.Or(c.Session, 5*time.Minute)
+	c.RangeRows = cmp.Or(c.RangeRows, 50_000)
 	if c.Rate > 0 {
 		perWorker := float64(c.Rate) / float64(c.Workers)
 		c.RangeRows = max(1, min(c.RangeRows, int(perWorker*c.Session.Seconds()/2)))

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -47,12 +48,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.MinSequence >= 1<<47 {
 		problems = append(problems, fmt.Errorf("sequence %d does not fit an offset", c.MinSequence))
 	}
-	if c.MinSequence == 0 {
-		c.MinSequence = 1
-	}
-	if c.CacheBytes == 0 {
-		c.CacheBytes = defaultCacheBytes
-	}
+	c.MinSequence = cmp.Or(c.MinSequence, 1)
+	c.CacheBytes = cmp.Or(c.CacheBytes, defaultCacheBytes)
 	return c, errors.Join(problems...)
 }
 

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -56,9 +57,7 @@ func (c Config) withDefaults() Config {
 	if c.MemTableSize == 0 {
 		c.MemTableSize = min(max(c.CacheSize/6, 4<<20), 32<<20)
 	}
-	if c.SummaryFrom == 0 {
-		c.SummaryFrom = summaryFrom
-	}
+	c.SummaryFrom = cmp.Or(c.SummaryFrom, summaryFrom)
 	if c.SummaryChunk <= 0 {
 		c.SummaryChunk = summaryChunk
 	}
@@ -69,9 +68,7 @@ func (c Config) withDefaults() Config {
 	if c.bulkBytes == 0 {
 		c.bulkBytes, c.bulkBytesMin = bulkBytes, bulkBytesMin
 	}
-	if c.expectMin == 0 {
-		c.expectMin = expectMin
-	}
+	c.expectMin = cmp.Or(c.expectMin, expectMin)
 	return c
 }
 

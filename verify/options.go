@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -34,12 +35,8 @@ type Options struct {
 const DefaultRate = 5000
 
 func (o Options) withDefaults() (Options, error) {
-	if o.Against == "" {
-		o.Against = AgainstMirror
-	}
-	if o.Rate == 0 {
-		o.Rate = DefaultRate
-	}
+	o.Against = cmp.Or(o.Against, AgainstMirror)
+	o.Rate = cmp.Or(o.Rate, DefaultRate)
 	var errs []error
 	if o.Against != AgainstMirror && o.Against != AgainstSource {
 		errs = append(errs, fmt.Errorf("against is %q, not mirror or source", o.Against))

@@ -8,6 +8,7 @@
 package alert
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -49,12 +50,8 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	if c.Every == 0 {
-		c.Every = 5 * time.Second
-	}
-	if c.Timeout == 0 {
-		c.Timeout = 10 * time.Second
-	}
+	c.Every = cmp.Or(c.Every, 5*time.Second)
+	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	if c.Backoff == (backoff.Config{}) {
 		c.Backoff = backoff.Config{Min: time.Second, Max: 5 * time.Minute}
 	}

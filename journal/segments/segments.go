@@ -8,6 +8,7 @@
 package segments
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,15 +97,11 @@ func open(dir string, cfg Config, log *slog.Logger) (*Log, error) {
 	if cfg.SegmentSize < 0 || cfg.SegmentSize > 1<<30 {
 		return nil, fmt.Errorf("segment size %d is not between 0 and %d bytes", cfg.SegmentSize, 1<<30)
 	}
-	if cfg.SegmentSize == 0 {
-		cfg.SegmentSize = wal.DefaultSegmentSize
-	}
+	cfg.SegmentSize = cmp.Or(cfg.SegmentSize, wal.DefaultSegmentSize)
 	if cfg.storage == nil {
 		cfg.storage = newFileSystem(dir, cfg.Disk)
 	}
-	if cfg.inlineMax == 0 {
-		cfg.inlineMax = inlineMax
-	}
+	cfg.inlineMax = cmp.Or(cfg.inlineMax, inlineMax)
 	if err := makeDir(dir); err != nil {
 		return nil, err
 	}

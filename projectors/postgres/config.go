@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
@@ -38,12 +39,8 @@ type Config struct {
 const DefaultSchema = "lanternist_views"
 
 func (c Config) withDefaults() Config {
-	if c.Schema == "" {
-		c.Schema = DefaultSchema
-	}
-	if c.ApplicationName == "" {
-		c.ApplicationName = "lanternist views"
-	}
+	c.Schema = cmp.Or(c.Schema, DefaultSchema)
+	c.ApplicationName = cmp.Or(c.ApplicationName, "lanternist views")
 	if c.Connections <= 0 {
 		c.Connections = 16
 	}

@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -85,12 +86,8 @@ func (o options) origin() string { u := o.service(); return u.Scheme + "://" + u
 // service returns the URL of the account.
 func (o options) service() *url.URL {
 	u := &url.URL{Scheme: o.protocol, Host: o.domain, Path: "/"}
-	if u.Scheme == "" {
-		u.Scheme = "https"
-	}
-	if u.Host == "" {
-		u.Host = "blob.core.windows.net"
-	}
+	u.Scheme = cmp.Or(u.Scheme, "https")
+	u.Host = cmp.Or(u.Host, "blob.core.windows.net")
 	switch {
 	case o.emulator, strings.HasPrefix(u.Host, "127.0.0.1"), strings.HasPrefix(u.Host, "localhost"):
 		u.Path += o.account + "/"
@@ -125,12 +122,8 @@ func (o options) connect() (service *url.URL, with options, err error) {
 			return nil, o, errors.New("the connection string has neither AccountName nor BlobEndpoint")
 		}
 		protocol, suffix := values["DefaultEndpointsProtocol"], values["EndpointSuffix"]
-		if protocol == "" {
-			protocol = "https"
-		}
-		if suffix == "" {
-			suffix = "core.windows.net"
-		}
+		protocol = cmp.Or(protocol, "https")
+		suffix = cmp.Or(suffix, "core.windows.net")
 		endpoint = protocol + "://" + with.account + ".blob." + suffix
 	}
 	service, err = url.Parse(strings.TrimSuffix(endpoint, "/") + "/")
