@@ -7,9 +7,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
-
-	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
 // ErrFingerprint means that the server's certificates do not match TLS.Fingerprint.
@@ -71,7 +70,7 @@ func TrustOnly(pem []byte, serverName string) *tls.Config {
 func defaultTLS() *tls.Config { return &tls.Config{MinVersion: tls.VersionTLS12} }
 
 func (t TLS) authorities() (*x509.CertPool, error) {
-	pem, err := textfile.Read(t.CAFile)
+	pem, err := os.ReadFile(t.CAFile)
 	if err != nil {
 		return nil, err
 	}
