@@ -151,6 +151,7 @@ func TestColumnIsLoadedWhileOtherViewsContinue(t *testing.T) {
 	n.awaitUnused(`"public.posts.body","public.posts.hits","public.posts.pin"`)
 	c.database.Exec(`UPDATE posts SET hits = 6`)
 	n.replace("views: [", "events: {consumers: {copy: {types: [posts.*], from: existing, recovered: false, queue: {}}}}\nviews: [")
+	n.setInSource("reviewed_columns: [public.posts.pin]") // its name indicates a secret
 	n.want(t, 0, "public.posts.pin", "apply", "--wait")
 	for _, e := range takeEvents(t, n.api().Queue("copy"), 10) {
 		if e.Type != "gap" && (!mentions(string(e.Data), `"hits":6`, unusedMark) || mentions(string(e.Data), "omitted")) {
