@@ -151,7 +151,7 @@ func TestEachPlaceHasItsOwnRule(t *testing.T) {
 }
 
 func TestCollationWithKnownDifferenceIsNamed(t *testing.T) {
-	for locale, want := range map[string]string{"ru-RU": "own script", "da": "some letters", "sv": ""} {
+	for locale, want := range map[string]string{"ru-RU": "own script", "hu": "some letters", "da": ""} {
 		x := collatedText(locale)
 		x.Collation.ICU = true
 		v := mustCompileWith(t, "view: v\nfrom: t\nfields: [x]\nsearch:", tableWithColumn(1, "public", x))

@@ -28,6 +28,8 @@ type collation struct {
 type collationOptions struct {
 	deterministic bool // bytes decide between texts that the rules find equal
 	libc          bool // blanks, punctuation and symbols decide only between texts that are otherwise equal
+	upperFirst    bool // upper case comes before lower case
+	blanks        bool // with libc, a blank comes before all letters
 }
 
 // collator is not safe for concurrent use.
@@ -47,6 +49,12 @@ func collationOf(tag language.Tag, options collationOptions) *collation {
 	}
 	if options.libc {
 		name += " libc strcoll"
+	}
+	if options.upperFirst {
+		name += " upper first"
+	}
+	if options.blanks {
+		name += " blanks"
 	}
 	if c, ok := collations.Load(name); ok {
 		return c.(*collation)
@@ -70,7 +78,9 @@ func orderingCollation(c row.Collation) (*collation, error) {
 			return nil, fmt.Errorf("the option %s of the collation %s is not supported", key, c.Locale)
 		}
 	}
-	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU}), nil
+	options := collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU, upperFirst: isUpperFirst(c, tag)}
+	options.blanks = !c.ICU && slices.Contains([]string{"es", "pl"}, languageOf(c))
+	return collationOf(tag, options), nil
 }
 
 // appendKey appends the key of a text. No key is a prefix of another one.
@@ -82,17 +92,21 @@ func (c *collation) appendKey(dst, text []byte) []byte {
 		own.text = appendCountedDigits(own.text[:0], text)
 		compared = own.text
 	case c.libc:
-		own.text = appendLetters(own.text[:0], text)
+		own.text = c.appendLetters(own.text[:0], text)
 		compared = own.text
 	}
 	key := own.Key(&own.buffer, compared)
 	if c.libc {
-		if own.text = appendAccented(own.text[:0], text); len(own.text) < len(compared) {
+		if own.text = c.appendAccented(own.text[:0], text); len(own.text) < len(compared) {
 			other := own.Key(&own.buffer, own.text)
 			from, to := accentsIn(key)
 			otherFrom, otherTo := accentsIn(other)
 			key = slices.Concat(key[:from], other[otherFrom:otherTo], key[to:])
 		}
+	}
+	if c.upperFirst {
+		_, to := accentsIn(key)
+		key = slices.Concat(key[:to], appendCases([]byte{0, 0}, text), key[to:])
 	}
 	dst = appendBytesKey(dst, key)
 	own.buffer.Reset()
@@ -102,6 +116,18 @@ func (c *collation) appendKey(dst, text []byte) []byte {
 	}
 	if c.deterministic {
 		return appendBytesKey(dst, text)
+	}
+	return dst
+}
+
+// appendCases appends a byte for each letter, which is lower for upper case. The library has no such option.
+func appendCases(dst, text []byte) []byte {
+	for _, r := range string(text) {
+		if unicode.IsUpper(r) {
+			dst = append(dst, 1)
+		} else if unicode.IsLetter(r) {
+			dst = append(dst, 2)
+		}
 	}
 	return dst
 }
@@ -126,9 +152,9 @@ func isSkipped(r rune) bool {
 }
 
 // appendLetters appends the characters that are not skipped.
-func appendLetters(dst, text []byte) []byte {
+func (c *collation) appendLetters(dst, text []byte) []byte {
 	for _, r := range string(text) {
-		if !isSkipped(r) {
+		if !isSkipped(r) || r == ' ' && c.blanks {
 			dst = utf8.AppendRune(dst, r)
 		}
 	}
@@ -137,7 +163,7 @@ func appendLetters(dst, text []byte) []byte {
 
 // appendAccented is appendLetters for the comparison of accents. There, glibc's strcoll also overlooks the last but one
 // of several other characters before a letter, such as the 1 in "12a" and "1-a". Postgres uses strcoll, and not strxfrm.
-func appendAccented(dst, text []byte) []byte {
+func (c *collation) appendAccented(dst, text []byte) []byte {
 	var beforeLast, last int // where the last two characters begin in dst
 	others := 0
 	for _, r := range string(text) {
@@ -149,7 +175,7 @@ func appendAccented(dst, text []byte) []byte {
 			others = 0
 		}
 		beforeLast, last = last, len(dst)
-		if !isSkipped(r) {
+		if !isSkipped(r) || r == ' ' && c.blanks {
 			dst = utf8.AppendRune(dst, r)
 		}
 	}

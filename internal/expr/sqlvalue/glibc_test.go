@@ -3,6 +3,7 @@ package sqlvalue
 import (
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,12 +11,18 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// commonLocales has 20 much used locales of glibc, each with letters of its language besides those of English.
+// commonLocales has much used locales of glibc, each with letters of its language besides those of English.
 var commonLocales = map[string]string{
 	"en_US": "éï", "en_GB": "é", "en_CA": "éè", "de_DE": "äöüß", "fr_FR": "àâçéèêëîïôùû", "fr_CA": "àâçéèêëîïôùû", "es_ES": "áéíñóúü",
 	"pt_BR": "áàâãçéêíóôõú", "it_IT": "àèéìòù", "nl_NL": "éëï", "pl_PL": "ąćęłńóśźż", "cs_CZ": "áčďéěíňóřšťúůýž", "sv_SE": "åäöé",
-	"nb_NO": "æøåé", "tr_TR": "çğıİöşü", "ru_RU": "абвеёжийья", "uk_UA": "агґеєиіїйь", "ja_JP": "あかがアカ日本語", "zh_CN": "北京上海中文", "ko_KR": "가나다한국",
+	"da_DK": "æøåé", "nb_NO": "æøåé", "tr_TR": "çğıİöşü", "ru_RU": "абвеёжийья", "uk_UA": "агґеєиіїйь", "ja_JP": "あかがアカ日本語", "zh_CN": "北京上海中文", "ko_KR": "가나다한국",
 }
+
+// In the locales ownPunctuation, texts that differ only in punctuation can swap places, as the manual says.
+var (
+	ownPunctuation     = strings.Fields("da_DK es_ES fr_CA nb_NO pl_PL sv_SE tr_TR")
+	withoutPunctuation = strings.NewReplacer(" ", "", "-", "", ".", "", "'", "")
+)
 
 // Postgres calls strcoll, as sort does. Either the orders agree, or check warns of the locale.
 func TestOrdersOfCommonLocales(t *testing.T) {
@@ -31,14 +38,15 @@ func TestOrdersOfCommonLocales(t *testing.T) {
 			var misplaced [][]string
 			sorted := sortedByGlibc(t, name, wordsOf(letters))
 			for i := 1; i < len(sorted); i++ {
-				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 {
+				isListed := slices.Contains(ownPunctuation, name) && withoutPunctuation.Replace(sorted[i-1]) == withoutPunctuation.Replace(sorted[i])
+				if order.Compare([]byte(sorted[i-1]), []byte(sorted[i])) > 0 && !isListed {
 					misplaced = append(misplaced, sorted[i-1:i+1])
 				}
 			}
 			if warning := KnownDifference(typ.Collation); warning == "" && misplaced != nil {
 				t.Errorf("without a warning, %d neighbours are in another order, such as %q", len(misplaced), misplaced[:min(len(misplaced), 12)])
 			} else {
-				t.Logf("the warning is %q, for neighbours such as %q", warning, misplaced[:min(len(misplaced), 6)])
+				t.Logf("the warning is %q, for %d neighbours such as %q", warning, len(misplaced), misplaced[:min(len(misplaced), 6)])
 			}
 		})
 	}

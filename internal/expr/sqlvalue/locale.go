@@ -69,21 +69,15 @@ var substitutes = map[string]string{"nb": "nn", "no": "nn", "bs-Latn": "hr", "bs
 
 // The languages in which the order of ICU 72 differs from that of the library.
 var (
-	otherLetters = strings.Fields("az br bs da ee fi fy gl hu ja ku lv mk mt sr tk uz wo")
+	otherLetters = strings.Fields("az br bs ee fi fy gl hu ja ku lv mk mt sr tk uz wo")
 	ownScript    = strings.Fields("ar as be bg bn el fa gu he hi hr kk kn ko ky ml mn mr ne or pa ps ru si ta te th ug uk ur yi zh")
 )
 
-// libcDifferences has, by language or locale, how the order of glibc 2.36 differs from that of the library.
+// libcDifferences has, by language, how the order of glibc 2.36 differs from that of the library.
 var libcDifferences = map[string]string{
-	"en_CA": upperFirst, "fr_CA": upperFirst, "nb": upperFirst, "tr": upperFirst, "es": blanksCount, "pl": blanksCount,
-	"uk": upperFirst, "ko": "punctuation and upper case have another place", "zh": "Latin letters come first here, and glibc begins with Chinese",
-	"cs": "digits and punctuation have another place", "sv": "texts that differ only in case or punctuation can have another order",
+	"uk": "punctuation and upper case have another place", "ko": "punctuation and upper case have another place",
+	"zh": "Latin letters come first here, and glibc begins with Chinese", "cs": "digits and punctuation have another place",
 }
-
-const (
-	upperFirst  = "lower case comes first here, and glibc begins with upper case"
-	blanksCount = "blanks are skipped here, and glibc puts them before letters"
-)
 
 func languageOf(c row.Collation) string {
 	return strings.ToLower(c.Locale[:strings.IndexAny(c.Locale+".", "-_@.")])
@@ -92,8 +86,7 @@ func languageOf(c row.Collation) string {
 // KnownDifference returns a message if the library and Postgres sort the collation's language differently, and otherwise "".
 func KnownDifference(c row.Collation) string {
 	name := languageOf(c)
-	locale, _, _ := strings.Cut(c.Locale, ".")
-	switch libc := cmp.Or(libcDifferences[locale], libcDifferences[name]); {
+	switch libc := libcDifferences[name]; {
 	case !c.ICU && libc != "":
 		return libc
 	case slices.Contains(otherLetters, name), c.ICU && strings.Contains(strings.ToLower(c.Locale), "posix"):
@@ -102,4 +95,13 @@ func KnownDifference(c row.Collation) string {
 		return "Latin letters come first here, and ICU begins with the language's own script"
 	}
 	return ""
+}
+
+// isUpperFirst reports whether a collation puts upper case before lower case. tag is its tagOf.
+func isUpperFirst(c row.Collation, tag language.Tag) bool {
+	if c.ICU {
+		return slices.Contains([]string{"da", "mt"}, languageOf(c)) && tag.TypeForKey("kf")+tag.TypeForKey("ks") == ""
+	}
+	locale, _, _ := strings.Cut(c.Locale, ".")
+	return slices.Contains([]string{"da", "nb", "tr"}, languageOf(c)) || locale == "en_CA" || locale == "fr_CA"
 }

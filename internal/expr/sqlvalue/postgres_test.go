@@ -54,7 +54,7 @@ func samples(t *testing.T, conn *pgx.Conn) []sample {
 	statements += "CREATE COLLATION libc (locale = 'en_US.UTF-8');"
 	for i, c := range []row.Collation{
 		{Locale: "en-US"}, {Locale: "sv"}, {Locale: "de@collation=phonebook"}, {Locale: "en-u-kn"},
-		{Locale: "nb-NO"}, {Locale: "no"}, {Locale: "fr-CA"}, {Locale: "bs"}, {Locale: "sr-Latn"},
+		{Locale: "da-DK"}, {Locale: "tr-TR"}, {Locale: "nb-NO"}, {Locale: "no"}, {Locale: "fr-CA"}, {Locale: "bs"}, {Locale: "sr-Latn"},
 		{Locale: "und-u-ks-level2", Nondeterministic: true}, {Locale: "@colStrength=primary", Nondeterministic: true},
 		{Locale: "tr-u-ks-level2", Nondeterministic: true}, {Locale: "und-u-kn-true", Nondeterministic: true},
 	} {
