@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsonrecord"
@@ -132,31 +134,40 @@ func letterID(l *Letter) string {
 	return entryOf(l).id()
 }
 
-// format is the present format of letters. In format 1, which has no number, Keys has no groups, and Event is never an
-// existing row.
-const format = 2
+// The formats of letters. In format 1, which has no number, Keys has no groups, and Event is never an existing row.
+// Only a letter with RawID needs formatRawID.
+const (
+	format      = 2
+	formatRawID = 3
+)
 
 // storedLetter is a letter in the control store.
 type storedLetter struct {
 	*Letter
-	Format int `json:"format"`
+	Format int    `json:"format"`
+	RawID  []byte `json:"raw_id,omitempty"` // a DocumentID that is not UTF-8, which a JSON string cannot hold
 }
 
 func encode(l *Letter) ([]byte, error) {
-	if l.damaged != nil {
+	switch {
+	case l.damaged != nil:
 		return l.damaged.value, nil
+	case !utf8.ValidString(l.DocumentID):
+		return json.Marshal(storedLetter{l, formatRawID, []byte(l.DocumentID)})
 	}
-	return json.Marshal(storedLetter{l, format})
+	return json.Marshal(storedLetter{l, format, nil})
 }
 
 func decode(id string, value []byte) (Letter, error) {
 	var l Letter
-	err := jsonrecord.Decode(value, format, &storedLetter{Letter: &l})
+	stored := storedLetter{Letter: &l}
+	err := jsonrecord.Decode(value, formatRawID, &stored)
 	if errors.Is(err, jsonrecord.ErrNewer) {
 		return Letter{}, fmt.Errorf("dead letter %q: %w", id, err)
 	}
 	if err != nil {
 		return Letter{}, fmt.Errorf("dead letter %q is damaged: %w", id, err)
 	}
+	l.DocumentID = cmp.Or(string(stored.RawID), l.DocumentID)
 	return l, nil
 }
