@@ -21,7 +21,7 @@ const (
 //
 // Get combines concurrent calls into one request to Elasticsearch.
 func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
-	if id == "" || id == checkpointID || len(id) > idBytesMax {
+	if id == checkpointID || checkID(id) != nil {
 		return query.Hit{}, false, nil
 	}
 	var doc stored

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 	"golang.org/x/sync/errgroup"
@@ -149,7 +150,7 @@ func (w *write) fill(c *chunk) {
 	size := 0
 	for ; w.next < len(w.docs); w.next++ {
 		d := &w.docs[w.next]
-		if d.Body == nil && (d.ID == "" || len(d.ID) > idBytesMax) {
+		if d.Body == nil && checkID(d.ID) != nil {
 			continue // the index cannot have it, so there is nothing to delete
 		}
 		if err := unsendable(d); err != nil {
@@ -164,15 +165,23 @@ func (w *write) fill(c *chunk) {
 	}
 }
 
-// unsendable returns an error if the document would make a whole request fail.
+// unsendable returns an error if the document would make a whole request fail, or replace another one.
 func unsendable(d *views.Document) error {
-	switch {
-	case d.ID == "":
-		return projectors.Permanentf("the document id is empty: Elasticsearch has no such id")
-	case len(d.ID) > idBytesMax:
-		return projectors.Permanentf("the document id has %d bytes: Elasticsearch takes at most %d", len(d.ID), idBytesMax)
-	case bytes.IndexByte(d.Body, '\n') >= 0:
+	if bytes.IndexByte(d.Body, '\n') >= 0 {
 		return projectors.Permanentf("the document is not on one line")
+	}
+	return checkID(d.ID)
+}
+
+// checkID returns why no index can have a document with an id.
+func checkID(id string) error {
+	switch {
+	case id == "":
+		return projectors.Permanentf("the document id is empty: Elasticsearch has no such id")
+	case len(id) > idBytesMax:
+		return projectors.Permanentf("the document id has %d bytes: Elasticsearch takes at most %d", len(id), idBytesMax)
+	case !utf8.ValidString(id):
+		return projectors.Permanentf("the document id %q is not UTF-8, which Elasticsearch requires: convert the row's key", id)
 	}
 	return nil
 }
