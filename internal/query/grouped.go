@@ -164,6 +164,8 @@ func (f *Field) rank(value json.RawMessage) rank {
 	}
 	number, err := strconv.ParseFloat(text, 64)
 	switch c := f.comparer(); {
+	case f.isNumber() && text == "NaN":
+		return rank{number: math.Inf(1), digits: "1e131073"}
 	case f.isNumber(): // a numeric has at most 131,072 digits before its point
 		return rank{number: number, digits: strings.Replace(text, "Infinity", "1e131072", 1)}
 	case f.Keyed && (err != nil || !json.Valid([]byte(text))):

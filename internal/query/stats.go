@@ -2,7 +2,7 @@ package query
 
 import "math/big"
 
-// Stats describes the finite values of a number in all matching documents.
+// Stats describes the values of a number in all matching documents.
 type Stats struct {
 	Field         string
 	Count         int64

@@ -56,7 +56,7 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 		}
 		return strings.Join(list, " OR "), nil
 	case column.Packed || column.Narrow:
-	case c.Op == query.Exists && !column.hasNaN():
+	case c.Op == query.Exists:
 		return name + " IS NOT NULL", nil
 	case c.Op == query.In && !isTimeType(column.Type) && column.Type != sqlInet:
 		return name + " && " + s.list(c.possibleValues(), column.Type), nil
@@ -90,7 +90,7 @@ func (c *condition) compare(s *statement, value string, now time.Time) (string, 
 		return c.compareText(s, value), nil
 	}
 	text, err := c.comparePlain(s, value)
-	if c.column.Narrow || c.column.hasNaN() && c.Op != query.In {
+	if c.column.Narrow {
 		text = c.column.present(value) + " AND (" + text + ")"
 	}
 	return text, err

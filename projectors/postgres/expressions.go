@@ -47,11 +47,8 @@ func (c *column) cast(text string) string {
 
 // present returns the condition that a value of the column counts in searches.
 func (c *column) present(value string) string {
-	switch {
-	case c.Narrow:
+	if c.Narrow {
 		return fmt.Sprintf("(%s > %s AND %[1]s < %[3]s)", value, integerRanges[c.As][0], integerRanges[c.As][1])
-	case c.hasNaN():
-		return "(" + value + " IS NOT NULL AND " + value + " <> 'NaN')"
 	}
 	return value + " IS NOT NULL"
 }
@@ -63,8 +60,6 @@ func (c *column) ordered(value string) string {
 		return "(CASE WHEN " + c.present(value) + " THEN pg_catalog.trunc(" + value + ") + 0 END)" // -0 + 0 is 0
 	case c.Narrow:
 		return "(CASE WHEN " + c.present(value) + " THEN " + value + " END)"
-	case c.hasNaN():
-		return "NULLIF(" + value + ", 'NaN')"
 	case c.Type == sqlInet:
 		return asIPv6(value)
 	}

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -191,7 +190,7 @@ func keyType(c *column, k query.GroupKey) string {
 	return c.Type
 }
 
-// aggregates returns count, minimum, maximum and sum of the finite values of a number.
+// aggregates returns count, minimum, maximum and sum of a number.
 func (r *groupedRows) aggregates(c *column) [4]string {
 	if !c.many() {
 		return aggregatesOf(c, "t."+quote(c.Name))
@@ -203,18 +202,15 @@ func (r *groupedRows) aggregates(c *column) [4]string {
 }
 
 func aggregatesOf(c *column, value string) (list [4]string) {
-	finite, summed := "", ""
-	switch {
-	case c.Type == sqlNumeric && !c.many(): // NaN and infinity have no scale, which is cheaper to find than two bounds
-		finite = " FILTER (WHERE pg_catalog.scale(" + value + ") IS NOT NULL)"
-	case c.hasNaN(): // a sum of doubles can overflow
-		finite, summed = fmt.Sprintf(" FILTER (WHERE pg_catalog.abs(%s) <= %s)", value, inputText(math.MaxFloat64)), "::numeric"
+	summed := ""
+	if c.hasNaN() { // a sum of doubles can overflow
+		summed = "::numeric"
 	}
 	if c.Narrow {
 		value = c.ordered(value)
 	}
 	for i, call := range [4]string{"count(" + value, "min(" + value, "max(" + value, "sum(" + value + summed} {
-		list[i] = "pg_catalog." + call + ")" + finite
+		list[i] = "pg_catalog." + call + ")"
 	}
 	return list
 }
@@ -247,7 +243,7 @@ func (g *grouping) read(row *searchRow) (query.GroupRow, error) {
 			err = readStats(&stats, c, values[1:])
 		}
 		if err != nil {
-			return group, fmt.Errorf("read group: %w", err)
+			return group, err
 		}
 		group.Stats = append(group.Stats, stats)
 	}

@@ -79,7 +79,7 @@ func facetValue(text, typ string, timeValue func(time.Time) []byte) (json.RawMes
 	case time.Time:
 		return timeValue(v), nil
 	case float64:
-		if !math.IsInf(v, 0) {
+		if !math.IsInf(v, 0) && !math.IsNaN(v) {
 			return json.Marshal(v)
 		}
 	}
@@ -96,7 +96,7 @@ func facetValue(text, typ string, timeValue func(time.Time) []byte) (json.RawMes
 		if text = network.String(); network.IsSingleIP() {
 			text = network.Addr().String()
 		}
-	case typ != sqlText && !strings.HasSuffix(text, "nfinity"):
+	case typ != sqlText && text != "NaN" && !strings.HasSuffix(text, "nfinity"):
 		return json.RawMessage(text), nil // a number or a boolean
 	}
 	return json.Marshal(text)

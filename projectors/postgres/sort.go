@@ -132,13 +132,9 @@ func (q *request) page(st *statement, base matches) string {
 		if keys[0].descending {
 			direction = " DESC"
 		}
-		missing := name + " IS NULL"
-		if c.hasNaN() {
-			missing = "(" + missing + " OR " + name + " = 'NaN')"
-		}
 		byValue := fmt.Sprintf(" ORDER BY %s%s, t._id%[2]s", name, direction)
 		valued := head + base.and(c.present(name)).and(q.afterValue(st, name, keys[0])).firstOfParts(name, byValue+limit) + byValue
-		others := fmt.Sprintf("%s AND %s AND %s ORDER BY t._id%s", selected, missing, q.afterNull(st, keys), direction)
+		others := fmt.Sprintf("%s AND %s IS NULL AND %s ORDER BY t._id%s", selected, name, q.afterNull(st, keys), direction)
 		selected = fmt.Sprintf("SELECT * FROM ((%s%s) UNION ALL (%s%[2]s)) AS both_parts%[2]s", valued, limit, others)
 	} else {
 		selected += " AND " + q.after(st, keys) + " ORDER BY " + order(st, keys) + limit

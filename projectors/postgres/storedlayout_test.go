@@ -16,7 +16,7 @@ func TestEarlierFormatsAreCopied(t *testing.T) {
 		found    map[string]string
 	}{
 		"format1": {[]string{"postgres: {indexes: [id]}", "cache: {lookups: [status]}"}, map[string]string{
-			"": "1 2 3", `q="red lamp"`: "2", "sort=-total": "3 1 2", "filter=status:on*": "3", "filter=items.sku:S1 items.qty:2": "2",
+			"": "1 2 3", `q="red lamp"`: "2", "sort=-total": "2 3 1", "filter=status:on*": "3", "filter=items.sku:S1 items.qty:2": "2",
 		}},
 		"format2": {nil, map[string]string{"q=lamp": "2", "sort=-total": "2 1"}},
 		"format3": {[]string{"access: prepared"}, map[string]string{"q=lamp": "2", "sort=-total": "2 1"}},

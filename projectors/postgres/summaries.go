@@ -22,7 +22,7 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 	}
 	for _, c := range q.stats {
 		values := sendable("pg_catalog.min(s.v)", c.Type) + ", " + sendable("pg_catalog.max(s.v)", c.Type) + ", pg_catalog.sum(s.v::numeric)::text"
-		add("pg_catalog.count(*)", values, finiteValues(st, c, base))
+		add("pg_catalog.count(*)", values, presentValues(st, c, base))
 	}
 	for i, c := range q.ranges {
 		rows, from, value := rangeValues(st, c, base)
@@ -51,19 +51,15 @@ func facetSQL(st *statement, c *column, base matches) string {
 	return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s, %s WHERE %s GROUP BY 1", value, base.from, from, base.where)
 }
 
-// finiteValues returns a FROM item s with the values v that a float64 can hold.
-func finiteValues(st *statement, c *column, base matches) string {
-	condition := "s.v IS NOT NULL"
-	if c.hasNaN() {
-		condition = fmt.Sprintf("s.v BETWEEN -%s AND %[1]s", inputText(math.MaxFloat64))
-	}
+// presentValues returns a FROM item s with the values v that are not null.
+func presentValues(st *statement, c *column, base matches) string {
 	value := "t." + quote(c.Name)
 	if c.many() {
 		var from string
 		from, value = c.each(st)
 		base.from += ", " + from
 	}
-	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE %s", c.ordered(value), base.sql(), condition)
+	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE s.v IS NOT NULL", c.ordered(value), base.sql())
 }
 
 // rangeValues returns the rows whose ranges are counted, and column.each for one of them. from is "" for a single value.
@@ -171,6 +167,9 @@ func readStats(stats *query.Stats, c *column, values []*string) error {
 		}
 		if err != nil && !errors.Is(err, strconv.ErrRange) { // such a sum is infinite
 			return fmt.Errorf("read statistics: %w", err)
+		}
+		if err == nil && (math.IsNaN(*into) || math.IsInf(*into, 0)) {
+			return fmt.Errorf("%w: stats: %q is NaN or infinite in a matching document; add a filter with two bounds on it", query.ErrBadQuery, stats.Field)
 		}
 	}
 	return nil

@@ -50,7 +50,7 @@ func (c *column) bits() int {
 	return 0
 }
 
-// hasNaN reports whether the column can hold NaN. The SQL view shows it, and searches treat it as no value.
+// hasNaN reports whether the column can hold NaN.
 func (c *column) hasNaN() bool { return c.Type == sqlFloat || c.Type == sqlNumeric }
 
 // integerRanges has the integers just below and just above each integer type of Elasticsearch. So 127.5 is a byte.
@@ -62,7 +62,7 @@ var integerRanges = map[string][2]string{
 // counts reports whether searches use a value that the column holds. present is the same in SQL.
 func (c *column) counts(value string) bool {
 	if !c.Narrow {
-		return value != "NaN" || !c.hasNaN()
+		return true
 	}
 	var numbers [3]big.Float
 	for i, text := range [3]string{integerRanges[c.As][0], value, integerRanges[c.As][1]} {

@@ -372,7 +372,7 @@ func TestGroupsInPostgresAreExactAndLimited(t *testing.T) {
 	view := salesView(t)
 	engine := inPostgres(t, view)
 	var docs []idAndBody
-	for i, total := range []string{"9007199254740993.01", "0.10", `"NaN"`, `"-Infinity"`, "null"} {
+	for i, total := range []string{"9007199254740993.01", "0.10", "null"} {
 		docs = append(docs, idAndBody{"total" + strconv.Itoa(i), fmt.Appendf(nil, `{"paid":true,"total":%s}`, total)})
 	}
 	for i := range 70 {
@@ -388,5 +388,25 @@ func TestGroupsInPostgresAreExactAndLimited(t *testing.T) {
 	}
 	if _, err := searchGroups(t, engine, &groupRequest{keys: []string{"data.text"}}); !errors.Is(err, query.ErrTooManyGroups) {
 		t.Errorf("35 MB of keys: %v", err)
+	}
+}
+
+func TestStatisticsInPostgresRefuseInfinity(t *testing.T) {
+	view := salesView(t)
+	engine := inPostgres(t, view)
+	publish(t, engine, view, []idAndBody{
+		{"1", []byte(`{"votes":1,"total":1}`)}, {"2", []byte(`{"votes":2,"total":"Infinity"}`)}, {"3", []byte(`{"votes":3,"total":"NaN"}`)},
+	})
+	for filter, refused := range map[string]bool{"votes:1": false, "votes:1,2": true, "votes:1,3": true, "total<9": false} {
+		filters, err := query.ParseFilters(filter)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := engine.Searcher.Search(t.Context(), query.Query{Filters: filters, Stats: []string{"total"}}); errors.Is(err, query.ErrBadQuery) != refused {
+			t.Errorf("%s: %v", filter, err)
+		}
+	}
+	if _, err := searchGroups(t, engine, &groupRequest{keys: []string{"votes"}, order: "-sum(total)", size: 1}); !errors.Is(err, query.ErrBadQuery) {
+		t.Errorf("groups: %v", err)
 	}
 }
