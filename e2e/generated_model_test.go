@@ -26,7 +26,7 @@ type engineModel struct {
 	keywordWords bool // q searches the words of a keyword
 	fewPositions bool // a phrase can be missed in a very long document
 	longValues   bool // texts of any length are compared
-	infinities   bool // infinite numbers and times are values
+	infinities   bool // NaN, infinite numbers and infinite times are values
 	networks     bool // an address with a mask is a value
 }
 
@@ -103,6 +103,9 @@ func (m engineModel) value(l leaf, text string) (modelValue, bool) {
 		return modelValue{text, new(big.Rat).SetInt(number)}, ok && (m.networks || network.IsSingleIP())
 	case strings.EqualFold(strings.TrimPrefix(text, "-"), "infinity") && (l.isTime() || l.isFloat()):
 		n, _ := new(big.Rat).SetString(strings.TrimRight(text, "Iinfty") + "1e5000")
+		return modelValue{number: n}, m.infinities
+	case text == "NaN" && l.isFloat():
+		n, _ := new(big.Rat).SetString("1e5001")
 		return modelValue{number: n}, m.infinities
 	case l.isTime():
 		from, _, ok := m.period(l, text)

@@ -302,6 +302,35 @@ func (m engineModel) judge(s *generatedSchema, docs []modelDocument, q *generate
 	return errors.Join(m.judgeStats(q, got, counted), m.judgeRanges(q, got, counted))
 }
 
+// explainsRefusal reports whether a request is refused for a value that one of its fields really has.
+func (m engineModel) explainsRefusal(q *generatedRequest, docs []modelDocument, refusal error) bool {
+	used := slices.Clone(q.stats)
+	isOdd := func(_ leaf, text string) bool { return text == "NaN" || strings.HasSuffix(text, "Infinity") }
+	switch {
+	case strings.Contains(refusal.Error(), "cannot index"):
+		isOdd = func(l leaf, text string) bool { _, ok := m.value(l, text); return !ok }
+		for _, f := range q.filters {
+			used = append(used, f.leaf)
+		}
+		for _, key := range q.sorts {
+			used = append(used, key.leaf)
+		}
+		for _, g := range q.ranges {
+			used = append(used, g.leaf)
+		}
+	case !strings.Contains(refusal.Error(), "NaN or infinite"):
+		return false
+	}
+	for _, l := range used {
+		for _, doc := range docs {
+			if slices.ContainsFunc(textsAt(doc.body, l.path), func(text string) bool { return isOdd(l, text) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // describe returns the request and the types of its fields, for a report.
 func (q *generatedRequest) describe() string {
 	var b strings.Builder

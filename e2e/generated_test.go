@@ -31,7 +31,7 @@ var listedDifferences = map[string]string{
 	"exactNumbers": "| Numbers with a fraction | exact",
 	"microseconds": "| Times | microseconds | milliseconds",
 	"longValues":   "on long texts and keywords | any length",
-	"infinities":   "| Infinite numbers and dates",
+	"infinities":   "| NaN, infinite numbers and dates",
 	"networks":     "| `as: ip` on `10.0.0.1/8`",
 }
 
@@ -164,7 +164,9 @@ func (w *generatedWorld) compareSearches(token string, docs []modelDocument) (re
 func (w *generatedWorld) compareSearch(in *installation, m engineModel, token string, docs []modelDocument, q *generatedRequest) int {
 	try := func(q *generatedRequest) error {
 		got, err := in.searchPages("generated", token, q.parameters())
-		if err != nil {
+		if err != nil && m.explainsRefusal(q, docs, err) {
+			return nil
+		} else if err != nil {
 			return err
 		}
 		return m.judge(w.schema, docs, q, got)

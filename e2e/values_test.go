@@ -320,7 +320,7 @@ func (in *installation) compareFilters(random *rand.Rand, w *valuesWorld, rows i
 				in.t.Fatal(err)
 			}
 			quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
-			if got := in.findIDs("every", c.name+operator+quoted); !slices.Equal(got, want) {
+			if got := in.findIDs("every", c.name+operator+quoted+" -_ignored:"+c.name); !slices.Equal(got, want) {
 				in.t.Errorf("%s %s %.80q finds %v, in Postgres %v", c.name, operator, text, got, want)
 			}
 			tried++

@@ -131,6 +131,15 @@ func (v *valueFault) finds(filter string, want ...string) {
 	}
 }
 
+// refuses checks that a filter is refused, because its result would depend on a value that is not indexed.
+func (v *valueFault) refuses(filter string) {
+	v.t.Helper()
+	a, err := v.in.ask(http.MethodGet, "/v1/views/t/search", url.Values{"filter": {filter}})
+	if err != nil || a.status != http.StatusUnprocessableEntity || !strings.Contains(string(a.body), "cannot index") {
+		v.t.Errorf("filter %s: %d %s %v", filter, a.status, a.body, err)
+	}
+}
+
 // corrected makes a change that resolves all dead letters, and stores how long that took.
 func (v *valueFault) corrected(sql ...string) {
 	v.t.Helper()
@@ -172,7 +181,7 @@ func TestFaultDateOutOfRange(t *testing.T) {
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-date-out-of-range", Fault: "dates and timestamps that Elasticsearch has no number for (infinity), and dates BC and after the year 9999",
-		Promise: "every document is in both sinks with Postgres' value; BC and far years are found and sorted; documents with an infinity are found by their other fields, and searches name the field that is not indexed",
+		Promise: "every document is in both sinks with Postgres' value; BC and far years are found and sorted; documents with an infinity are found by their other fields, and a search that needs the value gets 422",
 		Answer:  notIndexedAnswer,
 	}, `CREATE TABLE t (id int PRIMARY KEY, label text, ends_at timestamptz, day date);
 		INSERT INTO t VALUES (1, 'a', 'infinity', '2026-01-31'), (2, 'a', '2026-01-31 12:00+00', '-infinity'), (3, 'a', '0044-03-15 12:00:00.5+00 BC', '0044-03-15 BC')`,
@@ -183,8 +192,9 @@ func TestFaultDateOutOfRange(t *testing.T) {
 	v.finds("_ignored:*", "1", "2", "4")
 	v.finds("_ignored:ends_at", "1", "4")
 	v.finds("_ignored:day", "2", "4")
-	v.finds("ends_at<2000-01-01", "3")
-	v.finds("ends_at>9999-12-31", "5")
+	v.refuses("ends_at>=now")
+	v.finds("ends_at<2000-01-01 -_ignored:ends_at", "3")
+	v.finds("ends_at>9999-12-31 label:b", "5")
 	v.finds(`day:"0044-03-15 BC","5874897-12-31"`, "3", "5")
 	if got := v.notIndexed("4"); !slices.Equal(slices.Sorted(slices.Values(got)), []string{"day", "ends_at"}) {
 		t.Errorf("document 4: not indexed %v", got)
@@ -210,8 +220,9 @@ func TestFaultNumberBeyondDouble(t *testing.T) {
 	v.judge(nil)
 	v.finds("_ignored:n", "1", "2", "4", "6", "7")
 	v.finds("_ignored:f", "1", "2", "6")
-	v.finds("n>1", "3")
-	v.finds("n<1", "5")
+	v.refuses("n>1")
+	v.finds("n>1 -_ignored:n", "3")
+	v.finds("n<1 -_ignored:n", "5")
 	v.finds("m>=9007199254740993", "1", "2")
 	v.finds("m:9007199254740993", "2")
 	var digits map[string]json.RawMessage
@@ -240,7 +251,8 @@ func TestFaultTextTooLongToIndex(t *testing.T) {
 	v.judge(nil)
 	v.finds("_ignored:code", "1", "4")
 	v.finds("code:x", "2")
-	v.finds("code:x*", "2")
+	v.refuses("code:x*")
+	v.finds("code:x* -_ignored:code", "2")
 	v.finds("note:four", "4")
 	v.Parked(0)
 	v.d.stop()
@@ -437,7 +449,7 @@ func TestFaultTextThatIsNotUTF8(t *testing.T) {
 	f := faults.Cause(t, faults.Fault{
 		ID: "values-not-utf8", Area: "Values",
 		Fault:   "a database without an encoding (SQL_ASCII) has texts, and json, that are not UTF-8",
-		Promise: "first load and stream go on, rows behind them arrive; in documents each run of such bytes is U+FFFD; check warns of the database",
+		Promise: "first load and stream go on, rows behind them arrive; in documents each run of such bytes is U+FFFD; a key with one is a dead letter in Elasticsearch; check warns of the database",
 		Answer:  "`lanternist check` names it; restore the database into one made with `ENCODING 'UTF8'`",
 	})
 	server := devstack.Postgres(t)
@@ -471,9 +483,11 @@ func TestFaultTextThatIsNotUTF8(t *testing.T) {
 	}
 	exec(`CREATE TABLE t (id int PRIMARY KEY, label text, raw json);
 		CREATE FUNCTION raw(b bytea) RETURNS text LANGUAGE sql AS $$ SELECT convert_from(b, 'SQL_ASCII') $$;
-		INSERT INTO t VALUES (1, raw('\x41ff42'), ('"' || raw('\xfe') || '"')::json), (2, raw('\xc3a9'), '[1]')`)
-	in := install(t, options{database: server, source: address.String(), tables: []string{"public.t"}, views: map[string][]byte{
-		"t": []byte("view: t\nfrom: t\nfields: {id: , label: , raw: }\nsearch:\ncache:\n"),
+		INSERT INTO t VALUES (1, raw('\x41ff42'), ('"' || raw('\xfe') || '"')::json), (2, raw('\xc3a9'), '[1]');
+		CREATE TABLE keyed (id text PRIMARY KEY); INSERT INTO keyed VALUES ('b'), (raw('\x62e8'))`)
+	in := install(t, options{database: server, source: address.String(), tables: []string{"public.*"}, views: map[string][]byte{
+		"t":     []byte("view: t\nfrom: t\nfields: {id: , label: , raw: }\nsearch:\ncache:\n"),
+		"keyed": []byte("view: keyed\nfrom: keyed\nfields: {id: }\nsearch:\n"),
 	}})
 	_, problems := in.check()
 	if !slices.ContainsFunc(problems, func(p found) bool { return p.Warning && strings.Contains(p.What, "SQL_ASCII") }) {
@@ -481,8 +495,15 @@ func TestFaultTextThatIsNotUTF8(t *testing.T) {
 	}
 	d := in.start()
 	d.ready()
-	exec(`INSERT INTO t VALUES (3, raw('\x80'), ('{"' || raw('\xff') || '": 1}')::json), (4, 'after', '{}')`)
+	exec(`INSERT INTO t VALUES (3, raw('\x80'), ('{"' || raw('\xff') || '": 1}')::json), (4, 'after', '{}');
+		INSERT INTO keyed VALUES (raw('\x62e9'))`)
 	d.reach()
+	in.wantDocument("keyed/b%E8", http.StatusServiceUnavailable, "document_failed")
+	in.wantDocument("keyed/b%E9", http.StatusServiceUnavailable, "document_failed")
+	in.wantDocument("keyed/b%EF%BF%BD", http.StatusNotFound, "")
+	exec(`DELETE FROM keyed WHERE id <> 'b'`)
+	d.reach()
+	in.wantDocument("keyed/b%E9", http.StatusNotFound, "")
 	for sink, docs := range map[string]documents{"Redis": in.cacheDocuments("t"), "Elasticsearch": in.searchDocuments("t")} {
 		for id, want := range map[string]string{
 			"1": "{\"id\":1,\"label\":\"A\ufffdB\",\"raw\":\"\ufffd\"}", "2": `{"id":2,"label":"é","raw":[1]}`,

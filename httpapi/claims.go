@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 )
@@ -41,6 +42,9 @@ func (s *servedViews) mirroredLSN() pglogrepl.LSN {
 	progress, _ := s.mirror.Progress()
 	return progress.LSN
 }
+
+// claimsPatience is how long a read waits for a view that is behind the caller's claims.
+const claimsPatience = 2 * time.Second
 
 var errStaleClaims = errors.New("its rows are not known to be newer than access.max_staleness")
 
@@ -95,4 +99,26 @@ func (r *viewReader) grantChanged(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	return now.grant == nil || now.grant.Digest() != r.grant.Digest() || now.grant.Rule() != r.grant.Rule(), nil
+}
+
+// claimsOffset returns the offset that documents must reflect before they are compared with the caller's claims, or 0.
+func (r *viewReader) claimsOffset() event.Offset {
+	if r.basis.document == nil || len(r.grant.Conditions()) == 0 || r.view.frozen() != nil {
+		return 0
+	}
+	return r.basis.document.Updated()
+}
+
+// reachClaims waits until a projector has reached claimsOffset. Its error is a Problem.
+func (r *viewReader) reachClaims(ctx context.Context, p Projector) error {
+	want := goal{offset: r.claimsOffset()}
+	if want.offset == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, claimsPatience)
+	defer cancel()
+	if _, err := r.views.wait.await(ctx, p, want); err != nil {
+		return r.unavailable(reasonBehind)
+	}
+	return nil
 }

@@ -76,7 +76,14 @@ func (w *claimsWorld) member(op event.Op, id, tenant, visits string) {
 	must(w.t, batch.Apply(&ev))
 	offset, err := w.journal.Append(w.t.Context(), []journal.Part{{Transaction: tx, Complete: true, Events: []event.Event{ev}}})
 	must(w.t, err)
+	w.passTo(offset)
 	must(w.t, batch.Commit(offset, tx.EndLSN, true))
+}
+
+// passTo lets the view pass changes that do not concern it.
+func (w *claimsWorld) passTo(offset event.Offset) {
+	at, _ := w.Watermark()
+	w.advance(at.LSN, offset)
 }
 
 func (w *claimsWorld) read(caller, query string) reply {
@@ -111,7 +118,7 @@ func TestClaimsWaitForToken(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newClaimsWorld(t)
-			w.advance(0x200, mirrorOffset)
+			w.advance(0x200, w.journal.Head().Offset)
 			w.read("bob", "").want(t, 404)
 			w.read("bob", "?after=0/200&wait=0s").want(t, 504)
 			w.source.answer = sync.OnceFunc(func() { w.member(event.Insert, "bob", "acme", "0") })
@@ -193,6 +200,7 @@ func (w *claimsWorld) doubt(oid uint32, open bool, noticed time.Time) {
 	tx := event.Transaction{CommitLSN: at.LSN + 0x80, EndLSN: at.LSN + 0x100, CommitTime: commitTime, Recovered: true}
 	offset, err := w.journal.Append(w.t.Context(), []journal.Part{{Transaction: tx, Complete: true}})
 	must(w.t, err)
+	w.passTo(offset)
 	must(w.t, batch.Commit(offset, tx.EndLSN, true))
 }
 
@@ -258,4 +266,18 @@ func TestClaimsThatKeepChanging(t *testing.T) {
 			t.Errorf("after %d changes: %d reads, and %v", changes, reads, err)
 		}
 	}
+}
+
+// An UPDATE gives Ada's tenant the name acme, which the documents of the sink still have for another one.
+func TestUpdatedClaimsWaitForDocuments(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	w.member(event.Insert, "bob", "acme", "0")
+	w.member(event.Update, "ada", "other", "0")
+	w.member(event.Update, "ada", "acme", "0")
+	at, _ := w.server.mirror.Progress()
+	w.advance(at.LSN-1, at.Offset-1)
+	w.read("ada", "").want(t, 503)
+	w.advance(at.LSN, at.Offset)
+	w.read("ada", "").want(t, 200)
 }

@@ -163,13 +163,19 @@ func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *ge
 		return readResult{}, err
 	}
 	if in.MinRow > 0 {
-		return s.findRowVersion(ctx, r, in, least)
+		found, err := r.findIDs(ctx, in.ID)
+		if err != nil {
+			return readResult{}, err
+		}
+		exact := *in
+		exact.ID = found[0]
+		return s.findRowVersion(ctx, r, &exact, least)
 	}
 	return s.findDocuments(ctx, r, []string{in.ID}, in.Freshness, least, in.WaitFor)
 }
 
-// findDocuments returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
-func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
+// findExactly returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
+func (s *documentRoutes) findExactly(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
 	exact := f.After != "" || least != 0
 	demand, upgrading := r.demand(r.projector(), exact), isUnreadable(r.projector())
 	readSink := func(ctx context.Context, pos position) (docs []document, err error) {

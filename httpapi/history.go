@@ -103,8 +103,10 @@ func (s *documentRoutes) registerHistory(api huma.API) {
 // readPast is readView for the earlier states of one document. It calls read only if the caller may read them.
 // It changes id to the spelling that the document has.
 func readPast[T any](ctx context.Context, s *documentRoutes, view string, id *string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
-	return readView(ctx, s.views, view, func(r *viewReader) (*T, error) {
-		*id = r.view.Definition.StoredID(*id)
+	return readView(ctx, s.views, view, func(r *viewReader) (_ *T, err error) {
+		if *id, err = r.shownID(ctx, *id); err != nil {
+			return nil, err
+		}
 		past, err := r.past(ctx, *id, s.history)
 		if err != nil {
 			return nil, err

@@ -56,7 +56,7 @@ type liveQuery struct {
 }
 
 // newLiveQuery checks a request. Its error is a Problem, or wraps query.ErrBadQuery.
-func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
+func newLiveQuery(ctx context.Context, r *viewReader, request *liveRequest) (*liveQuery, error) {
 	if r.view.frozen() != nil {
 		return nil, problem(codeInvalidRequest, "view %s is as of a moment and never changes; read it without a live query", r.name())
 	}
@@ -65,7 +65,7 @@ func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 	switch {
 	case err != nil:
 	case request.id != "":
-		err = q.selectID()
+		err = q.selectID(ctx)
 	case asksForWindow(given, r.lookups()):
 		err = q.selectWindow(given)
 	case len(given) == 0 && r.view.Search != nil, len(given) == 1 && given.Has("filter"):
@@ -85,8 +85,10 @@ func (q *liveQuery) follow(p Projector) error {
 	return nil
 }
 
-func (q *liveQuery) selectID() error {
-	q.id = q.reader.view.Definition.StoredID(q.id)
+func (q *liveQuery) selectID(ctx context.Context) (err error) {
+	if q.id, err = q.reader.shownID(ctx, q.id); err != nil {
+		return err
+	}
 	q.scope = q.reader.scope().byIDs(q.id)
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
 		doc, err := q.reader.get(ctx, q.id)

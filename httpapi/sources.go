@@ -83,7 +83,9 @@ func (s *sourceRoutes) getSources(ctx context.Context, in *sourcesInput) (*sourc
 	if v.frozen() != nil {
 		return nil, problem(codeViewFrozen, "view %s shows an earlier moment, whose rows are not kept", v.name())
 	}
-	in.ID = v.Definition.StoredID(in.ID)
+	if in.ID, err = (&viewReader{view: v, views: s.views, log: s.log}).shownID(ctx, in.ID); err != nil {
+		return nil, err
+	}
 	key, err := v.Definition.Key(in.ID)
 	if err != nil {
 		return nil, problem(codeDocumentNotFound, "%v", err)

@@ -51,6 +51,11 @@ type Searcher interface {
 	Search(ctx context.Context, q query.Query) (*query.Result, error)
 }
 
+// indexChecker is a Searcher whose index can lack values. It is *search.Store.
+type indexChecker interface {
+	CheckIndexed(ctx context.Context, q query.Query) (notes []string, err error)
+}
+
 // Replayer is what the API needs of a projector of any kind. It is a *projectors.Runner or a *stream.Projector.
 type Replayer interface {
 	Status() projectors.Status

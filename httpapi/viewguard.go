@@ -28,6 +28,7 @@ type remoteProjector interface {
 const (
 	reasonMisfit  = "its documents were built by another definition than its access rules were written for"
 	reasonStale   = "its documents are not known to be newer than access.max_staleness, so permissions in them may be outdated"
+	reasonBehind  = "its documents are older than the last update of claims"
 	reasonUnknown = "it is not known yet which of its generations is live"
 	reasonTenant  = "the schema of a tenant was dropped or renamed, and the view has not been rebuilt"
 )
@@ -72,7 +73,10 @@ func (r *viewReader) checkSink(ctx context.Context, p Projector) error {
 	if isUnreadable(p) {
 		return upgradeProblem(p)
 	}
-	return r.checkAge(ctx, p)
+	if err := r.checkAge(ctx, p); err != nil {
+		return err
+	}
+	return r.reachClaims(ctx, p)
 }
 
 func (r *viewReader) checkGenerations(p Projector) error {

@@ -29,7 +29,7 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	if err != nil {
 		return nil, err
 	}
-	q.Restriction = r.restriction()
+	q.Restriction, q.After = r.restriction(), max(q.After, r.claimsOffset())
 	gone, err := r.goneTenants(sink.Projector)
 	if err != nil {
 		return nil, err
@@ -41,7 +41,15 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	var result *searchbox.Answer
 	q.Filters, err = r.withStoredForms(q.Filters)
 	if err = cmp.Or(err, r.refuseDropped(q)); err == nil {
-		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(query.WithCaller(ctx, r.caller), q) })
+		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) {
+			answer, err := box.Search(query.WithCaller(ctx, r.caller), q)
+			if index, ok := sink.Documents.(indexChecker); ok && err == nil {
+				var notes []string
+				notes, err = index.CheckIndexed(ctx, q.Query)
+				answer.Notes = append(answer.Notes, notes...)
+			}
+			return answer, err
+		})
 	}
 	switch {
 	case errors.Is(err, query.ErrNotPrepared):

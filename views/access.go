@@ -161,9 +161,8 @@ func (o *object) includeSlots() {
 	}
 }
 
-// indexesOf returns the mirror indexes that the objects' accesses use, sorted, each once.
-func indexesOf(objects []*object) []mirror.Index {
-	var list []mirror.Index
+// indexesOf adds the mirror indexes that the objects' accesses use to a list, each once, and sorts it.
+func indexesOf(objects []*object, list []mirror.Index) []mirror.Index {
 	for _, o := range objects {
 		for _, a := range o.accesses() {
 			if o.parent == nil || a.kind != byIndex {

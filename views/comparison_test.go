@@ -407,8 +407,8 @@ func TestStoredID(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if exact := v.group == nil && slices.Contains([]string{"numeric", "citext", "interval"}, c.typ); v.NeedsExactIDs() != exact {
-				t.Errorf("%s, %s: NeedsExactIDs is not %t", view.text, c.typ, exact)
+			if several := v.group == nil && slices.Contains([]string{"numeric", "citext", "interval"}, c.typ); v.HasSpellings() != several || v.NeedsExactIDs() {
+				t.Errorf("%s, %s: HasSpellings is not %t, or the view needs exact ids", view.text, c.typ, several)
 			}
 			if got := v.StoredID(view.prefix + c.id); view.want != "" && got != view.prefix+view.want {
 				t.Errorf("%s, %s: id %q is %q, want %q", view.text, c.typ, c.id, got, view.want)

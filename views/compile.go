@@ -175,7 +175,8 @@ func (c *compiler) finish(v *View) {
 		o.includeSlots()
 		c.dependsOnCurrency(o)
 	}
-	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
+	v.keyIndexes = keyIndexesOf(v)
+	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects, slices.Clone(v.keyIndexes))
 	v.prepared = c.def.prepared()
 	c.warnOfCollations(v)
 	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v), outlineOf(v, c.def)

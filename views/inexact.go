@@ -13,8 +13,6 @@ type InexactKind string
 
 // The kinds, as check shows them.
 const (
-	InexactNaN       InexactKind = "NaN"
-	InexactInfinity  InexactKind = "infinity"
 	InexactDigits    InexactKind = "numbers of over 15 digits"
 	InexactTimes     InexactKind = "fractions of a millisecond"
 	InexactLongTexts InexactKind = "long texts"
@@ -34,8 +32,6 @@ const (
 	doubleDigits = 15
 	// orderedLengthMax is a length up to which stored keys order texts completely. A Korean syllable counts three times.
 	orderedLengthMax = 8
-	// indexedLengthMax is a length up to which Elasticsearch indexes every text as a whole. A character can count twice.
-	indexedLengthMax = 512
 )
 
 // InexactLines returns the lines at which reads of a view can differ from SQL, in the order of its
@@ -52,7 +48,7 @@ func InexactLines(v *View, elasticsearch bool) (list []Inexact) {
 		if def := v.def.findField(f.Path); def != nil {
 			line, computed = def.name.line, def.kind != columnField && def.join == nil
 		}
-		for _, kind := range slices.Concat(inexactScalars(f, v.indexedAs(f), computed, elasticsearch), inexactTexts(f, elasticsearch)) {
+		for _, kind := range slices.Concat(inexactScalars(f, v.indexedAs(f), computed, elasticsearch), inexactTexts(f)) {
 			list = append(list, Inexact{kind, v.def.File, line})
 		}
 	})
@@ -114,31 +110,24 @@ func inexactScalars(f *Field, as string, computed, elasticsearch bool) (kinds []
 	t, mod := f.Type.Element(), modifierOf(f)
 	switch t.Class {
 	case row.Float:
-		add(InexactNaN, true)
-		add(InexactInfinity, elasticsearch)
 		add(InexactDigits, computed)
 	case row.Numeric:
-		unlimited := mod < 4
-		add(InexactNaN, true)
-		add(InexactInfinity, elasticsearch && unlimited)
-		add(InexactDigits, elasticsearch && (unlimited || (mod-4)>>16 > doubleDigits))
+		add(InexactDigits, elasticsearch && (mod < 4 || (mod-4)>>16 > doubleDigits))
 	case row.Money:
 		add(InexactDigits, elasticsearch)
 	case row.Date, row.Timestamp, row.TimestampTZ:
-		add(InexactInfinity, elasticsearch)
 		add(InexactTimes, elasticsearch && isRounded(t, as) && (mod < 0 || mod > 3))
 	}
 	return kinds
 }
 
 // inexactTexts returns the kinds of a field whose values the engines compare as texts.
-func inexactTexts(f *Field, elasticsearch bool) (kinds []InexactKind) {
+func inexactTexts(f *Field) (kinds []InexactKind) {
 	if f.SQL == nil || f.SQL.NoKeys {
 		return nil
 	}
 	t, c := f.Type.Element(), f.SQL.Comparer()
-	exceeds := func(length int32) bool { return modifierOf(f) < 4 || modifierOf(f)-4 > length }
-	if t.Class == row.String && (c.OrdersByKey() && exceeds(orderedLengthMax) || elasticsearch && exceeds(indexedLengthMax)) {
+	if t.Class == row.String && c.OrdersByKey() && (modifierOf(f) < 4 || modifierOf(f)-4 > orderedLengthMax) {
 		kinds = append(kinds, InexactLongTexts)
 	}
 	if one := (row.Type{Name: t.BaseName(), Class: t.Class, Mod: modifierOf(f), Collation: t.Collation}); !sqlvalue.HasOneText(&one) {

@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
 
 // StoredID returns the id that a document has whose key equals that of id: 7 for 7.0, a uuid in lower case, a
-// character(n) with its padding. It returns id unchanged if the type allows several texts for a value. So it cannot change
-// the case of a primary key of citext, because each row has its own.
+// character(n) with its padding. It returns id unchanged if the type allows several texts for a value. FindID has the
+// case of a primary key of citext, which each row chooses.
 func (v *View) StoredID(id string) string {
 	key, err := v.Key(id)
 	if err != nil {
@@ -21,7 +22,55 @@ func (v *View) StoredID(id string) string {
 	return id
 }
 
-// NeedsExactIDs reports whether StoredID can miss the document of an equal key.
+// HasSpellings reports whether equal keys of a root table can have different texts, which FindID finds.
+func (v *View) HasSpellings() bool { return len(v.keyIndexes) > 0 }
+
+// FindID returns the id of the root row whose key equals that of id, or id if the snapshot has no such row.
+func (v *View) FindID(s *mirror.Snapshot, id string) (string, error) {
+	key, err := v.Key(id)
+	if err != nil {
+		return id, nil //nolint:nilerr // no row has such a key
+	}
+	of, prefix := v, []byte(nil)
+	if v.union != nil {
+		b, own := v.union.split(key)
+		of, prefix, key = b.view, b.prefix, own
+	}
+	for _, ix := range of.keyIndexes { // at most one
+		var sought []byte
+		for i, value := range appendGroupValues(nil, key) {
+			sought, _ = ix.Form(i).AppendPart(sought, value) // an equality has a text for every value
+		}
+		err = s.LookupKeys(ix, sought, func(found []byte) error {
+			id = v.ID(slices.Concat(prefix, found))
+			return mirror.ErrStop
+		})
+	}
+	return id, err
+}
+
+// keyIndexesOf returns the indexes that FindID needs.
+func keyIndexesOf(v *View) (list []mirror.Index) {
+	for _, b := range v.branches {
+		list = append(list, b.view.keyIndexes...)
+	}
+	t, ok := v.roots.(*tableRoots)
+	if !ok {
+		return list
+	}
+	ix, needed := primaryIndex(t.schema), false
+	for _, column := range t.schema.Key {
+		typ := &t.schema.Columns[column].Type
+		form := comparisonOf(typ, typ).left
+		ix.Forms, needed = append(ix.Forms, form), needed || !form.Plain() && !sqlvalue.HasOneText(typ)
+	}
+	if !needed {
+		return nil
+	}
+	return []mirror.Index{ix.In(t.schema)}
+}
+
+// NeedsExactIDs reports whether StoredID and FindID can miss the document of an equal key.
 func (v *View) NeedsExactIDs() bool {
 	tables := v.Roots()
 	if v.group != nil {
@@ -30,7 +79,7 @@ func (v *View) NeedsExactIDs() bool {
 	for _, s := range tables {
 		for _, column := range s.Key {
 			t := &s.Columns[column].Type
-			if t.Class == row.Range || t.Class == row.Other || v.group == nil && !sqlvalue.HasOneText(t) {
+			if t.Class == row.Range || t.Class == row.Other || v.group == nil && !comparisonOf(t, t).isExact() {
 				return true
 			}
 		}

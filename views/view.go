@@ -27,6 +27,7 @@ type View struct {
 	byTable      map[uint32][]*object
 	tables       []uint32
 	indexes      []mirror.Index
+	keyIndexes   []mirror.Index // see FindID
 	fields       []Field
 	where        *program
 	version      string
@@ -80,7 +81,7 @@ func (v *View) Filtered() bool { return v.filtered }
 // Tables lists the OIDs of the tables that the view depends on, each once, in ascending order.
 func (v *View) Tables() []uint32 { return v.tables }
 
-// Indexes lists the mirror indexes that composing and finding affected documents need. Joins on a primary key,
+// Indexes lists the mirror indexes that composing, FindID and finding affected documents need. Joins on a primary key,
 // or on the first columns of one, need none.
 func (v *View) Indexes() []mirror.Index { return v.indexes }
 

@@ -46,6 +46,10 @@ type Field struct {
 	Rounded bool
 	// DateOnly reports that the values of a KindDate have no time.
 	DateOnly bool
+	// Lossy reports that the index may lack ordinary values of the field's column, such as infinity.
+	Lossy bool
+	// LengthMax is the length of the longest text that the index has, if that is limited.
+	LengthMax int
 
 	bits int // of a KindInteger
 }

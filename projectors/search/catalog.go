@@ -1,8 +1,10 @@
 package search
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
@@ -17,18 +19,23 @@ func newCatalog(props properties, dynamic bool) *query.Catalog {
 	return query.NewCatalog(index)
 }
 
-// markLists sets Field.Many. inList reports that the fields belong to an object in a list.
+// markLists sets Field.Many, Field.DateOnly and Field.Lossy. inList reports that the fields belong to an object in a list.
 func markLists(index *query.Index, fields []views.Field, inList bool) {
 	for i := range fields {
 		described := &fields[i]
 		many := inList || described.Many
 		if f := index.Fields[described.Path]; f != nil { // an array of two numbers is one place
 			f.Many = many || described.Type.Class == row.Array && !(f.Point && holdsNumbers(&described.Type))
-			f.DateOnly = f.Kind == query.KindDate && described.Type.Element().Class == row.Date
+			class := described.Type.Element().Class
+			f.DateOnly = f.Kind == query.KindDate && class == row.Date
+			f.Lossy = f.Lossy || (f.Kind == query.KindNumber || f.Kind == query.KindDate) && slices.Contains(unboundedClasses, class)
 		}
 		markLists(index, described.Children, many)
 	}
 }
+
+// unboundedClasses have infinite values.
+var unboundedClasses = []row.Class{row.Float, row.Numeric, row.Date, row.Timestamp, row.TimestampTZ}
 
 func holdsNumbers(array *row.Type) bool {
 	return array.Elem != nil && (array.Elem.Class == row.Float || array.Elem.Class == row.Numeric)
@@ -70,7 +77,7 @@ func addObject(index *query.Index, path string, at query.Nesting, m map[string]a
 
 // addLeaf enters one field and the fields beside it.
 func addLeaf(index *query.Index, path, typ string, at query.Nesting, m map[string]any) {
-	f := query.NewField(path, typ, at)
+	f := newField(path, at, m)
 	if m["index"] == false {
 		f.Words, f.Exact = false, ""
 	}
@@ -83,16 +90,25 @@ func addLeaf(index *query.Index, path, typ string, at query.Nesting, m map[strin
 		if !ok {
 			continue
 		}
-		subType, _ := sub["type"].(string)
-		s := query.NewField(path+"."+name, subType, at)
+		s := newField(path+"."+name, at, sub)
 		s.Words = false // q looks in the field itself
 		index.Fields[s.Path] = s
-		if f.Text && f.Exact == "" && subType == "keyword" {
-			f.Exact = s.Path
+		if f.Text && f.Exact == "" && sub["type"] == "keyword" {
+			f.Exact, f.Lossy, f.LengthMax = s.Path, s.Lossy, s.LengthMax
 		}
 	}
 	index.Fields[path] = f
 	if typ == "flattened" {
 		index.Open = append(index.Open, f)
 	}
+}
+
+// newField returns the field of a mapping.
+func newField(path string, at query.Nesting, m map[string]any) *query.Field {
+	typ, _ := m["type"].(string)
+	f := query.NewField(path, typ, at)
+	if n, err := strconv.Atoi(fmt.Sprint(m["ignore_above"])); err == nil {
+		f.Lossy, f.LengthMax = true, n
+	}
+	return f
 }

@@ -127,7 +127,7 @@ func (g *grouping) addTo(aggs object) {
 	root["aggs"], aggs[groupsName] = g.tree(g.levels, false), root
 	var ignored []object
 	for _, f := range g.KeyFields {
-		clause := object{"term": object{query.IgnoredField: f.Exact}}
+		clause := ignoredClause(f)
 		if f.Keyed && g.plan.Fields.Numbers {
 			n := numbersOf(f)
 			n.path = longMark + n.path

@@ -25,6 +25,7 @@ type sharedState struct {
 	gets      sharedread.Group[string, string, stored]
 	unshared  atomic.Int64 // how many further calls of Get send a separate request, if positive
 	ranks     sync.Map     // of type ranks, by index
+	whole     sync.Map     // by field, visibility.changes when no document had an unindexed value in it
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]
 

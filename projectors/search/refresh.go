@@ -35,6 +35,7 @@ type visibility struct {
 	target   string        // what to refresh: the alias, and during a move also the index that it moves to
 	settled  chan struct{} // closed when the move of the alias has ended; nil while there is none
 	term     int           // counts the beginnings and ends of promotions
+	rounds   int           // counts the refreshes that have ended
 	running  *refreshRound
 	upcoming *refreshRound // for calls that came after running began
 }
@@ -84,6 +85,13 @@ func (v *visibility) moves() int {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.term
+}
+
+// changes returns a number that grows with each move and each refresh.
+func (v *visibility) changes() int {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.term + v.rounds
 }
 
 // state returns moves and, while the alias is being moved, a channel that is closed at the end.
@@ -143,7 +151,7 @@ func (v *visibility) run(ctx context.Context) {
 		if round.err == nil && term == v.term && target == v.alias {
 			v.shown = max(v.shown, round.upTo)
 		}
-		v.running = nil
+		v.running, v.rounds = nil, v.rounds+1
 		if v.upcoming != nil {
 			v.begin()
 		}

@@ -61,10 +61,17 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 		must(t, err)
 		compared++
 		found := e.found(t, filters)
+		matches := f.Matches
+		if refused := e.refusedFor(t, query.Query{Filters: filters}); refused != nil {
+			matches = func(body []byte) bool {
+				id := valuesAt(views.Document{Body: body}, "id")[0]
+				return slices.Contains(refused, id) && slices.Contains(found, id) || !slices.Contains(refused, id) && f.Matches(body)
+			}
+		}
 		if filters[0].IsGroup() {
 			inGroups += len(found)
 		}
-		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, f.Matches, found)
+		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, matches, found)
 		o.wantEqualities(t, filters, f)
 	}
 	if groups && inGroups == 0 {
@@ -73,6 +80,23 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	if compared < o.rounds/2 {
 		t.Errorf("only %d of %d filters were accepted", compared, o.rounds)
 	}
+}
+
+// refusedFor returns the documents with unindexed values for which the API refuses a search.
+func (e Engine) refusedFor(t *testing.T, q query.Query) []string {
+	store, ok := e.Searcher.(*search.Store)
+	if !ok {
+		return nil
+	}
+	if _, err := store.CheckIndexed(t.Context(), q); !errors.Is(err, query.ErrBadQuery) {
+		must(t, err)
+		return nil
+	}
+	ignored := query.Filter{Field: query.IgnoredField, Op: query.In}
+	for _, path := range q.Paths() {
+		ignored.Values = append(ignored.Values, path, path+".keyword")
+	}
+	return e.found(t, []query.Filter{ignored})
 }
 
 // hasGroups reports whether the engine accepts groups in filters. One that uses search.Fields refuses them.

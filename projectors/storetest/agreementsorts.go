@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +28,7 @@ func (o *oddThings) sorts(t *testing.T, e Engine) {
 		must(t, err)
 		result, err := e.Searcher.Search(t.Context(), query.Query{Sort: sorts, Size: thingsCount, SinglePage: true})
 		must(t, err)
-		o.wantAscending(t, sorts, order, result.Hits)
+		o.wantAscending(t, sorts, order, result.Hits, e.refusedFor(t, query.Query{Sort: sorts}))
 		compared++
 	}
 	if compared < len(paths) {
@@ -36,11 +37,13 @@ func (o *oddThings) sorts(t *testing.T, e Engine) {
 }
 
 // wantAscending checks that the keys of the compared documents rise from hit to hit.
-func (o *oddThings) wantAscending(t *testing.T, sorts []query.Sort, order *filter.Order, hits []query.Hit) {
+func (o *oddThings) wantAscending(t *testing.T, sorts []query.Sort, order *filter.Order, hits []query.Hit, skipped []string) {
 	t.Helper()
 	left := map[string]views.Document{}
 	for _, doc := range o.docs {
-		left[doc.ID] = doc
+		if !slices.Contains(skipped, doc.ID) {
+			left[doc.ID] = doc
+		}
 	}
 	var last views.Document
 	for _, hit := range hits {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/trust"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -37,7 +38,10 @@ type Document struct {
 	cancel  context.CancelFunc
 }
 
-type content struct{ body []byte }
+type content struct {
+	body    []byte
+	updated event.Offset
+}
 
 func newDocument(t *tracker, id string) *Document {
 	v := t.source.View
@@ -52,6 +56,10 @@ func newDocument(t *tracker, id string) *Document {
 
 // Body returns the JSON of the document, or nil if the view has none with this id.
 func (d *Document) Body() []byte { return d.content.Load().body }
+
+// Updated returns an offset after which no UPDATE has changed the document. An UPDATE can rewrite ids, so the claims must
+// not be compared with older documents of other views.
+func (d *Document) Updated() event.Offset { return d.content.Load().updated }
 
 // Changed returns a channel that is closed when the document may have changed. The caller must keep a reference to d.
 func (d *Document) Changed() <-chan struct{} { return d.valid.Done() }
@@ -106,7 +114,11 @@ func (d *Document) load(ctx context.Context) error {
 	if err = errors.Join(err, snapshot.Close()); err != nil {
 		return fmt.Errorf("%w: %w", ErrDocument, err)
 	}
-	d.content.CompareAndSwap(nil, &content{bytes.Clone(docs[0].Body)}) // the copy frees the composer's buffer
+	if err := d.tracker.catchUp(ctx); err != nil { // to the snapshot
+		return err
+	}
+	body := bytes.Clone(docs[0].Body) // the copy frees the composer's buffer
+	d.content.CompareAndSwap(nil, &content{body, event.Offset(d.tracker.updated.Load())})
 	return nil
 }
 
@@ -121,7 +133,7 @@ func (d *Document) loadStored(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDocument, err)
 	}
-	d.content.CompareAndSwap(nil, &content{body})
+	d.content.CompareAndSwap(nil, &content{body: body})
 	return nil
 }
 

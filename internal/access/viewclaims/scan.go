@@ -47,6 +47,7 @@ func (t *tracker) catchUp(ctx context.Context) error {
 	if err := t.invalidateAffected(snapshot, from); err != nil {
 		t.store.log.Debug("all claims are composed again", "view", t.source.View.Name(), "why", err)
 		t.invalidateAll()
+		t.updated.Store(uint64(snapshot.Progress().Offset))
 	}
 	t.scanned.Store(uint64(snapshot.Progress().Offset))
 	return snapshot.Close()
@@ -64,7 +65,9 @@ func (t *tracker) invalidateAffected(s *mirror.Snapshot, from event.Offset) erro
 	}
 	return t.visit(from, s.Progress().Offset, func(ev *event.Event) error {
 		all, err := t.followed.Affected(s, ev, nil, func(key []byte) error {
-			t.invalidate(t.source.View.ID(key))
+			if t.invalidate(t.source.View.ID(key)); ev.Op == event.Update {
+				t.updated.Store(uint64(ev.Offset))
+			}
 			return step()
 		})
 		if all {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"weak"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/views"
 )
@@ -25,6 +26,7 @@ type tracker struct {
 
 	scanning chan struct{} // has an element while a goroutine reads the journal
 	scanned  atomic.Uint64 // no event up to this offset has changed one of the documents
+	updated  atomic.Uint64 // no later UPDATE up to scanned has changed a document of the view
 
 	mu        sync.Mutex
 	documents map[string]weak.Pointer[Document] // by id
@@ -45,7 +47,12 @@ func newTracker(s *Store, source Source) *tracker {
 		t.tables[oid] = true
 	}
 	at, _ := s.mirror.Progress()
-	t.scanned.Store(uint64(at.Offset))
+	from := at.Offset
+	for batch, ok := s.journal.Recent(from.Sequence()); ok; batch, ok = s.journal.Recent(batch.Sequence - 1) {
+		from = event.NewOffset(batch.Sequence, 0) // the first scan finds the last UPDATE
+	}
+	t.scanned.Store(uint64(from))
+	t.updated.Store(uint64(from))
 	return t
 }
 

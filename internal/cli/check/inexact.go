@@ -10,12 +10,10 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// inexactNotes returns one note for each view whose types allow values that reads do not treat as SQL does. It
-// leaves out NaN, which every decimal allows and hardly any has.
+// inexactNotes returns one note for each view whose types allow values that reads do not treat as SQL does.
 func inexactNotes(compiled []*views.View, hasElasticsearch bool) (notes []kind.Problem) {
 	for _, v := range compiled {
-		list := views.InexactLines(v, hasElasticsearch && v.Search() != nil)
-		if list = slices.DeleteFunc(list, func(one views.Inexact) bool { return one.Kind == views.InexactNaN }); len(list) > 0 {
+		if list := views.InexactLines(v, hasElasticsearch && v.Search() != nil); len(list) > 0 {
 			notes = append(notes, kind.Problem{
 				Where: "views",
 				What:  fmt.Sprintf("%s: reads of view %s can differ from SQL for %s", list[0].File, v.Name(), describeInexact(list)),

@@ -19,12 +19,12 @@ func TestOneNoteNamesTheInexactLinesOfAView(t *testing.T) {
 	}}
 	const all = "fields:\n  price:\n  amount:\n  at:\n  name:\n"
 	for lines, want := range map[string]string{
-		all + "search: {}": "infinity (lines 5, 6), numbers of over 15 digits (line 5), " +
+		all + "search: {}": "numbers of over 15 digits (line 5), " +
 			"fractions of a millisecond (line 6), long texts (line 7), facets of equal values in several spellings (line 7)",
 		all + "postgres: {}":          "long texts (line 7), facets of equal values in several spellings (line 7)",
 		"fields: [price]\nsearch: {}": "",
 		all + "cache: {}":             "",
-		"fields: {at: {as: date_nanos}, amount: {as: keyword}, name: {as: text}}\nsearch: {}": "infinity (line 3)",
+		"fields: {at: {as: date_nanos}, amount: {as: keyword}, name: {as: text}}\nsearch: {}": "",
 		`fields: {open: {cel: "string(row.ends) == 'infinity'"}}` + "\nsearch: {}":            "",
 	} {
 		defs, err := views.Parse("v.yaml", []byte("view: v\nfrom: public.offers\n"+lines))

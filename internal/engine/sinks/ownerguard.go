@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // LiveGeneration returns the generation that readers see. It reports false if no generation is live.
@@ -105,20 +106,20 @@ func (d guardedDocuments) Lookup(ctx context.Context, lookup, value, after strin
 
 // guardedSearcher implements httpapi.Searcher.
 type guardedSearcher struct {
-	searcher httpapi.Searcher
-	guard    *ownerGuard
+	*search.Store
+	guard *ownerGuard
 }
 
 func (s guardedSearcher) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	if err := s.guard.admit(ctx); err != nil {
 		return query.Hit{}, false, err
 	}
-	return s.searcher.Get(ctx, id)
+	return s.Store.Get(ctx, id)
 }
 
 func (s guardedSearcher) Search(ctx context.Context, q query.Query) (*query.Result, error) {
 	if err := s.guard.admit(ctx); err != nil {
 		return nil, err
 	}
-	return s.searcher.Search(ctx, q)
+	return s.Store.Search(ctx, q)
 }

@@ -5,7 +5,7 @@
 // in each use. One of these must hold:
 //   - The result equals that of the same SQL. A sum of floats may instead be the exact one, rounded once.
 //   - The definition is refused with its line, or the request with a status 4xx and a reason.
-//   - The result differs only in values for which check names the line, such as NaN; see findings_test.go.
+//   - The result differs only in values for which check names the line, such as long numbers; see findings_test.go.
 //   - The difference is one of a collation that the manual lists. exceptions_test.go names each.
 //
 // testdata/outcomes.txt records what is refused or named, so that a new such case fails the test. The flag -update

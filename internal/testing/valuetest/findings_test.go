@@ -16,10 +16,6 @@ var errFound = errors.New("check names the line")
 // inexactKind returns the kind of finding that could explain a wrong result for a value, or "".
 func inexactKind(value string) views.InexactKind {
 	switch {
-	case value == "NaN":
-		return views.InexactNaN
-	case strings.EqualFold(strings.TrimPrefix(value, "-"), "infinity"):
-		return views.InexactInfinity
 	case strings.HasPrefix(value, "12345678901234567890."):
 		return views.InexactDigits
 	case strings.Contains(value, ":00.500001"):

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -17,14 +16,12 @@ import (
 
 // field is a visible field without fields of its own.
 type field struct {
-	path  string
-	class row.Class // of one value
-	typ   string    // in Elasticsearch, or "none"
-	// lengthMax is the longest text that Elasticsearch compares, in UTF-16 code units; negative if it has no limit.
-	lengthMax int
-	wordsOnly bool   // it is a text without an exact form
-	contains  bool   // see views.View.Contains
-	obstacle  string // why a Filter cannot use it, and the fix; "" if it can
+	path      string
+	class     row.Class // of one value
+	typ       string    // in Elasticsearch, or "none"
+	wordsOnly bool      // it is a text without an exact form
+	contains  bool      // see views.View.Contains
+	obstacle  string    // why a Filter cannot use it, and the fix; "" if it can
 
 	sql     *fieldvalue.Spec // see views.Field.SQL
 	rounded bool             // see views.Field.Rounded
@@ -107,10 +104,6 @@ func (f *field) describe(m, derived object) {
 		names := slices.Sorted(maps.Keys(beside))
 		first := slices.IndexFunc(names, func(name string) bool { return child(beside, name)["type"] == "keyword" })
 		f.wordsOnly = first < 0 || names[first] != "keyword"
-	}
-	f.lengthMax = -1
-	if n, err := strconv.Atoi(fmt.Sprint(compared["ignore_above"])); err == nil {
-		f.lengthMax = n
 	}
 	switch option := inexactOption(compared, derived); {
 	case !converts(f.class, f.typ):

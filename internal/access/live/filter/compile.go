@@ -88,7 +88,7 @@ func (f *Filter) add(of *field, engine Engine, planned query.PlannedFilter) (err
 	var passes test
 	switch of.typ {
 	case "text", "keyword", "boolean":
-		passes, err = textTest(of, engine, c)
+		passes, err = textTest(engine, c)
 	case "double":
 		passes, err = numberTest(of, engine, c)
 	case "date":

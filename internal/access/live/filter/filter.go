@@ -4,9 +4,9 @@
 // documents that the sink selects, and Compile refuses a condition for which it cannot promise that. It accepts the same
 // conditions for every engine, so a view can move to another one. Package storetest compares it with the engines.
 //
-// The engines differ for rare values: long texts, parts of a millisecond, more than 16 digits, infinity and U+0000.
-// There a Filter follows the engine that it was compiled for. One difference remains: OpenSearch 3 does not index
-// years BC, and a Filter compares them.
+// The engines differ for rare values: parts of a millisecond, more than 16 digits, and U+0000. There a Filter follows the
+// engine that it was compiled for. It compares a value that Elasticsearch does not index as SQL does, because no first
+// result depends on such a value; see search.Store.CheckIndexed.
 package filter
 
 import (

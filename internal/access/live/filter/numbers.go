@@ -3,6 +3,7 @@ package filter
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -33,8 +34,8 @@ func integerTest(of *field, c query.Filter) (test, error) {
 	}, compareDecimals), nil
 }
 
-// numberTest compares numbers that may have a fraction. Elasticsearch rounds them to doubles, and does not index
-// infinite ones. Postgres compares them in the type of their column. NaN is no value in either.
+// numberTest compares numbers that may have a fraction. Elasticsearch rounds them to doubles. Postgres compares
+// them in the type of their column.
 func numberTest(of *field, engine Engine, c query.Filter) (test, error) {
 	bounds := make([]float64, len(c.Values))
 	for i, value := range c.Values {
@@ -46,7 +47,13 @@ func numberTest(of *field, engine Engine, c query.Filter) (test, error) {
 	if engine == Postgres && of.class != row.Float {
 		return ordered(c.Op, decimalsOf(c.Values), parseDecimal, compareDecimals), nil
 	}
-	read := func(text []byte) (float64, bool) { return readDouble(text, engine) }
+	read := func(text []byte) (float64, bool) {
+		n, ok := readDouble(text, engine)
+		if math.IsNaN(n) {
+			n = math.Inf(1) // both exceed every bound
+		}
+		return n, ok
+	}
 	// In Elasticsearch, a negative number that is rounded to zero stays below zero.
 	compare := func(a, b float64) int {
 		return cmp.Or(cmp.Compare(a, b), cmp.Compare(math.Copysign(1, a), math.Copysign(1, b)))
@@ -54,13 +61,13 @@ func numberTest(of *field, engine Engine, c query.Filter) (test, error) {
 	return ordered(c.Op, bounds, read, compare), nil
 }
 
-// readDouble reads a number of a document. It reports false for one that the engine does not index.
+// readDouble reads a number of a document.
 func readDouble(text []byte, engine Engine) (float64, bool) {
 	n, err := strconv.ParseFloat(string(text), 64)
 	if n == 0 && (engine == Postgres || string(text) == "-0") {
 		n = 0
 	}
-	return n, err == nil && !math.IsNaN(n) && (engine == Postgres || !math.IsInf(n, 0))
+	return n, !errors.Is(err, strconv.ErrSyntax)
 }
 
 // decimal is a number of any size. It refers to the text that it was read from.
@@ -79,14 +86,14 @@ func decimalsOf(values []string) []decimal {
 	return list
 }
 
-// parseDecimal reads a number, Infinity or -Infinity. It reports false for other texts, such as NaN.
+// parseDecimal reads a number, Infinity, -Infinity or NaN, which is the greatest. It reports false for other texts.
 func parseDecimal(text []byte) (decimal, bool) {
 	d := decimal{sign: 1}
 	if len(text) > 0 && text[0] == '-' {
 		d.sign = -1
 	}
-	if text = bytes.TrimLeft(text, "+-"); string(text) == "Infinity" {
-		d.order = math.MaxInt
+	if text = bytes.TrimLeft(text, "+-"); string(text) == "Infinity" || string(text) == "NaN" {
+		d.order, d.digits = math.MaxInt, text
 		return d, true
 	}
 	if at := bytes.IndexAny(text, "eE"); at >= 0 {

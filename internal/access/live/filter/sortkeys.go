@@ -39,7 +39,7 @@ func encoderOf(f *field, engine Engine, s query.PlannedSort) encoder {
 	case f.typ == "date":
 		return timeEncoder(engine)
 	}
-	return func(key, value []byte) ([]byte, bool) { return appendText(key, value), f.indexesText(value, engine) }
+	return func(key, value []byte) ([]byte, bool) { return appendText(key, value), indexesText(value, engine) }
 }
 
 // labelEncoder orders the labels of an enum. Any other value comes after them.
@@ -60,7 +60,7 @@ func timeEncoder(engine Engine) encoder {
 		unit = time.Millisecond
 	}
 	return func(key, value []byte) ([]byte, bool) {
-		t, ok := readTime(value, engine)
+		t, ok := readTime(value)
 		return binary.BigEndian.AppendUint32(appendInteger(key, t.Unix()), uint32(t.Nanosecond()/int(unit))), ok
 	}
 }

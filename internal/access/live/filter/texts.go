@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/terms"
@@ -15,11 +14,11 @@ import (
 const boundBytesMax = 1000
 
 // textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
-func textTest(of *field, engine Engine, c query.Filter) (test, error) {
+func textTest(engine Engine, c query.Filter) (test, error) {
 	if c.Op == query.Contains { // every engine has all values for it
 		return func(value []byte) bool { return strings.Contains(terms.Fold(string(value)), c.Values[0]) }, nil
 	}
-	indexed := func(value []byte) bool { return of.indexesText(value, engine) }
+	indexed := func(value []byte) bool { return indexesText(value, engine) }
 	bounds := make([][]byte, len(c.Values))
 	for i, value := range c.Values {
 		if c.Op != query.In && len(value) > boundBytesMax {
@@ -28,8 +27,7 @@ func textTest(of *field, engine Engine, c query.Filter) (test, error) {
 		bounds[i] = []byte(value)
 	}
 	switch {
-	case c.Op == query.Exists && (engine == Postgres || of.typ == "text" && c.Field == of.path):
-		// Postgres records the texts that it cannot store, and Elasticsearch has the words of a long one.
+	case c.Op == query.Exists: // Postgres records the texts that it cannot store
 		return func([]byte) bool { return true }, nil
 	case c.Op == query.Prefix:
 		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
@@ -37,29 +35,13 @@ func textTest(of *field, engine Engine, c query.Filter) (test, error) {
 	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil
 }
 
-// indexesText reports whether an engine can compare a text of the field.
-func (f *field) indexesText(value []byte, engine Engine) bool {
-	if engine == Postgres {
-		return bytes.IndexByte(value, 0) < 0
-	}
-	return f.lengthMax < 0 || fits(value, f.lengthMax)
+// indexesText reports whether an engine can compare a text.
+func indexesText(value []byte, engine Engine) bool {
+	return engine != Postgres || bytes.IndexByte(value, 0) < 0
 }
 
 // keyTest compares the keys of values. Every engine has them for all values.
 func keyTest(c query.PlannedFilter) test {
 	key := func(value []byte) (string, bool) { return string(c.Keys.AppendKey(nil, value)), true }
 	return ordered(c.Op, slices.Clone(c.Values), key, strings.Compare)
-}
-
-// fits reports whether a text has at most lengthMax code units in UTF-16.
-func fits(text []byte, lengthMax int) bool {
-	if len(text) <= lengthMax {
-		return true
-	}
-	for _, r := range string(text) {
-		if lengthMax -= utf16.RuneLen(r); lengthMax < 0 {
-			return false
-		}
-	}
-	return true
 }

@@ -29,7 +29,7 @@ func timeTest(engine Engine, c query.Filter) (test, error) {
 		}
 	}
 	return func(text []byte) bool {
-		t, ok := readTime(text, engine)
+		t, ok := readTime(text)
 		if !ok || c.Op == query.Exists {
 			return ok
 		}
@@ -56,13 +56,13 @@ func periodOf(value string, engine Engine) (period.Period, error) {
 	return p, err
 }
 
-// readTime reads a date or a time of a document. One without a zone is in UTC. Elasticsearch does not index infinity.
-func readTime(text []byte, engine Engine) (time.Time, bool) {
+// readTime reads a date or a time of a document. One without a zone is in UTC.
+func readTime(text []byte) (time.Time, bool) {
 	switch string(text) {
 	case "infinity":
-		return positiveInfinity, engine == Postgres
+		return positiveInfinity, true
 	case "-infinity":
-		return negativeInfinity, engine == Postgres
+		return negativeInfinity, true
 	}
 	layout := "2006-01-02T15:04:05"
 	switch {
