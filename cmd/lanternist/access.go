@@ -30,13 +30,13 @@ type accessCmd struct {
 
 type accessExplainCmd struct {
 	configFlag
-	View      string `arg:"" help:"The view."`
-	Claims    string `help:"The end user's claims, as a JSON object." xor:"user" placeholder:"JSON"`
-	TokenFile string `help:"A file with the end user's JWT. It is verified as in the daemon." xor:"user" type:"path" placeholder:"FILE"`
-	Key       string `help:"The name of a key with claims in access.keys." xor:"user" placeholder:"NAME"`
-	Issuer    string `help:"With --claims: add the claims that the claims_from of this issuer gives. The running daemon composes them." placeholder:"NAME"`
-	ID        string `name:"id" help:"Also decide about this document. The running daemon composes it by the view's file."`
-	Expect    string `help:"Exit with 3 unless the document, or without --id the view, is visible or forbidden." enum:"visible,forbidden" placeholder:"RESULT"`
+	View      string  `arg:"" help:"The view."`
+	Claims    string  `help:"The end user's claims, as a JSON object." xor:"user" placeholder:"JSON"`
+	TokenFile string  `help:"A file with the end user's JWT. It is verified as in the daemon." xor:"user" type:"path" placeholder:"FILE"`
+	Key       string  `help:"The name of a key with claims in access.keys." xor:"user" placeholder:"NAME"`
+	Issuer    string  `help:"With --claims: add the claims that the claims_from of this issuer gives. The running daemon composes them." placeholder:"NAME"`
+	ID        string  `name:"id" help:"Also decide about this document. The running daemon composes it by the view's file."`
+	Expect    *string `help:"Exit with 3 unless the document, or without --id the view, is visible or forbidden." enum:"visible,forbidden" placeholder:"RESULT"`
 }
 
 // Run explains the rules as the files have them, so it can test them before apply.
@@ -78,8 +78,8 @@ func (c *accessExplainCmd) Run(a *app) error {
 		}
 	}
 	result := e.print(a.stdout)
-	if c.Expect != "" && c.Expect != result {
-		return &exitError{code: exitDifferent, err: fmt.Errorf("expected %s, but it is %s", c.Expect, result)}
+	if c.Expect != nil && *c.Expect != result {
+		return &exitError{code: exitDifferent, err: fmt.Errorf("expected %s, but it is %s", *c.Expect, result)}
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func TestExplainRefuses(t *testing.T) {
 	}{
 		{"orders", exitBadInput, "name the end user"},
 		{"orders --claims {} --key acme", exitBadInput, "--key"},
-		{"orders --claims {} --expect hidden", exitBadInput, "none of visible, forbidden"},
+		{"orders --claims {} --expect hidden", exitBadInput, `one of "visible","forbidden" but got`},
 		{"order --claims {}", exitBadInput, `did you mean "orders"?`},
 		{"orders --claims null", exitBadInput, "not a JSON object"},
 		{"orders --claims {}{}", exitBadInput, "not a JSON object"},

@@ -3,13 +3,14 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cli/command"
+	"github.com/alecthomas/kong"
 )
 
 const (
@@ -54,14 +55,20 @@ func TestCommandsPage(t *testing.T) {
 // commandReference returns a section for each command.
 func commandReference(t *testing.T) string {
 	var sections strings.Builder
-	for _, group := range newProgram().Sections() {
-		if groupPages[group.Heading] == "" {
-			t.Fatalf("%s has the tag group:%q, which groupPages lacks", group.Commands[0].Path(), group.Heading)
+	var last string
+	for _, c := range newProgram(io.Discard).Model.Leaves(false) {
+		group := c.ClosestGroup()
+		if c.Name == "help" { // the top of the page has it
+			continue
 		}
-		fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", group.Heading, groupPages[group.Heading])
-		for _, c := range group.Commands {
-			sections.WriteString(commandSection(c))
+		if group == nil || groupPages[group.Key] == "" {
+			t.Fatalf("%s has the group %v, which groupPages lacks", c.Path(), group)
 		}
+		if group.Key != last {
+			last = group.Key
+			fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", last, groupPages[last])
+		}
+		sections.WriteString(commandSection(c))
 	}
 	return sections.String()
 }
@@ -69,12 +76,12 @@ func commandReference(t *testing.T) string {
 var markdownEscapes = strings.NewReplacer("<", `\<`, "*", `\*`, "$", `\$`)
 
 // commandSection describes a command. The page explains --config once.
-func commandSection(c *command.Command) string {
+func commandSection(c *kong.Node) string {
 	var rows strings.Builder
-	for _, f := range c.Arguments {
-		fmt.Fprintf(&rows, "- `%s`: %s\n", f.Usage(), markdownEscapes.Replace(f.Help))
+	for _, f := range c.Positional {
+		fmt.Fprintf(&rows, "- `%s`: %s\n", argumentLabel(f), markdownEscapes.Replace(f.Help))
 	}
-	fields, help := flagFields(reflect.TypeOf(c.Value()).Elem()), c.Help+" It takes no `--config`."
+	fields, help := flagFields(c.Target.Type()), c.Help+" It takes no `--config`."
 	for i, f := range c.Flags {
 		if f.Name == "config" {
 			help = c.Help
@@ -83,7 +90,7 @@ func commandSection(c *command.Command) string {
 			fmt.Fprintf(&rows, "- %s: %s\n", flagLabel(f, fields[i]), flagMeaning(c, fields, i))
 		}
 	}
-	section := fmt.Sprintf("\n### %s\n\n%s\n", c.Path(), markdownEscapes.Replace(help))
+	section := fmt.Sprintf("\n### %s\n\n%s\n", c.FullPath(), markdownEscapes.Replace(help))
 	if rows.Len() > 0 {
 		section += "\n" + rows.String()
 	}
@@ -107,19 +114,19 @@ var valueNames = map[reflect.Type]string{
 	reflect.TypeFor[int](): "N", reflect.TypeFor[uint64](): "N", reflect.TypeFor[time.Duration](): "DURATION", reflect.TypeFor[time.Time](): "TIME",
 }
 
-func flagLabel(f *command.Field, field reflect.StructField) string {
+func flagLabel(f *kong.Flag, field reflect.StructField) string {
 	label := "--" + f.Name
 	if !f.IsBool() {
 		label += " " + cmp.Or(field.Tag.Get("placeholder"), valueNames[field.Type], "TEXT")
 	}
-	if f.Short != "" {
-		return "`-" + f.Short + "`, `" + label + "`"
+	if f.Short != 0 {
+		return "`-" + string(f.Short) + "`, `" + label + "`"
 	}
 	return "`" + label + "`"
 }
 
 // flagMeaning returns the help of the flag with the index i, and a sentence for each of its tags.
-func flagMeaning(c *command.Command, fields []reflect.StructField, i int) string {
+func flagMeaning(c *kong.Node, fields []reflect.StructField, i int) string {
 	tag, text := fields[i].Tag, markdownEscapes.Replace(c.Flags[i].Help)
 	if _, required := tag.Lookup("required"); required {
 		text += " Required."
@@ -142,4 +149,11 @@ func flagMeaning(c *command.Command, fields []reflect.StructField, i int) string
 		text += " Not with " + strings.Join(excluded, ", ") + "."
 	}
 	return text
+}
+
+func argumentLabel(v *kong.Value) string {
+	if v.Required {
+		return "<" + v.Name + ">"
+	}
+	return "[<" + v.Name + ">]"
 }

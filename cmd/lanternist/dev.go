@@ -13,17 +13,17 @@ type devCmd struct {
 	Verbose   bool     `help:"Print the daemon's whole log."`
 	Pause     bool     `xor:"mode" help:"Start no daemon. Disconnect the running ones while the command runs, so that it can drop the database."`
 	Clean     bool     `xor:"mode" help:"Start no daemon. Remove what killed runs have left."`
-	Command   []string `arg:"" optional:"" help:"A program and its arguments, after --. It starts with LANTERNIST_URL when the views are ready. Its exit code is returned."`
+	Command   []string `arg:"" optional:"" passthrough:"partial" help:"A program and its arguments, after --. It starts with LANTERNIST_URL when the views are ready. Its exit code is returned."`
 }
-
-// Wrap implements command.Wrapper.
-func (c *devCmd) Wrap(words []string) { c.Command = words }
 
 // Run runs a temporary daemon until a signal, or until the command ends.
 func (c *devCmd) Run(a *app) (err error) {
 	o := dev.Options{File: c.File, Version: version, Relays: c.Relays, Processes: c.Processes, Output: a.stderr}
 	if c.Verbose {
 		o.Logger = a.logger
+	}
+	if len(c.Command) > 0 && c.Command[0] == "--" { // the parser passes it on
+		c.Command = c.Command[1:]
 	}
 	var code int
 	switch {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -36,8 +38,8 @@ func TestCommandsInDocs(t *testing.T) {
 			}
 			found++
 			// A sentence may name a group of commands, or leave out what a command needs.
-			_, err := newProgram().Parse(args)
-			if err != nil && !strings.HasPrefix(err.Error(), "expected ") && !strings.HasPrefix(err.Error(), "missing flags") {
+			_, err := parse(args, io.Discard)
+			if err != nil && !errors.Is(err, errHelped) && !strings.HasPrefix(err.Error(), "expected ") && !strings.HasPrefix(err.Error(), "missing flags") {
 				t.Errorf("%s: lanternist %s: %v", filepath.Base(page), m[1], err)
 			}
 		}

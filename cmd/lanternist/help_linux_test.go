@@ -43,12 +43,10 @@ func TestHelpFitsOnOneScreen(t *testing.T) {
 		t.Errorf("want at most 23 lines, with the way to all commands:\n%s", short)
 	}
 	_, piped, _ := lanternist("--help")
-	for i, section := range newProgram().Sections() {
-		for _, c := range section.Commands {
-			entry := "\n  " + strings.TrimPrefix(c.Path(), "lanternist ") + "  "
-			if !strings.Contains(piped, entry) || strings.Contains(short, entry) != (i == 0) {
-				t.Errorf("%s is in the wrong list", c.Path())
-			}
+	for _, c := range newProgram(io.Discard).Model.Leaves(false) {
+		entry, isDaily := "\n  "+c.Path()+"  ", c.Group != nil && c.Group.Key == "Daily work"
+		if !strings.Contains(piped, entry) || strings.Contains(short, entry) != isDaily {
+			t.Errorf("%s is in the wrong list", c.Path())
 		}
 	}
 	if _, want, _ := lanternist("journal", "--help"); inTerminal(t, "journal", "--help") != want {

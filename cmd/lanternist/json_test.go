@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ func TestJSONIsAskedFor(t *testing.T) {
 		args []string
 		want bool
 	}{{[]string{"status", "--json"}, true}, {[]string{"status"}, false}, {[]string{"version"}, false}} {
-		found, err := newProgram().Parse(c.args)
+		found, err := parse(c.args, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}

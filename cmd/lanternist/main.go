@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,9 +14,10 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/command"
 )
 
 // Exit codes. They are documented in README.md and in lanternist --help.
@@ -68,6 +70,8 @@ type commands struct {
 	Mirror   mirrorCmd   `cmd:"" group:"Back up, recover and fail over" help:"Manage copies of the mirror in the archive, which are needed for views as of a moment."`
 	Source   sourceCmd   `cmd:"" group:"Back up, recover and fail over" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
 	StepDown stepDownCmd `cmd:"" group:"Back up, recover and fail over" help:"Make another node of the cluster the leader, and wait until it answers."`
+
+	Help helpCmd `cmd:"" help:"Show the help of a command."`
 }
 
 // app is passed to every command.
@@ -110,46 +114,24 @@ func realMain(args []string, stdout, stderr io.Writer) int {
 	defer stop()
 	stdout, stderr = output.NewWriter(stdout), output.NewWriter(stderr)
 	a := &app{ctx: ctx, stdout: stdout, stderr: stderr}
-	c, err := newProgram().Parse(args)
-	if errors.Is(err, command.ErrHelp) {
-		return exitCode(printHelp(stdout, c), stderr)
+	c, err := parse(args, stdout)
+	if errors.Is(err, errHelped) {
+		return exitOK
 	}
-	if err != nil {
-		fmt.Fprintf(stderr, "lanternist: %v\n\nSee: %s --help\n", err, c.Path())
+	if mistake, ok := errors.AsType[*kong.ParseError](err); ok {
+		at := cmp.Or(mistake.Context.Selected(), mistake.Context.Model.Node)
+		fmt.Fprintf(stderr, "lanternist: %v\n\nSee: %s --help\n", err, at.FullPath())
 		return exitBadInput
 	}
+	if err != nil {
+		return exitCode(badInput(err), stderr)
+	}
 	a.json = wantsJSON(c)
-	return exitCode(c.Value().(runnable).Run(a), stderr)
-}
-
-// printHelp prints the help of a command. That of the program fits on one screen of a terminal. A pipe gets all
-// commands, because scripts read that list.
-func printHelp(out io.Writer, c *command.Command) error {
-	if _, isProgram := c.Value().(*commands); !isProgram || !output.IsTerminal(out) {
-		return c.PrintHelp(out)
-	}
-	if err := c.PrintOverview(out); err != nil {
-		return err
-	}
-	_, err := io.WriteString(out, `
-The flags of a command:        lanternist <command> --help
-All commands and exit codes:   lanternist --help | more
-`)
-	return err
+	return exitCode(c.Target.Addr().Interface().(runnable).Run(a), stderr)
 }
 
 // runnable is implemented by every command.
 type runnable interface{ Run(a *app) error }
-
-func newProgram() *command.Command {
-	return command.New("lanternist", "Lanternist joins Postgres tables into JSON documents and keeps them up to date.\n"+
-		"To begin, run \"lanternist demo\", or \"lanternist init\" for your own database.\n\n"+
-		"Exit codes: 0 done, 1 failed, 2 bad input (flags, configuration, database, sinks), 3 documents differ or stored data is damaged, 130 interrupted twice.",
-		&commands{})
-}
-
-// wantsJSON reports whether the command was given --json.
-func wantsJSON(c *command.Command) bool { return c.Flag("json") == true }
 
 // exitCode prints an error unless its text was printed already, and returns the exit code.
 func exitCode(err error, stderr io.Writer) int {

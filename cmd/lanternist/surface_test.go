@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/config"
@@ -20,7 +22,6 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/cli/command"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine"
@@ -41,7 +42,7 @@ const surfaceFile = "testdata/surface.txt"
 // person may remove one.
 func TestSurface(t *testing.T) {
 	var now surface
-	now.commands(newProgram())
+	now.commands(newProgram(io.Discard).Model.Node)
 	now.settings(reflect.TypeFor[config.Config](), "")
 	now.api(t)
 	slices.Sort(now)
@@ -77,24 +78,24 @@ type surface []string
 
 func (s *surface) add(words ...string) { *s = append(*s, strings.Join(words, " ")) }
 
-func (s *surface) commands(c *command.Command) {
-	s.add("command", c.Path())
-	s.add("flag", c.Path(), "--help")
-	s.add("flag", c.Path(), "-h")
+func (s *surface) commands(c *kong.Node) {
+	s.add("command", c.FullPath())
+	s.add("flag", c.FullPath(), "--help")
+	s.add("flag", c.FullPath(), "-h")
 	for _, f := range c.Flags {
 		value := "=VALUE"
 		if f.IsBool() {
 			value = ""
 		}
-		s.add("flag", c.Path(), "--"+f.Name+value)
-		if f.Short != "" {
-			s.add("flag", c.Path(), "-"+f.Short)
+		s.add("flag", c.FullPath(), "--"+f.Name+value)
+		if f.Short != 0 {
+			s.add("flag", c.FullPath(), "-"+string(f.Short))
 		}
 	}
-	for _, f := range c.Arguments {
-		s.add("argument", c.Path(), f.Usage())
+	for _, f := range c.Positional {
+		s.add("argument", c.FullPath(), argumentLabel(f))
 	}
-	for _, child := range c.Commands {
+	for _, child := range c.Children {
 		s.commands(child)
 	}
 }

@@ -26,7 +26,7 @@ func TestTypesRefuses(t *testing.T) {
 	file := typesConfig(t)
 	for args, want := range map[string]string{
 		"":                                  "--lang",
-		"--lang go":                         "none of ts, python",
+		"--lang go":                         `one of "ts","python"`,
 		"--lang ts order":                   `did you mean "orders"?`,
 		"--lang ts --rule membre":           `no view has a rule "membre"; the rules are: manager, member (did you mean "member"?)`,
 		"--lang ts --rule manager items":    `view items has no rule "manager"; the rules are: member`,
