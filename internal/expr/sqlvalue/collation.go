@@ -154,9 +154,18 @@ func isSkipped(r rune) bool {
 // appendLetters appends the characters that are not skipped.
 func (c *collation) appendLetters(dst, text []byte) []byte {
 	for _, r := range string(text) {
-		if !isSkipped(r) || r == ' ' && c.blanks {
-			dst = utf8.AppendRune(dst, r)
-		}
+		dst = c.appendLetter(dst, r)
+	}
+	return dst
+}
+
+// appendLetter is appendLetters for one character.
+func (c *collation) appendLetter(dst []byte, r rune) []byte {
+	switch {
+	case !isSkipped(r) || r == ' ' && c.blanks:
+		return utf8.AppendRune(dst, r)
+	case c.upperFirst: // this character has no weight, and keeps the Danish "a a" from being read as the letter "aa"
+		return utf8.AppendRune(dst, '\u034f')
 	}
 	return dst
 }
@@ -175,9 +184,7 @@ func (c *collation) appendAccented(dst, text []byte) []byte {
 			others = 0
 		}
 		beforeLast, last = last, len(dst)
-		if !isSkipped(r) || r == ' ' && c.blanks {
-			dst = utf8.AppendRune(dst, r)
-		}
+		dst = c.appendLetter(dst, r)
 	}
 	return dst
 }

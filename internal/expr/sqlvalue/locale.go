@@ -58,7 +58,7 @@ func tagOf(c row.Collation) (language.Tag, error) {
 			name = strings.TrimSuffix(to+"-"+rest, "-")
 		}
 	}
-	if name == "fr-CA" && c.ICU { // the library lacks this default: the last accent counts most
+	if name == "fr-CA" { // the library lacks this default: the last accent counts most
 		name += "-u-kb-true"
 	}
 	return language.Make(name), nil
