@@ -114,10 +114,10 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	// Both columns are in journal, mirror, queue and dead letters when they are withheld.
 	d.stop()
 	in.edit("exclude_columns: []", "exclude_columns: [public.jobs.salary]", "[public.jobs.api_key]", "[]")
+	sentBefore := len(s.received())
+	in.database.Exec("INSERT INTO jobs (id, api_key) VALUES (-3, '" + secretMark + "')") // the start reads it at once
 	d = in.start()
 	d.ready()
-	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/deployment", "public.jobs.api_key") })
-	sentBefore := len(s.received())
 	in.database.Exec("ALTER TABLE jobs ADD ssn text", "INSERT INTO logins VALUES ('"+secretMark+"2')")
 	s.columns = append(s.columns, "password_hash", "ssn")
 	s.change(secretMark)

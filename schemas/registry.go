@@ -157,7 +157,7 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.known.Load()
-	return r.register(ctx, known.withSwitches(withMissing(s, known.current(s.OID)), false))
+	return r.register(ctx, known.withSwitches(withMissing(s, known.current(s.OID)), nil))
 }
 
 // register is Register for a complete definition. The caller holds mu.

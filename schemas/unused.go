@@ -21,8 +21,8 @@ func (r *Registry) SetUse(use Use) {
 	r.known.Store(next)
 }
 
-// Release registers the latest definition of a table again, and ends the storage of its unused columns.
-func (r *Registry) Release(ctx context.Context, oid uint32) error {
+// Release registers the latest definition of a table again, and ends the storage of those unused columns that it may.
+func (r *Registry) Release(ctx context.Context, oid uint32, may func(*row.Column) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.known.Load()
@@ -30,7 +30,7 @@ func (r *Registry) Release(ctx context.Context, oid uint32) error {
 	if s == nil || s.Width == 0 {
 		return nil
 	}
-	_, err := r.register(ctx, known.withSwitches(s, true))
+	_, err := r.register(ctx, known.withSwitches(s, may))
 	return err
 }
 
@@ -48,7 +48,7 @@ func (r *Registry) Storing(ctx context.Context, s *row.Schema) (as *row.Schema, 
 	if found, ok := cached.(storage); ok {
 		return found.as, found.partial, nil
 	}
-	if as = known.withSwitches(s, false); as != s {
+	if as = known.withSwitches(s, nil); as != s {
 		if as, err = r.Register(ctx, s); err != nil {
 			return nil, false, err
 		}
@@ -60,8 +60,8 @@ func (r *Registry) Storing(ctx context.Context, s *row.Schema) (as *row.Schema, 
 	return as, partial, nil
 }
 
-// withSwitches returns s with the present row.Column.Switches, or s itself if it has them.
-func (d *definitions) withSwitches(s *row.Schema, release bool) *row.Schema {
+// withSwitches returns s with the present row.Column.Switches, or s itself if it has them. releases may be nil.
+func (d *definitions) withSwitches(s *row.Schema, releases func(*row.Column) bool) *row.Schema {
 	var selects func(*row.Column) bool
 	if d.use != nil {
 		selects, _ = d.use(s)
@@ -75,7 +75,7 @@ func (d *definitions) withSwitches(s *row.Schema, release bool) *row.Schema {
 		used := selects == nil || slices.Contains(s.Key, i) || selects(&c)
 		var known bool
 		c.Switches, known = lastSwitches(&c, versions)
-		if d.use != nil && c.Unused() == used && (used || release || !known) {
+		if d.use != nil && c.Unused() == used && (used || !known || releases != nil && releases(&c)) {
 			c.Switches++
 		}
 		if c.Switches > 0 {

@@ -32,7 +32,7 @@ func TestColumnIsStoredFromItsUseUntilItsRelease(t *testing.T) {
 			})
 		}
 		if err == nil && step.release {
-			err = r.Release(t.Context(), table.OID)
+			err = r.Release(t.Context(), table.OID, func(*row.Column) bool { return true })
 		}
 		if err != nil {
 			t.Fatal(err)

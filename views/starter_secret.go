@@ -27,7 +27,7 @@ var secretPair = regexp.MustCompile(`\b(api|private|access|auth|encryption|signi
 	`\w digest$`)
 
 // personalNumber matches the end of a name that stands for the number of a person or of a payment card.
-var personalNumber = regexp.MustCompile(`\b(ssn|cpf|aadhaar|cardnumber|social security|` +
+var personalNumber = regexp.MustCompile(`\b(ssn|cpf|aadhaar|iban|cardnumber|(credit|debit) card|social security|` +
 	`(ssn|social security|social insurance|national insurance|national id|passport|drivers? licen[sc]e|card|cc) (number|num|no))$`)
 
 // aboutSecret matches the last words of a name that only refers to a credential or describes it, as in api_key_id and

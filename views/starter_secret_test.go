@@ -17,7 +17,7 @@ func TestIsSecret(t *testing.T) {
 		"otp_secret", "otp", "totp_seed", "twoFactorSecret", "two_factor_recovery_codes", "otp_backup_codes", "backupCodes",
 		"secret", "client_secret", "clientsecret", "secrets", "api_key", "apiKey", "APIKey", "apikey", "api_keys", "stripe_api_key",
 		"private_key", "privateKey", "privatekey", "secret_access_key", "encryption_key", "session_key", "remember_digest", "credentials",
-		"Kennwort", "passwort", "contraseña", "cvv", "ssn", "customer_ssn", "socialSecurityNumber", "card_number", "cc_num", "passport_no",
+		"Kennwort", "passwort", "contraseña", "cvv", "ssn", "customer_ssn", "socialSecurityNumber", "card_number", "cc_num", "credit_card", "iban", "passport_no",
 		"license_key", "licenceKey", "licensekey", "database_url", "DATABASE_URL", "db_uri", "redis_url", "dsn", "sentry_dsn", "connection_string",
 		"ConnectionString", "conn_str", "webhook_url", "slackWebhookURL", "webhookurl",
 		"pin", "security_pin", "pinHash", "hashedKey", "key_hash", "access_code", "encryptedPayload", "auth_config", "request_headers", "secret_id",

@@ -276,7 +276,7 @@ func (d *Deployment) openJournal(ctx context.Context) error {
 	if err := d.source.OpenJournal(ctx, d.options.Version, captured(), func() event.Offset { return d.highestOffset(ctx) }); err != nil {
 		return err
 	}
-	if err := stores.ForgetWithheld(ctx, d.Stores); err != nil {
+	if err := releaseSecrets(ctx, d.reconciler); err != nil {
 		return err
 	}
 	d.host.StartedOver = d.source.StartedOver

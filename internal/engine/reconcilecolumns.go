@@ -49,6 +49,29 @@ func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row
 	d.Registry.SetUse(readers.With(list, d.Registry, coming...))
 }
 
+// releaseSecrets ends the storage of the secrets that nothing reads any more. A start calls it before it sends an event,
+// because keepColumns waits until the deployment is at rest.
+func releaseSecrets(ctx context.Context, r *reconciler) error {
+	now, registry := r.state.get(), r.stores.Registry
+	tables := slices.DeleteFunc(slices.Clone(now.tables.captured()), func(s *row.Schema) bool {
+		return !slices.ContainsFunc(s.Columns, func(c row.Column) bool { return !c.Unused() && views.WasSecret(&c, registry.Lineage(s.OID)) })
+	})
+	if len(tables) > 0 {
+		users, _ := now.columnUsers()
+		kept, _ := r.definitions.storedViews(ctx) // a sink that does not answer must not expose a secret
+		for _, v := range now.filter(func(v deployedView) bool { return v.atStart != nil }) {
+			kept = append(kept, v.atStart)
+		}
+		registry.SetUse(r.columns.readers.With(append(users, kept...), registry, now.waiting().files()...))
+		for _, s := range tables {
+			if err := registry.Release(ctx, s.OID, func(c *row.Column) bool { return views.WasSecret(c, registry.Lineage(s.OID)) }); err != nil {
+				return err
+			}
+		}
+	}
+	return stores.ForgetWithheld(ctx, r.stores)
+}
+
 // beginWithColumns declares the columns of a target, and calls begin. So its first events and new tables have them.
 func beginWithColumns(r *reconciler, t *target, begin func() error) error {
 	u := &r.columns
@@ -141,7 +164,7 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 		}
 		registry.SetUse(u.readers.With(append(users, kept...), registry, files...))
 		for _, s := range now.tables.captured() {
-			if err := registry.Release(ctx, s.OID); err != nil {
+			if err := registry.Release(ctx, s.OID, func(*row.Column) bool { return true }); err != nil {
 				return err
 			}
 		}
