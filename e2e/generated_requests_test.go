@@ -318,6 +318,8 @@ func (m engineModel) explainsRefusal(q *generatedRequest, docs []modelDocument, 
 		for _, g := range q.ranges {
 			used = append(used, g.leaf)
 		}
+	case strings.Contains(refusal.Error(), "ordered by its beginning"):
+		return slices.ContainsFunc(q.filters, func(f modelFilter) bool { return f.Op != query.In && len(strings.Join(f.Values, "")) > 120 })
 	case !strings.Contains(refusal.Error(), "NaN or infinite"):
 		return false
 	}

@@ -37,6 +37,9 @@ func (f *PlannedFilter) compareAsSQL() error {
 		if values[i], err = c.Parse(literal); err != nil {
 			return fmt.Errorf("%q: %w", f.Field, err)
 		}
+		if byKey && f.Op != In && len(literal) > fieldvalue.BoundBytesMax {
+			return fmt.Errorf("%q is ordered by its beginning, so a bound has at most %d bytes; shorten it", f.Field, fieldvalue.BoundBytesMax)
+		}
 		if byKey {
 			values[i] = c.Key(values[i])
 		}

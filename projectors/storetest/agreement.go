@@ -40,6 +40,13 @@ func (o *oddThings) prepareFor(t *testing.T, e Engine) (filter.Engine, []string)
 	for _, c := range o.columns {
 		paths = append(paths, c.name)
 	}
+	long := query.Filter{Field: query.IgnoredField, Op: query.In, Values: []string{"note.keyword"}}
+	if engine == filter.Elasticsearch && e.found(t, []query.Filter{long}) == nil {
+		t.Log("the server does not list long texts as unindexed, so fields with one are not compared")
+		paths = slices.DeleteFunc(paths, func(path string) bool {
+			return slices.Contains([]string{"word", "note", "note.keyword", "tags", "parent.word"}, path)
+		})
+	}
 	return engine, paths
 }
 

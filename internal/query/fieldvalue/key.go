@@ -23,6 +23,9 @@ const (
 	orderBytesMax = 256
 	hashBytes     = 16
 
+	// BoundBytesMax is the size of the longest text whose key has all its letters.
+	BoundBytesMax = 120
+
 	// KeyBytesMax is the size of the longest key.
 	KeyBytesMax = 1 + ((orderBytesMax+hashBytes)*8+5)/6
 )

@@ -252,6 +252,10 @@ func (s *suite) inLiveOrder(t *testing.T, sorts []query.Sort) []string {
 var operators = []string{query.In: "=", query.Gt: ">", query.Gte: ">=", query.Lt: "<", query.Lte: "<="}
 
 func (s *suite) filters(t *testing.T) {
+	beyondKey := query.Query{Filters: []query.Filter{{Field: "name", Op: query.Gt, Values: []string{long[:150]}}}}
+	if _, err := s.engine.Searcher.Search(t.Context(), beyondKey); !errors.Is(err, query.ErrBadQuery) {
+		t.Errorf("a bound that is longer than the keys: %v", err)
+	}
 	for _, c := range columns {
 		for _, op := range []query.Op{query.In, query.In, query.In, query.Gt, query.Gte, query.Lt, query.Lte} {
 			value := c.literal(s.random)
