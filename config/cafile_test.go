@@ -34,9 +34,9 @@ func TestCAFilesOfServices(t *testing.T) {
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), ":4: "+at+".ca_file"+c.want) {
 				t.Fatalf("%s, %+v: got %v", at, c, err)
 			}
-			warns := strings.Contains(cfg.Overlooked().Error(), ":4: "+at+".ca_file: ${EMPTY} is empty")
+			warns := strings.Contains(cfg.Warnings().Error(), ":4: "+at+".ca_file: ${EMPTY} is empty")
 			if warns != (c.scheme == "https" && c.file == "${EMPTY}") {
-				t.Errorf("%s, %+v: the warnings are %v", at, c, cfg.Overlooked())
+				t.Errorf("%s, %+v: the warnings are %v", at, c, cfg.Warnings())
 			}
 			if _, issuers, _ := cfg.Access.Resolve(); len(issuers) > 0 && c.file == "cert.pem" && issuers[0].CAFile != ca.File {
 				t.Errorf("the issuer has the file %s, want %s", issuers[0].CAFile, ca.File)

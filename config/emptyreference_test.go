@@ -68,7 +68,7 @@ func TestEmptyAuthorityGetsAWarning(t *testing.T) {
 			t.Errorf("%s: %v", section, err)
 			continue
 		}
-		got := cfg.Overlooked()
+		got := cfg.Warnings()
 		if len(got) != min(1, len(setting)) || setting != "" && !strings.Contains(got.Error(), ":4: "+setting+": ${E} is empty") {
 			t.Errorf("%s: the warnings are %v", section, got)
 		}

@@ -55,8 +55,8 @@ func TestByteOrderMarkIsNamed(t *testing.T) {
 	const want = "marked begins with a byte-order mark"
 	env := func(string) (string, bool) { return "postgres://h/db", true }
 	cfg, err := Parse("a.yaml", []byte(minimal+"http: {token: '${file:marked}'}\n"), env)
-	if err != nil || !strings.Contains(cfg.Overlooked().Error(), want) || cfg.HTTP.Token.Reveal() != "\ufeffredis://h" {
-		t.Errorf("a token: %v, with the warnings %v", err, cfg.Overlooked())
+	if err != nil || !strings.Contains(cfg.Warnings().Error(), want) || cfg.HTTP.Token.Reveal() != "\ufeffredis://h" {
+		t.Errorf("a token: %v, with the warnings %v", err, cfg.Warnings())
 	}
 	if _, err := Parse("a.yaml", []byte(minimal+"redis: {url: '${file:marked}'}\n"), env); !strings.Contains(fmt.Sprint(err), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("a URL: %v", err)

@@ -63,12 +63,14 @@ func (c *Config) glob(pattern string) ([]string, error) {
 	}), err
 }
 
+// Warnings returns a problem for each file of a ${file:PATH} reference that has a byte-order mark, and for each setting
+// that is valid but probably a mistake.
+func (c *Config) Warnings() Problems { return c.warnings }
+
 // Overlooked returns a problem for each file that no pattern matches only because it ends in .yml and not in .yaml, or
 // the other way round. What such a file declares does not exist for the daemon, which would delete the documents of its
-// views. It also returns one for each file of a ${file:PATH} reference that has a byte-order mark, and for each
-// setting that is valid but probably a mistake.
-func (c *Config) Overlooked() Problems {
-	problems := slices.Clone(c.warnings)
+// views.
+func (c *Config) Overlooked() (problems Problems) {
 	for _, s := range []struct {
 		setting  string
 		patterns []string

@@ -45,7 +45,7 @@ func TestOriginWithAWildcardIsAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := cfg.Overlooked(); len(got) > 0 {
+	if got := cfg.Warnings(); len(got) > 0 {
 		t.Errorf("warnings: %v", got)
 	}
 }

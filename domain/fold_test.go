@@ -204,15 +204,15 @@ colums: {}
 	}
 }
 
-func TestFoldWarnsOfAnUnnamedVersion(t *testing.T) {
+func TestFoldWithAnUnnamedVersionIsRefused(t *testing.T) {
 	types, err := contracts.Load(contracts.Config{Dir: "events", Files: shop.Events()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for placed, want := range map[string]int{"n: data.total": 1, "n: data.total, version: 2": 0, `n: "1"`: 0} {
 		f := fold(t, "{fold: f, category: order, columns: {n: numeric}, on: {order.placed: {"+placed+"}}}", types)
-		if warnings := f.Warnings(); len(warnings) != want {
-			t.Errorf("%s: %v", placed, warnings)
+		if refusals := f.Refusals(); len(refusals) != want {
+			t.Errorf("%s: %v", placed, refusals)
 		}
 	}
 }

@@ -48,6 +48,7 @@ type program struct {
 	program  *expr.Program
 	typ      *cel.Type
 	warnings []ruleMistake
+	refusals []ruleMistake // comparisons that cannot give the result of SQL
 	tests    []columnTest
 	// An expression that only names a column gets its exact value, from here.
 	column   *placedColumn
@@ -69,8 +70,11 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 		return nil, mistakes
 	}
 	p := &program{program: compiled, typ: compiled.Type(), tests: columnTestsOf(compiled.Tree())}
-	for _, warning := range slices.Concat(compiled.Warnings(nil), compiled.Findings().Impossible) {
+	for _, warning := range compiled.Warnings(nil) {
 		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
+	}
+	for _, refusal := range compiled.Findings().Impossible {
+		p.refusals = append(p.refusals, ruleMistake{e.line + refusal.Line, what + ": " + refusal.String()})
 	}
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
 		variable, member := expr.Selection(root)

@@ -36,8 +36,8 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 		}
 	}
 	rule := &Rule{Table: "public.tickets", when: expression{text: "after.level == 'hihg'", line: 4}}
-	if warnings := rule.Warnings([]*row.Schema{&now}); len(warnings) != 1 || warnings[0].Line != 4 {
-		t.Errorf("warnings: %v", warnings)
+	if refusals := rule.Refusals([]*row.Schema{&now}); len(refusals) != 1 || refusals[0].Line != 4 {
+		t.Errorf("refusals: %v", refusals)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestRuleComparesCitextInAnyCase(t *testing.T) {
 		}
 		compiled, _ := rules[0].compile(tableVersions{then: users})
 		_, made, err := (&Translator{}).apply(t.Context(), compiled, ev, variablesOf(ev))
-		warnings := rules[0].Warnings([]*row.Schema{users})
+		warnings := append(rules[0].Warnings([]*row.Schema{users}), rules[0].Refusals([]*row.Schema{users})...)
 		if made != c.made || err != nil || len(warnings) > 0 {
 			t.Errorf("%s: %t, %v, %v", c.when, made, err, warnings)
 		}

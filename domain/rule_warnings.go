@@ -12,8 +12,16 @@ import (
 
 // Warnings returns the expressions that compile for the present tables, but may not do what was meant. CheckRules
 // reports those that do not compile.
-func (r *Rule) Warnings(tables []*row.Schema) (warnings views.Problems) {
-	var programs []*program
+func (r *Rule) Warnings(tables []*row.Schema) views.Problems {
+	return problemsOf(r.file, r.programs(tables), warningsOf)
+}
+
+// Refusals returns the comparisons of the rule that cannot give the result of SQL. A rule in force compares their texts.
+func (r *Rule) Refusals(tables []*row.Schema) views.Problems {
+	return problemsOf(r.file, r.programs(tables), func(p *program) []ruleMistake { return p.refusals })
+}
+
+func (r *Rule) programs(tables []*row.Schema) (programs []*program) {
 	for _, s := range tables {
 		if s.QualifiedName() == r.Table {
 			c, _ := r.compile(tableVersions{then: s})
@@ -26,7 +34,7 @@ func (r *Rule) Warnings(tables []*row.Schema) (warnings views.Problems) {
 			}
 		}
 	}
-	return warningsOf(r.file, programs)
+	return programs
 }
 
 func (d *compiledData) appendPrograms(programs []*program) []*program {
@@ -45,11 +53,11 @@ func (f *Fold) Warnings() views.Problems {
 			programs = append(programs, a.program)
 		}
 	}
-	return append(warningsOf(f.file, programs), f.versionWarnings()...)
+	return problemsOf(f.file, programs, warningsOf)
 }
 
-// versionWarnings returns the cases whose expressions can get data of another version than they are written for.
-func (f *Fold) versionWarnings() (warnings views.Problems) {
+// Refusals returns the cases whose expressions can get data of another version than they are written for.
+func (f *Fold) Refusals() (refusals views.Problems) {
 	if f.contracts == nil {
 		return nil
 	}
@@ -64,21 +72,23 @@ func (f *Fold) versionWarnings() (warnings views.Problems) {
 			err = t.Gives(c.version)
 		}
 		if err != nil {
-			warnings = append(warnings, views.Problem{File: f.file, Line: c.line, Text: fmt.Sprintf("on.%s: %v", t.Name, err)})
+			refusals = append(refusals, views.Problem{File: f.file, Line: c.line, Text: fmt.Sprintf("on.%s: %v", t.Name, err)})
 		}
 	}
-	return warnings
+	return refusals
 }
 
-// warningsOf returns the warnings of a file's programs. It skips nil programs.
-func warningsOf(file string, programs []*program) (warnings views.Problems) {
+func warningsOf(p *program) []ruleMistake { return p.warnings }
+
+// problemsOf returns some mistakes of a file's programs. It skips nil programs.
+func problemsOf(file string, programs []*program, mistakes func(*program) []ruleMistake) (problems views.Problems) {
 	for _, p := range programs {
 		if p == nil {
 			continue
 		}
-		for _, w := range p.warnings {
-			warnings = append(warnings, views.Problem{File: file, Line: w.line, Text: w.text})
+		for _, w := range mistakes(p) {
+			problems = append(problems, views.Problem{File: file, Line: w.line, Text: w.text})
 		}
 	}
-	return warnings
+	return problems
 }

@@ -147,7 +147,8 @@ func TestStartDeletesNoView(t *testing.T) {
 		f.awaitOutput("status", "no file declares view v")
 		check(t, f.viewAnswers("", http.StatusNotFound, "there is no view", "v/1"))
 	}
-	f.put("v", followedView)
+	f.want(t, 2, "v.yml is not read", "apply")
+	check(t, os.Rename(strings.Replace(file, ".yaml", ".yml", 1), file))
 	f.want(t, 0, "", "apply", "--wait")
 	f.shows("1", `"a":8`)
 	f.wantGeneration(1)
@@ -179,4 +180,30 @@ func TestApplyAfterSinkWasEmptied(t *testing.T) {
 	check(t, db.Del(t.Context(), keys...).Err())
 	in.want(t, 0, "Done", "apply", "--wait")
 	in.awaitViewAnswers(c.key, http.StatusOK, newChore, chorePaths...)
+}
+
+func TestStartHoldsBackRefusedViews(t *testing.T) {
+	t.Parallel()
+	f := startFollowing(t, "follow", followedTables, followedView, "public.*")
+	const keepsNulls = "where: row.a != 7\n"
+	f.put("v", followedView+keepsNulls)
+	f.put("w", "view: w\nfrom: items\nfields: [a]\npostgres:\n"+keepsNulls)
+	f.restart("UPDATE items SET a = 7")
+	f.shows("1", `"a":7`)
+	f.awaitOutput("status", "view w is not built until its file fits")
+	f.database.Exec("ALTER TABLE items ADD later int; UPDATE items SET a = 8")
+	f.shows("1", `"a":8`)
+	f.awaitQuery("SELECT to_regclass('lanternist_views.w') IS NULL")
+	f.want(t, 2, "null", "apply")
+}
+
+func TestFirstStartRefusesSecretKeyInPublication(t *testing.T) {
+	t.Parallel()
+	in := install(t, options{search: "none", tables: []string{"public.*"}})
+	in.put("s", "view: s\nfrom: sessions\nfields: [n]\ncache:\n")
+	in.database.Exec("CREATE TABLE sessions (api_key text PRIMARY KEY, n int); CREATE PUBLICATION " + in.slot + " FOR ALL TABLES")
+	in.want(t, 2, "public.sessions.api_key looks like a secret", "check")
+	if d := in.start(); d.exit(readyWithin) != 2 || !strings.Contains(d.Log(), "public.sessions.api_key looks like a secret") {
+		t.Errorf("the start is not refused: %s", d.Log())
+	}
 }

@@ -15,28 +15,44 @@ type orderedRule struct {
 	claims [][]string    // for each of its Alternatives, the claims that the conditions read
 }
 
-// ruleOrder warns of rules that never apply, and refuses those whose callers get more by losing a claim.
+// ruleOrder refuses the rules whose callers get more from another rule, and warns of others that never apply.
 func (c *compiler) ruleOrder(rules []Rule) {
 	all := ordered(rules)
-	for i, r := range all {
+	for i := range all {
 		at := Problem{File: c.def.File, Line: c.def.rules.list[i].name.line}
-		if at.Text = shadowedRule(r, all[:i]); at.Text != "" {
-			c.made.warnings = append(c.made.warnings, at)
-		} else if at.Text, _ = escapableRule(all, i); at.Text != "" {
+		var wider int
+		if at.Text, wider = ruleProblem(all, i); wider < len(all) {
 			c.made.refusedRules = append(c.made.refusedRules, at)
+		} else if at.Text != "" {
+			c.made.warnings = append(c.made.warnings, at)
 		}
 	}
 }
 
-// SafeRules returns how many of the first rules may apply. A caller could get the next one by losing a claim.
+// SafeRules returns how many of the first rules may apply. The next one would grant a caller too much.
 func SafeRules(rules []Rule) int {
 	all, safe := ordered(rules), len(rules)
-	for i, r := range all {
-		if _, wider := escapableRule(all, i); wider < safe && shadowedRule(r, all[:i]) == "" {
-			safe = wider
-		}
+	for i := range all {
+		_, wider := ruleProblem(all, i)
+		safe = min(safe, wider)
 	}
 	return safe
+}
+
+// ruleProblem returns the problem of a rule or "", and the index of a rule that can grant its callers more, or len(all).
+func ruleProblem(all []orderedRule, at int) (problem string, wider int) {
+	r := all[at]
+	if oneLine(r.When) == "false" {
+		return fmt.Sprintf("rule %q never applies, because its when is false; change that, or remove the rule", r.Name), len(all)
+	}
+	for i, first := range all[:at] {
+		if problem = shadowedRule(r, first); problem != "" && first.isWiderThan(&r.Rule) {
+			return problem, i
+		} else if problem != "" {
+			return problem, len(all)
+		}
+	}
+	return escapableRule(all, at)
 }
 
 func ordered(rules []Rule) []orderedRule {
@@ -65,24 +81,18 @@ func claimsOf(expression string) []string {
 // isForAll reports whether the rule decides for every caller that reaches it.
 func (r *Rule) isForAll() bool { return r.When == "" || oneLine(r.When) == "true" }
 
-// shadowedRule returns a warning if r has no callers, or if an earlier rule decides for all of them. Otherwise it
-// returns "".
-func shadowedRule(r orderedRule, earlier []orderedRule) string {
+// shadowedRule returns a problem if an earlier rule decides for all callers of r. Otherwise it returns "".
+func shadowedRule(r, first orderedRule) string {
 	const either = "; to grant the documents of both, write one rule with rows: {any: [{…}, {…}]}"
-	if oneLine(r.When) == "false" {
-		return fmt.Sprintf("rule %q never applies, because its when is false; change that, or remove the rule", r.Name)
-	}
-	for _, first := range earlier {
-		switch {
-		case first.isForAll() && !r.isForAll():
-			return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; move that one to the end", r.Name, first.Name)
-		case first.isForAll():
-			return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; give that one a when%s", r.Name, first.Name, either)
-		case oneLine(first.When) == oneLine(r.When):
-			return fmt.Sprintf("rule %q never applies, because rule %q has the same when; change one of them%s", r.Name, first.Name, either)
-		case userexpr.Implies(r.when, first.when):
-			return fmt.Sprintf("rule %q never applies, because the when of rule %q is true for all its callers; move it before that rule%s", r.Name, first.Name, either)
-		}
+	switch {
+	case first.isForAll() && !r.isForAll():
+		return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; move that one to the end", r.Name, first.Name)
+	case first.isForAll():
+		return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; give that one a when%s", r.Name, first.Name, either)
+	case oneLine(first.When) == oneLine(r.When):
+		return fmt.Sprintf("rule %q never applies, because rule %q has the same when; change one of them%s", r.Name, first.Name, either)
+	case userexpr.Implies(r.when, first.when):
+		return fmt.Sprintf("rule %q never applies, because the when of rule %q is true for all its callers; move it before that rule%s", r.Name, first.Name, either)
 	}
 	return ""
 }

@@ -149,6 +149,7 @@ func TestOrderOfRules(t *testing.T) {
 		{"when: false, " + all, own, `:11: rule "a" never applies, because its when is false`},
 		{"when: user.a, " + own, "when: user.b && user.a, " + all, `:12: rule "b" never applies, because the when of rule "a" is true`},
 		{"when: user.a==1 || user.b, " + own, "when: user.a == 1, " + all, `:12: rule "b" never applies`},
+		{"when: user.a, " + all, "when: user.a && user.guest, " + own, `is true for all its callers; move it before`},
 		{"when: user.a && user.b, " + all, "when: user.a, " + own, ""},
 		{"when: user.a, " + all, "when: user.a || user.b, " + own, ""},
 		{`when: "user.a.all(x, x)", ` + all, `when: "user.b.all(x, x)", ` + own, ""},
@@ -165,7 +166,13 @@ func TestOrderOfRules(t *testing.T) {
 	} {
 		v := compileView(t, ruledView+fmt.Sprintf("access:\n- {rule: a, %s}\n- {rule: b, %s}", c[0], c[1]))
 		w, refused := slices.Concat(v.Warnings(), v.RefusedRules()), len(v.RefusedRules())
-		if leaks := strings.Contains(c[2], "in both") || strings.Contains(c[2], "grants less"); leaks != (refused == 1) || SafeRules(v.Declared().Rules()) != 2-refused {
+		safe := 2
+		if strings.Contains(c[2], "in both") || strings.Contains(c[2], "grants less") {
+			safe = 1
+		} else if strings.Contains(c[2], "move it before") {
+			safe = 0
+		}
+		if (safe < 2) != (refused == 1) || SafeRules(v.Declared().Rules()) != safe {
 			t.Errorf("%q: refused: %v", c, v.RefusedRules())
 		}
 		if len(w) != min(1, len(c[2])) || len(w) == 1 && !strings.Contains(w[0].Error(), c[2]) {

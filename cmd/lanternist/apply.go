@@ -61,7 +61,7 @@ func (c *applyCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range cfg.Overlooked() {
+	for _, p := range cfg.Warnings() {
 		fmt.Fprintf(a.stderr, "warning: %v\n", p)
 	}
 	if c.AwaitFiles != 0 {

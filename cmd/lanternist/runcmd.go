@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -36,7 +37,7 @@ func (c *runCmd) Run(a *app) (err error) {
 	}
 	defer func() { err = errors.Join(err, profiled()) }()
 	log := a.logger(cfg.Log)
-	for _, p := range cfg.Overlooked() {
+	for _, p := range slices.Concat(cfg.Warnings(), cfg.Overlooked()) {
 		log.Warn(p.Error())
 	}
 	serve := engine.Serve

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -201,6 +202,10 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
 	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {
+		if refusals := v.wanted.Refusals(); len(refusals) > 0 && c.canHoldBack(def, was, earlier) {
+			v.wanted, v.prepared = earlier, &preparedView{file: def, problem: refusals.Error()}
+			return v, nil
+		}
 		v.unfit = v.wanted.Unfit()
 		return v, nil
 	}
@@ -219,6 +224,14 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	}
 	v.wanted, v.prepared = earlier, &preparedView{file: def, problem: err.Error()}
 	return v, nil
+}
+
+// canHoldBack reports whether a file is new, or has changed and can wait behind its earlier definition, which may be nil.
+func (c *compiler) canHoldBack(def *views.Definition, was acceptance, earlier *views.View) bool {
+	if earlier == nil {
+		return !slices.ContainsFunc(c.state.get().removed, func(p plan.Projector) bool { return p.View == def.Name })
+	}
+	return was.Source != def.Source() && len(earlier.Refusals()) == 0 && c.checkStandIn(earlier, def) == nil
 }
 
 // corrected returns the accepted view. If its tables have only gained facts that a release has not stored, it returns

@@ -33,7 +33,7 @@ func checkFirstStart(ctx context.Context, d *Deployment, defs []*views.Definitio
 	if err != nil {
 		return err
 	}
-	refused := callers.CheckCredential(cfg, defs, d.options.slot != nil)
+	refused := errors.Join(Refusals(cfg, tables), callers.CheckCredential(cfg, defs, d.options.slot != nil))
 	for _, problem := range callers.RefusedRules(compiled) {
 		refused = errors.Join(refused, errors.New(problem))
 	}

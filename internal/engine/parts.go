@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
@@ -90,6 +91,23 @@ func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Sch
 		return nil, err
 	}
 	return compiled, nil
+}
+
+// Refusals returns what check, apply and a first start refuse beside views. A later start accepts it, because a daemon
+// that does not start retains WAL.
+func Refusals(c *config.Config, tables []*row.Schema) error {
+	errs := events.Refusals(c, tables)
+	for _, problem := range c.Overlooked() {
+		errs = append(errs, problem)
+	}
+	reviewed := sensitive.ParseColumns(c.Source.ReviewedColumns)
+	for _, s := range tables { // those that a publication has already
+		if column := reviewed.SecretKey(s); column != "" {
+			errs = append(errs, fmt.Errorf("%s.%s looks like a secret, and as a key it is in every event; "+
+				"take the table out of source.tables, or add the column to source.reviewed_columns", s.QualifiedName(), column))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // compileFor is CompileViews with the given sinks, and without embedders and refusals. versions finds personal columns

@@ -98,6 +98,9 @@ func (r *reconciler) compileFile(now *state, file *views.Definition) (*views.Vie
 	if err = cmp.Or(err, checkEmbeddings(cmp.Or(now.config, r.cfg), r.stores.Registry, list)); err != nil {
 		return nil, err
 	}
+	if refusals := list[0].Refusals(); len(refusals) > 0 {
+		return nil, refusals
+	}
 	return list[0], nil
 }
 

@@ -126,6 +126,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 		return t, problems, nil
 	}
 	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
+	add(Refusals(cfg, tables))
 	sinks.AddSections(&merged, cfg)
 	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now, Views: defs})
 	add(err)

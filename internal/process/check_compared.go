@@ -37,7 +37,7 @@ func (p *Process) checkComparisons(e *Expression, variable string, table *row.Sc
 		}
 		if t := &table.Columns[at].Type; !comparesAsText(t, c.Ordered) {
 			return []diag.Problem{p.Problemf(e.Line, "%s: %s.%s (%s) is compared by its bytes, and SQL can give another result; "+
-				"test it for the texts that events have, or let an event rule compare it", e.What, variable, strings.Join(c.Path, "."), t.Name)}
+				"write string(…) around it to compare the text, or let an event rule compare it", e.What, variable, strings.Join(c.Path, "."), t.Name)}
 		}
 	}
 	return nil

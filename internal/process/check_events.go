@@ -48,26 +48,36 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 			continue
 		}
 		for _, e := range p.readersOf(typ) {
-			problems := append(p.checkData(e, of), p.checkComparisons(e, "data", of.table)...)
+			problems := p.checkData(e, of)
 			if problems != nil && !reported[e] {
 				all, reported[e] = append(all, problems...), true
 			}
 		}
 		if typ == p.Start {
-			all = slices.Concat(all, p.checkFilled(of.table), p.checkComparedState(of.table))
+			all = append(all, p.checkFilled(of.table)...)
 		}
 	}
 	return all
 }
 
-// RefusedKeys returns the keys that are columns whose equal values can look different.
-func (p *Process) RefusedKeys(tables []*row.Schema) (all []diag.Problem) {
+// Refusals returns the keys and comparisons that treat the columns of tables otherwise than SQL does.
+func (p *Process) Refusals(tables []*row.Schema) (all []diag.Problem) {
 	for _, typ := range p.Types() {
-		if of, e := findTableEvent(tables, typ), cmp.Or(p.Keys[typ], p.Keys[""]); of != nil && e != nil {
+		of := findTableEvent(tables, typ)
+		if of == nil {
+			continue
+		}
+		if e := cmp.Or(p.Keys[typ], p.Keys[""]); e != nil {
 			all = append(all, p.checkKeyType(e, of)...)
 		}
+		for _, e := range p.readersOf(typ) {
+			all = append(all, p.checkComparisons(e, "data", of.table)...)
+		}
+		if typ == p.Start {
+			all = append(all, p.checkComparedState(of.table)...)
+		}
 	}
-	return slices.Compact(all) // types share a key
+	return slices.Compact(all) // types share a key, and states share reactions
 }
 
 // readersOf returns the expressions that see the data of an event type.

@@ -50,7 +50,7 @@ func TestCheckEvents(t *testing.T) {
 		{"when: state.gift", "when: state.note < 'b'", "p.yaml:9: steps.charge.when: state.note (text) is compared by its bytes"},
 	} {
 		p := parsed(t, strings.ReplaceAll(ordering, c.from, c.to))
-		got := append(p.CheckEvents(tables), p.RefusedKeys(tables)...)
+		got := append(p.CheckEvents(tables), p.Refusals(tables)...)
 		if c.want == "" && got != nil || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", c.to, got, c.want)
 		}

@@ -23,7 +23,7 @@ import (
 // which the configuration was loaded.
 func checkFiles(cfg *config.Config, loading error) (defs []*views.Definition, problems []kind.Problem) {
 	problems = problemsOf("configuration", loading)
-	for _, p := range cfg.Overlooked() {
+	for _, p := range cfg.Warnings() {
 		problems = append(problems, kind.Problem{Where: "configuration", What: p.Error(), Warning: true})
 	}
 	defs, err := engine.ParseViews(cfg)
@@ -58,7 +58,8 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	}
 	current, renames := currentOutboxes(ctx, cfg, daemon, catalog)
 	declared, err := events.DeclaredFolds(cfg, types, catalog)
-	f.problems = slices.Concat(renames, problemsOf("events", events.Check(current, types, catalog)), foldProblems(cfg, err), events.Warnings(cfg, catalog))
+	f.problems = slices.Concat(renames, problemsOf("events", events.Check(current, types, catalog)), foldProblems(cfg, err), events.Warnings(cfg, catalog),
+		problemsOf("configuration", engine.Refusals(cfg, catalog)))
 	if len(catalog) == 0 {
 		return f
 	}

@@ -96,7 +96,7 @@ func failedViews(status httpapi.Status) error {
 // announce starts the command, or prints the URL. failed may be nil.
 func (w *watcher) announce(status httpapi.Status, failed error) {
 	w.out.forget()
-	w.warnOfOverlooked()
+	w.printWarnings()
 	switch {
 	case w.commandWaits():
 		env := []string{urlVariable + "=" + w.front.url, nameVariable + "=" + w.name}
@@ -116,8 +116,8 @@ func (w *watcher) announce(status httpapi.Status, failed error) {
 	w.ready, w.wasReady = true, true
 }
 
-func (w *watcher) warnOfOverlooked() {
-	for _, p := range w.files.cfg.Overlooked() {
+func (w *watcher) printWarnings() {
+	for _, p := range w.files.cfg.Warnings() {
 		w.out.print("Warning: " + p.Error())
 	}
 }
@@ -179,7 +179,7 @@ func (w *watcher) apply(ctx context.Context, saved bool) error {
 		return err
 	}
 	if err == nil {
-		w.warnOfOverlooked()
+		w.printWarnings()
 		err = w.daemon.API().Apply(ctx, o)
 	}
 	switch {

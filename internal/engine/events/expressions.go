@@ -42,3 +42,19 @@ func Warnings(cfg *config.Config, tables []*row.Schema) (problems []kind.Problem
 	}
 	return problems
 }
+
+// Refusals returns the expressions of event rules and folds that would give wrong results. It omits the errors of
+// their files, which Check reports.
+func Refusals(cfg *config.Config, tables []*row.Schema) (errs []error) {
+	d, _ := DeclaredRules(cfg)
+	for _, r := range d.Rules {
+		errs = append(errs, r.Refusals(tables).Unwrap()...)
+	}
+	if types, err := LoadContracts(cfg); err == nil {
+		folds, _ := DeclaredFolds(cfg, types, tables)
+		for _, f := range folds {
+			errs = append(errs, f.Refusals().Unwrap()...)
+		}
+	}
+	return errs
+}

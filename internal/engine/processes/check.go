@@ -108,9 +108,8 @@ func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (pro
 		}
 	}
 	for _, p := range checked {
-		refusals, warnings := processfile.CheckVersions(registry, p)
-		for i, problem := range slices.Concat(refusals, warnings) {
-			problems = append(problems, kind.Problem{Where: "processes", What: problem.Error(), Warning: i >= len(refusals)})
+		for _, problem := range processfile.CheckVersions(registry, p) {
+			problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
 		}
 		for _, typ := range p.Types() {
 			ofTable := slices.Contains([]string{"created", "updated", "deleted"}, typ[strings.LastIndexByte(typ, '.')+1:])
@@ -134,7 +133,7 @@ func CheckTables(cfg *config.Config, tables []*row.Schema) (problems []kind.Prob
 }
 
 func checkTablesOf(cfg *config.Config, p *process.Process, tables []*row.Schema) (problems []kind.Problem) {
-	for _, problem := range slices.Concat(p.CheckRows(tables), p.RefusedKeys(tables)) {
+	for _, problem := range slices.Concat(p.CheckRows(tables), p.Refusals(tables)) {
 		problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
 	}
 	for _, warning := range p.CheckEvents(tables) {

@@ -36,16 +36,16 @@ func UseContracts(registry *contracts.Registry, all ...*process.Process) error {
 	return errors.Join(errs...)
 }
 
-// CheckVersions refuses a named version to which some events cannot be cast. It warns of each type with several
-// versions for which the definition names none.
-func CheckVersions(registry *contracts.Registry, p *process.Process) (refusals, warnings []diag.Problem) {
+// CheckVersions refuses a named version to which some events cannot be cast, and each type with several versions
+// for which the definition names none.
+func CheckVersions(registry *contracts.Registry, p *process.Process) (refusals []diag.Problem) {
 	used, read := p.AllTypes(), p.Types()
 	for _, t := range registry.Types() {
 		switch version := p.Versions.Named[t.Name]; {
 		case len(t.Versions) < 2, !slices.Contains(used, t.Name), version > len(t.Versions): // UseContracts reports the last
 		case version == 0:
 			example := fmt.Sprintf("versions: {%s: %d}", t.Name, len(t.Versions))
-			warnings = append(warnings, p.Problemf(p.Versions.Line, "%s has %d versions, and %s names none; "+
+			refusals = append(refusals, p.Problemf(p.Versions.Line, "%s has %d versions, and %s names none; "+
 				"name the version that it is written for, as in %s", t.Name, len(t.Versions), p.Name, example))
 		case slices.Contains(read, t.Name):
 			if err := t.Gives(version); err != nil {
@@ -53,5 +53,5 @@ func CheckVersions(registry *contracts.Registry, p *process.Process) (refusals, 
 			}
 		}
 	}
-	return refusals, warnings
+	return refusals
 }

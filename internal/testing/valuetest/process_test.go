@@ -30,7 +30,7 @@ func (b *batch) judgeKeys(s *subject) error {
 	list, err := processfile.Parse("p.yaml", fmt.Appendf(nil, keyedProcess, start, s.field()))
 	must(b.t, err)
 	p := list[0]
-	if problems := p.RefusedKeys(b.catalog); len(problems) > 0 && problems[0].Line == 3 {
+	if problems := p.Refusals(b.catalog); len(problems) > 0 && problems[0].Line == 3 {
 		return fmt.Errorf("%w: %w", errRefused, problems[0])
 	}
 	pairs, err := b.query(viewCase{sql: "SELECT thing, other, $a = $other FROM pairs a WHERE 1 < thing AND thing < other"}.expand(s).sql)
