@@ -53,8 +53,8 @@ type grouping struct {
 func (p *plan) grouping() *grouping {
 	g := &grouping{PlannedGrouping: p.Grouping, plan: p}
 	order := g.Order
-	// The engine would order a group without values first: its minimum is infinity, and its maximum -infinity.
-	emptyFirst := order.By == query.ByMin && order.Descending || order.By == query.ByMax && !order.Descending
+	// The engine would order a group without values first: its minimum is infinity, its maximum -infinity, and its mean NaN.
+	emptyFirst := (order.By == query.ByMin || order.By == query.ByAvg) && order.Descending || order.By == query.ByMax && !order.Descending
 	g.best = order.By != query.ByKey && len(g.Keys) == 1 && g.Keys[0].Period == "" && !g.NeedsAll() && !emptyFirst && p.textsOf(g.KeyFields[0]) == nil
 	if len(g.Keys) > 1 && !g.ManyValues && p.Query.Cursor == "" { // a failed page ends its cursor
 		g.few = fewValues(g.Keys)

@@ -410,3 +410,21 @@ func TestStatisticsInPostgresRefuseInfinity(t *testing.T) {
 		t.Errorf("groups: %v", err)
 	}
 }
+
+func TestGroupsWithoutValuesComeLast(t *testing.T) {
+	view := salesView(t)
+	engine := engineOf(open)(t, view)
+	docs := []idAndBody{{"9", []byte(`{"country":"z","votes":1,"items":[{"qty":1}]}`)}}
+	for _, country := range []string{"a", "b", "c", "d"} {
+		docs = append(docs, idAndBody{country, fmt.Appendf(nil, `{"country":%q,"items":[{"sku":"x"}]}`, country)})
+	}
+	publish(t, engine, view, docs)
+	for _, field := range []string{"votes", "items.qty"} {
+		for _, measure := range []string{"avg", "-avg", "min", "-min", "max", "-max"} {
+			result, err := searchGroups(t, engine, &groupRequest{keys: []string{"country"}, order: measure + "(" + field + ")", size: 1})
+			if err != nil || string(result.Groups[0].Key[0]) != `"z"` {
+				t.Errorf("%s(%s): %+v, %v", measure, field, result, err)
+			}
+		}
+	}
+}
