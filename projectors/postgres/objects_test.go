@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
 
 // plainView returns a built view, the daemon's role and a second role. The daemon's role is a member of the second
 // role and is not a superuser.
-func plainView(t *testing.T) (v *changingView, daemon, other string) {
-	db := devstack.Postgres(t)
+func plainView(t *testing.T, options ...devstack.DatabaseOption) (v *changingView, daemon, other string) {
+	db := devstack.Postgres(t, options...)
 	daemon, other = db.Name()+"_daemon", db.Name()+"_other"
 	db.Exec("CREATE ROLE "+other, "CREATE ROLE "+daemon+" LOGIN PASSWORD 'test' IN ROLE "+other, SchemaSQL("lanternist_views", daemon))
 	t.Cleanup(func() { db.Exec("DROP OWNED BY "+daemon+", "+other+" CASCADE", "DROP ROLE "+daemon+", "+other) })
@@ -81,9 +82,18 @@ func TestHarmlessChanges(t *testing.T) {
 	v.wantWarning()
 }
 
+func TestRowSecurityOfTheSource(t *testing.T) { testRowSecurity(t) }
+
+func TestRowSecurityInOtherVersions(t *testing.T) {
+	testplan.Subject(t, "views")
+	for _, version := range []string{"14", "18"} {
+		t.Run(version, func(t *testing.T) { testRowSecurity(t, devstack.Version(version)) })
+	}
+}
+
 // A role that may read everything gets documents only with a grant, once the source table has row-level security.
-func TestRowSecurityOfTheSource(t *testing.T) {
-	v, _, other := plainView(t)
+func testRowSecurity(t *testing.T, options ...devstack.DatabaseOption) {
+	v, _, other := plainView(t, options...)
 	reader := v.db.Name() + "_reader"
 	source := v.store.definition.(interface{ Schemas() []*row.Schema }).Schemas()[0].QualifiedName()
 	v.db.Exec("CREATE ROLE "+reader+" IN ROLE pg_read_all_data", "CREATE TABLE IF NOT EXISTS "+source+" ()", "GRANT USAGE ON SCHEMA lanternist_views TO "+other)
