@@ -79,6 +79,7 @@ var ticketUsers = ticketCallers{
 	"manager":   {Name: "manager", Claims: map[string]any{"role": "manager", "tenant": "acme"}},
 	"member":    {Name: "member", Claims: map[string]any{"role": "member", "tenant": "acme", "id": "ada"}},
 	"guest":     {Name: "guest", Claims: map[string]any{"tenant": "acme", "id": "ada"}},
+	"limited":   {Name: "limited", Claims: map[string]any{"tenant": "acme", "id": "ada"}, Limits: access.Limits{Concurrent: 16}},
 	"nobody":    {Name: "nobody", Claims: map[string]any{}},
 	"reader":    {Name: "reader", Scopes: []access.Scope{access.Read.Of("tickets"), access.Read.Of("removed")}},
 	"inspector": {Name: "inspector", Scopes: []access.Scope{access.Inspect}},
