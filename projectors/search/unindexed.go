@@ -16,8 +16,9 @@ func (s *Store) CheckIndexed(ctx context.Context, q query.Query) (notes []string
 	if err != nil {
 		return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
-	q.Text, q.In = "", nil
-	p, err := reader.plan(q)
+	p, err := reader.plan(query.Query{
+		Filters: q.Filters, Sort: q.Sort, Facets: q.Facets, Stats: q.Stats, Ranges: q.Ranges, Grouping: q.Grouping, Near: q.Near, Restriction: q.Restriction,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +38,7 @@ func (s *Store) CheckIndexed(ctx context.Context, q query.Query) (notes []string
 	return notes, err
 }
 
-// decidingFields returns the fields of which a missing value would change the matches, their order or a total.
+// decidingFields returns the fields whose missing values would change the matches, their order or a total.
 func (p *plan) decidingFields() []*query.Field {
 	fields := slices.Concat(comparedFields(p.Filters...), p.Stats, p.Ranges)
 	for _, s := range p.Sorts {
@@ -81,6 +82,9 @@ func (s *Store) lacking(ctx context.Context, p *plan, fields []*query.Field) ([]
 		if !slices.Contains(anywhere, f) {
 			s.whole.Store(f.Exact, now)
 		}
+	}
+	if len(anywhere) == 0 {
+		return nil, nil
 	}
 	var conditions []object
 	for _, c := range p.Conditions() {
