@@ -49,7 +49,7 @@ func TestSagaCastsAndLabelsEvents(t *testing.T) {
 	t.Parallel()
 	s := installBilling(t)
 	s.write("processes/billing.yaml", []byte(billingSaga))
-	s.want(t, 0, "versions: {order.placed: 2}", "check")
+	s.want(t, 2, "versions: {order.placed: 2}", "check") // a start accepts it, as after an upgrade
 	d := s.start()
 	d.ready()
 	s.placeInVersion(1, `{"id": 1, "total": 10}`)
