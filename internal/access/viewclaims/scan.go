@@ -47,7 +47,7 @@ func (t *tracker) catchUp(ctx context.Context) error {
 	if err := t.invalidateAffected(snapshot, from); err != nil {
 		t.store.log.Debug("all claims are composed again", "view", t.source.View.Name(), "why", err)
 		t.invalidateAll()
-		t.updated.Store(uint64(snapshot.Progress().Offset))
+		t.noteAnyUpdate(from, snapshot.Progress().Offset)
 	}
 	t.scanned.Store(uint64(snapshot.Progress().Offset))
 	return snapshot.Close()
@@ -64,6 +64,9 @@ func (t *tracker) invalidateAffected(s *mirror.Snapshot, from event.Offset) erro
 		return nil
 	}
 	return t.visit(from, s.Progress().Offset, func(ev *event.Event) error {
+		if ev.Op == event.Gap {
+			return errAll
+		}
 		all, err := t.followed.Affected(s, ev, nil, func(key []byte) error {
 			if t.invalidate(t.source.View.ID(key)); ev.Op == event.Update {
 				t.updated.Store(uint64(ev.Offset))
@@ -77,8 +80,20 @@ func (t *tracker) invalidateAffected(s *mirror.Snapshot, from event.Offset) erro
 	})
 }
 
-// visit calls each for the events of the view's tables after from, up to to. It does no I/O, and returns errAll for a
-// gap and for a batch that is not in memory.
+// noteAnyUpdate takes each UPDATE of the view's tables between two offsets for a change of a document.
+func (t *tracker) noteAnyUpdate(from, to event.Offset) {
+	if t.visit(from, to, func(ev *event.Event) error {
+		if ev.Op == event.Update {
+			t.updated.Store(uint64(ev.Offset))
+		}
+		return nil
+	}) != nil {
+		t.updated.Store(uint64(to))
+	}
+}
+
+// visit calls each for the gaps and the events of the view's tables after from, up to to. It does no I/O, and returns
+// errAll for a batch that is not in memory.
 func (t *tracker) visit(from, to event.Offset, each func(*event.Event) error) error {
 	for sequence := from.Sequence(); sequence <= to.Sequence(); sequence++ {
 		batch, ok := t.store.journal.Recent(sequence)
@@ -92,9 +107,7 @@ func (t *tracker) visit(from, to event.Offset, each func(*event.Event) error) er
 			for k := range batch.Parts[i].Events {
 				switch ev := &batch.Parts[i].Events[k]; {
 				case ev.Offset <= from || ev.Offset > to:
-				case ev.Op == event.Gap:
-					return errAll
-				case ev.Schema != nil && t.tables[ev.Schema.OID]:
+				case ev.Op == event.Gap, ev.Schema != nil && t.tables[ev.Schema.OID]:
 					if err := each(ev); err != nil {
 						return err
 					}

@@ -1143,7 +1143,7 @@ properties:
               - all
               - used
           - $ref: '#/definitions/reference'
-        description: 'Which columns are stored: all or used. See Store only the columns that you use. Default: all columns.'
+        description: 'Which columns are stored: all or used. See Store only the columns that you use. Default: all columns but secrets.'
       create:
         $ref: '#/definitions/bool'
         description: 'Lanternist creates the slot, and creates or extends the publication. With false, you do. Default: true.'
