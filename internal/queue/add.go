@@ -39,6 +39,9 @@ func (q *Queue) messagesOf(ctx context.Context, events []event.Event) (messages 
 		}
 		change := relay.ChangeOf(&events[i], envelopes)
 		for _, e := range envelopes {
+			if !q.cfg.Consumer.Wants(q.cfg.Route.Rename(&change, &e).Type) {
+				continue
+			}
 			if order, failure := q.route(&change, e); order.Key != "" {
 				m := &message{Offset: events[i].Offset, EventID: e.ID, Key: digest(order.Key), Unrouted: failure != nil}
 				m.setOrder(&order)
@@ -49,12 +52,10 @@ func (q *Queue) messagesOf(ctx context.Context, events []event.Event) (messages 
 	return messages, nil
 }
 
-// route returns the order of an event, or none if the queue does not select it. After an error it has an order.
+// route returns the order of an event, or none if it does not meet the condition. After an error it has an order.
+// It does not ask for the type, because a message stays in the queue when the consumer's types change.
 func (q *Queue) route(change *relay.Change, e event.Envelope) (relay.Order, error) {
-	if e = *q.cfg.Route.Rename(change, &e); !q.cfg.Consumer.Wants(e.Type) {
-		return relay.Order{}, nil
-	}
-	e = q.cfg.Consumer.Cast(e)
+	e = q.cfg.Consumer.Cast(*q.cfg.Route.Rename(change, &e))
 	return q.cfg.Route.Order(change, &e)
 }
 

@@ -52,6 +52,18 @@ func TestFailingCondition(t *testing.T) {
 	w.pull("e1 e2")
 }
 
+// An interrupted apply can bring back the types from before a table was renamed. They do not remove a message.
+func TestFailingConditionOfAnotherType(t *testing.T) {
+	w := newWorld(t, Config{}, relay.Rules{When: "data.n > 1"})
+	w.publish(`a {"n":"2"}`)
+	w.selectTypes(map[string]int{"other.created": 0})
+	w.restart()
+	w.pull("")
+	if letters := w.letters(); len(letters) != 1 {
+		t.Fatalf("dead letters %+v", letters)
+	}
+}
+
 // The journal keeps the events of waiting messages. Held ones do not need it.
 func TestRetention(t *testing.T) {
 	w := newWorld(t, Config{Attempts: 1}, relay.Rules{})

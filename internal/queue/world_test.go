@@ -84,12 +84,7 @@ func newWorld(t *testing.T, cfg Config, rules relay.Rules) *world {
 	j.Retain("projector", 0)
 	translator, err := domain.New(domain.Config{}, event.Source{SystemID: "1", Database: "shop"}, j)
 	must(t, err)
-	registry, err := contracts.Load(contracts.Config{})
-	must(t, err)
-	set, err := consumers.New(map[string]consumers.Config{"work": {}}, registry)
-	must(t, err)
-	w.config.Consumer, err = set.Get("work")
-	must(t, err)
+	w.selectTypes(nil)
 	w.config.Route, err = relay.NewRoute(rules)
 	must(t, err)
 	w.config.Translator = translator
@@ -195,4 +190,14 @@ func (w *world) wantEmpty() {
 	if left := w.letters(); len(left) > 0 {
 		w.t.Fatalf("dead letters are left: %+v", left)
 	}
+}
+
+// selectTypes sets the consumer for the next start.
+func (w *world) selectTypes(types map[string]int) {
+	registry, err := contracts.Load(contracts.Config{})
+	must(w.t, err)
+	set, err := consumers.New(map[string]consumers.Config{"work": {Types: types}}, registry)
+	must(w.t, err)
+	w.config.Consumer, err = set.Get("work")
+	must(w.t, err)
 }
