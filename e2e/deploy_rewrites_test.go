@@ -40,6 +40,11 @@ func TestIDsAreRewrittenDuringPreparation(t *testing.T) {
 				return nil
 			})
 			check(t, in.viewAnswers(c.key, http.StatusOK, `{"id":1,"crew":9007199254740993`, chorePaths...))
+			if tables[0] == "chores" { // the mirror has a chore of the other crew that Redis lacks
+				token := in.commitWithToken("INSERT INTO chores (id, crew, kind) VALUES (50, 9007199254740993, 'any')")
+				in.awaitAnswer("/v1/views/sailor/"+sailorID+"?after="+token, http.StatusOK, "")
+				check(t, in.viewAnswers(c.key, http.StatusNotFound, "", "chore/50"))
+			}
 			in.database.Exec(swapCrews(tables[1]))
 			in.want(t, 0, "", "apply", "--wait")
 			check(t, in.viewAnswers(c.key, http.StatusOK, `{"id":1,"crew":9007199254740992`, chorePaths...))

@@ -147,7 +147,7 @@ func (d *definitions) addStoredDefinitions(def placement) {
 		// A definition without a section for this sink has no generation in it.
 		if other, err := d.redefined(def.sink, def.Store, v); err == nil {
 			if store, ok := other.Store.(*cache.Store); ok {
-				cache.NewReader(store, composeFor(d.stores.Mirror, v)) // from now on it composes what is missing in generations of its definition
+				cache.NewReader(store, composeUnlessAhead(d.stores.Mirror, d.state, v)) // from now on it composes what is missing in generations of its definition
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
@@ -65,9 +66,21 @@ func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 		if served == nil {
 			served = &httpapi.View{Definition: now.View, Added: p.added}
 		}
-		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeFor(s.stores.Mirror, now.View))
+		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeUnlessAhead(s.stores.Mirror, s.state, now.View))
 	}
 	return served
+}
+
+// composeUnlessAhead is composeFor, but refuses while the mirror has rewritten values that the claims do not have yet.
+func composeUnlessAhead(m *mirror.Mirror, state *stateStore, v *views.View) cache.Compose {
+	compose, compared := composeFor(m, v), callers.ComparedFields(v.Declared())
+	return func(ctx context.Context, ids []string) ([]views.Document, event.Offset, error) {
+		docs, version, err := compose(ctx, ids) // first, because a rewrite can arrive meanwhile
+		if holdsForFields(v, compared, func(v *views.View) bool { return mayBeRewritten(m, state.get(), v) }) {
+			return nil, 0, fmt.Errorf("%w: a migration has rewritten a column that a rule reads", query.ErrUnavailable)
+		}
+		return docs, version, err
+	}
 }
 
 // composeFor returns a function that composes documents from the mirror if they are missing in the cache. The function
