@@ -153,7 +153,7 @@ func capturedDefinitions(ctx context.Context, conn *pgx.Conn, cfg Config, oids [
 			delete(definitions, oid)
 		}
 	}
-	return definitions, nil
+	return definitions, loadHeirs(ctx, conn, definitions)
 }
 
 // withoutColumns returns a definition in which some columns are unsent. It has no key if one of them is in the key.

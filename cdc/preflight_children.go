@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -28,26 +29,31 @@ func (p *preflight) unloggedPartitions(ctx context.Context) error {
 	return nil
 }
 
-// inheritingTables sets row.Schema.Heirs, and warns of the heirs that are not captured.
-func (p *preflight) inheritingTables(ctx context.Context) error {
-	rows, err := p.conn.Query(ctx, `
+// inheritingTables warns of the tables whose heirs are not captured.
+func (p *preflight) inheritingTables() {
+	captured := oidsOf(p.found)
+	for _, s := range p.Tables {
+		if missing := s.HeirsExcept(captured); len(missing) > 0 {
+			p.warn("table-inherited", fmt.Sprintf("events of %s lack the rows of the tables that inherit from it, such as %s", s.QualifiedName(), missing[0]),
+				"-- add these tables to source.tables, or use partitions")
+		}
+	}
+}
+
+// loadHeirs sets row.Schema.Heirs. It leaves out temporary tables, because only one session sees their rows.
+func loadHeirs(ctx context.Context, conn *pgx.Conn, definitions map[uint32]*row.Schema) error {
+	rows, err := conn.Query(ctx, `
 		WITH RECURSIVE family (root, heir) AS (
 		     SELECT inhparent, inhrelid FROM pg_inherits JOIN pg_class c ON c.oid = inhparent WHERE inhparent = ANY($1::oid[]) AND c.relkind <> 'p'
 		     UNION SELECT root, inhrelid FROM family JOIN pg_inherits ON inhparent = heir)
-		SELECT root, json_object_agg(heir, nspname || '.' || relname), min(heir::regclass::text) FILTER (WHERE heir <> ALL($1))
-		  FROM family JOIN pg_class c ON c.oid = heir JOIN pg_namespace n ON n.oid = relnamespace GROUP BY 1 ORDER BY 1`, oidsOf(p.found))
+		SELECT root, json_object_agg(heir, nspname || '.' || relname)
+		  FROM family JOIN pg_class c ON c.oid = heir JOIN pg_namespace n ON n.oid = relnamespace
+		 WHERE relpersistence <> 't' GROUP BY 1`, slices.Collect(maps.Keys(definitions)))
 	if err == nil {
 		var oid uint32
 		var heirs map[uint32]string
-		var uncaptured *string
-		_, err = pgx.ForEachRow(rows, []any{&oid, &heirs, &uncaptured}, func() error {
-			i := slices.IndexFunc(p.Tables, func(s *row.Schema) bool { return s.OID == oid })
-			parent := *p.Tables[i]
-			p.Tables[i], parent.Heirs, heirs = &parent, heirs, nil
-			if uncaptured != nil {
-				p.warn("table-inherited", fmt.Sprintf("events of %s lack the rows of the tables that inherit from it, such as %s", parent.QualifiedName(), *uncaptured),
-					"-- add these tables to source.tables, or use partitions")
-			}
+		_, err = pgx.ForEachRow(rows, []any{&oid, &heirs}, func() error {
+			definitions[oid].Heirs, heirs = heirs, nil
 			return nil
 		})
 	}

@@ -58,8 +58,8 @@ func (p *preflight) tables(ctx context.Context) error {
 	if err := p.unloggedPartitions(ctx); err != nil {
 		return err
 	}
-	if err := p.inheritingTables(ctx); err != nil || p.schemaOnly {
-		return err
+	if p.inheritingTables(); p.schemaOnly {
+		return nil
 	}
 	return p.rights(ctx)
 }

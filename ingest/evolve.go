@@ -247,7 +247,7 @@ func (w *watcher) register(ctx context.Context, now *cdc.Shape) (*row.Schema, er
 		return nil, &fatal{fmt.Errorf("register %s: %w", now.Definition.QualifiedName(), err)}
 	}
 	now.Definition = withSwitchesOf(now.Definition, s)
-	return withUnsent(s, now.Definition), nil
+	return withUnstored(s, now.Definition), nil
 }
 
 // confusable reports whether earlier changes could be taken for changes of a new definition.

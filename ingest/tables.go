@@ -134,18 +134,19 @@ func LoadCatalog(ctx context.Context, source cdc.Config, registry *schemas.Regis
 		if tables[i], err = registry.Register(ctx, t); err != nil {
 			return nil, fmt.Errorf("register %s: %w", t.QualifiedName(), err)
 		}
-		tables[i] = withUnsent(tables[i], t)
+		tables[i] = withUnstored(tables[i], t)
 	}
 	return tables, nil
 }
 
-// withUnsent returns a registered definition with the unsent columns of the catalog's, which the registry does not store.
-func withUnsent(registered, catalog *row.Schema) *row.Schema {
-	if slices.Equal(registered.Unsent, catalog.Unsent) {
+// withUnstored returns a registered definition with the unsent columns and the heirs of the catalog's, which the
+// registry does not store.
+func withUnstored(registered, catalog *row.Schema) *row.Schema {
+	if slices.Equal(registered.Unsent, catalog.Unsent) && maps.Equal(registered.Heirs, catalog.Heirs) {
 		return registered
 	}
 	with := *registered
-	with.Unsent = catalog.Unsent
+	with.Unsent, with.Heirs = catalog.Unsent, catalog.Heirs
 	return &with
 }
 

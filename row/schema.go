@@ -115,8 +115,8 @@ type Schema struct {
 	// Unsent has the columns of the table that the stream does not send, if they are known. It explains why a column is
 	// missing, and is not part of the definition.
 	Unsent []Unsent `json:"-"`
-	// Heirs has the qualified names of the tables that inherit from this one, at any depth, by OID. Only a check of the
-	// source sets it. It is not part of the definition.
+	// Heirs has the qualified names of the tables that inherit from this one, at any depth, by OID. Only the source's
+	// catalog has them. They are not part of the definition.
 	Heirs map[uint32]string `json:"-"`
 	// Era counts the earlier tables with this OID, which the source has lost in a failover, a restore or a move.
 	// Definitions of two eras are of different tables. The registry sets it.
@@ -137,6 +137,17 @@ type Unsent struct {
 
 // QualifiedName returns "namespace.name".
 func (s *Schema) QualifiedName() string { return s.Namespace + "." + s.Name }
+
+// HeirsExcept returns the sorted names of the Heirs that are not among some tables.
+func (s *Schema) HeirsExcept(oids []uint32) (names []string) {
+	for oid, name := range s.Heirs {
+		if !slices.Contains(oids, oid) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
 
 // Column returns the index of the named column, or -1.
 func (s *Schema) Column(name string) int {

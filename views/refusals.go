@@ -25,8 +25,7 @@ func (v *View) Refusals() (list Problems) {
 // missingHeirs returns a problem for each table that the view reads without all tables that inherit from it.
 func (v *View) missingHeirs() (list Problems) {
 	for _, o := range v.objects {
-		missing := maps.Clone(o.schema.Heirs)
-		maps.DeleteFunc(missing, func(oid uint32, _ string) bool { return slices.Contains(v.tables, oid) })
+		missing := o.schema.HeirsExcept(v.tables)
 		if len(missing) == 0 {
 			continue
 		}
@@ -40,7 +39,7 @@ func (v *View) missingHeirs() (list Problems) {
 		}
 		list = append(list, Problem{File: v.file, Line: o.line, Text: fmt.Sprintf(
 			"the view lacks the rows of %s that are in the inheriting tables %s; add those to source.tables and %s, or use partitions",
-			o.schema.QualifiedName(), someOf(slices.Sorted(maps.Values(missing))), fix)})
+			o.schema.QualifiedName(), someOf(missing), fix)})
 	}
 	return list
 }

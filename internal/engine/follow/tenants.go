@@ -47,11 +47,19 @@ func (c Catalog) problems(v *views.View) map[string][]string {
 		if c.Follows && now.QualifiedName() != s.QualifiedName() && c.isTaken(s.QualifiedName()) {
 			now = s // the view is leaving the renamed table
 		}
-		if problem := cmp.Or(c.Problems[s.QualifiedName()], c.Problems[now.QualifiedName()], refused[s.QualifiedName()]); problem != "" {
+		if problem := cmp.Or(c.Problems[s.QualifiedName()], c.Problems[now.QualifiedName()], refused[s.QualifiedName()], lacksHeir(v, now)); problem != "" {
 			found[owners[s.OID]] = append(found[owners[s.OID]], problem)
 		}
 	}
 	return found
+}
+
+// lacksHeir returns the problem of a view that reads a table without one that inherits from it, or "".
+func lacksHeir(v *views.View, s *row.Schema) string {
+	if missing := s.HeirsExcept(v.Tables()); len(missing) > 0 {
+		return fmt.Sprintf("the view lacks the rows of %s, which inherits from %s: add that table as `lanternist check` shows", missing[0], s.QualifiedName())
+	}
+	return ""
 }
 
 func (c Catalog) isTaken(name string) bool {
