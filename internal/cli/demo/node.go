@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
@@ -65,7 +67,7 @@ func (c *cluster) setProcess(n *node, pid int) error {
 func (c *cluster) writeLeader() error {
 	for _, n := range c.nodes {
 		if n.name == c.leader && n.pid != 0 {
-			return replaceFile(c.pidFile, strconv.Itoa(n.pid)+"\n")
+			return renameio.WriteFile(c.pidFile, []byte(strconv.Itoa(n.pid)+"\n"), 0o600)
 		}
 	}
 	return os.RemoveAll(c.pidFile)

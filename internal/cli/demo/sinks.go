@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -105,15 +107,7 @@ func editFile(file string, edit func(string) string) error {
 	if err != nil {
 		return err
 	}
-	return replaceFile(file, edit(string(text)))
-}
-
-// replaceFile replaces the text of a file in one step, because commands may read it meanwhile.
-func replaceFile(file, text string) error {
-	if err := os.WriteFile(file+".new", []byte(text), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
+	return renameio.WriteFile(file, []byte(edit(string(text))), 0o600) // in one step, because commands may read it meanwhile
 }
 
 // wait blocks until each service has joined or is known to be missing.

@@ -10,7 +10,8 @@ import (
 	"regexp"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/base/atomicfile"
+	"github.com/google/renameio/v2"
+
 	"github.com/lanternist/lanternist/internal/base/badinput"
 )
 
@@ -54,7 +55,7 @@ func (k Kind) write(dir string) (bool, error) {
 	if err := os.MkdirAll(filepath.Join(dir, folder), 0o755); err != nil {
 		return false, err
 	}
-	return true, atomicfile.Write(k.file(dir), string(schema))
+	return true, renameio.WriteFile(k.file(dir), schema, 0o644)
 }
 
 // addComment names a schema in a file, and reports whether that has changed the file. A symbolic link stays one.
@@ -81,7 +82,7 @@ func addComment(file, schema string) (bool, error) {
 	if bytes.Equal(text, old) {
 		return false, nil
 	}
-	return true, atomicfile.Write(file, string(text))
+	return true, renameio.WriteFile(file, text, 0o644)
 }
 
 func realPath(file string) (string, error) {

@@ -8,9 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/atomicfile"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/views"
 )
@@ -35,7 +36,7 @@ func Save(cfg *config.Config, defs []*views.Definition, view, text string, repla
 	if i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.File == file && d.Name != view }); i >= 0 {
 		return "", Refuse("%s declares view %s, which would be lost; edit that file yourself", shown, defs[i].Name)
 	}
-	return shown, atomicfile.Write(file, text)
+	return shown, renameio.WriteFile(file, []byte(text), 0o644)
 }
 
 func hasRules(def *views.Definition) bool { return len(def.Rules()) > 0 }
