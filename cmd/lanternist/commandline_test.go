@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -12,6 +13,25 @@ func TestHelpCommand(t *testing.T) {
 		_, want, _ := lanternist(append(words, "--help")...)
 		if code, got, _ := lanternist(append([]string{"help"}, words...)...); code != exitOK || got != want || !strings.HasPrefix(got, "Usage: lanternist") {
 			t.Errorf("help %s: exit code %d\n%s", words, code, got)
+		}
+	}
+}
+
+func TestCompletion(t *testing.T) {
+	for line, want := range map[string]string{
+		"lanternist re":                     "rebuild remove replay",
+		"lanternist deadletters l":          "list",
+		"lanternist deadletters l| --json":  "list",
+		"lanternist verify --against=s":     "source",
+		"lanternist apply --dry":            "--dry-run",
+		"lanternist verify v --against ":    "mirror source",
+		"lanternist remove --yes --config ": "", // the shell offers files, and the command does not run
+	} {
+		t.Setenv("COMP_LINE", strings.Replace(line, "|", "", 1))
+		t.Setenv("COMP_POINT", strconv.Itoa(strings.Index(line+"|", "|"))) // the bar marks the cursor
+		code, out, stderr := lanternist(strings.Fields(line)[1:]...)
+		if got := strings.Join(slices.Sorted(strings.FieldsSeq(out)), " "); code != exitOK || got != want {
+			t.Errorf("%s: exit code %d, %q; want %q\n%s", line, code, got, want, stderr)
 		}
 	}
 }

@@ -114,6 +114,10 @@ func realMain(args []string, stdout, stderr io.Writer) int {
 	defer stop()
 	stdout, stderr = output.NewWriter(stdout), output.NewWriter(stderr)
 	a := &app{ctx: ctx, stdout: stdout, stderr: stderr}
+	if line := os.Getenv("COMP_LINE"); line != "" { // the user has pressed Tab
+		printCompletions(stdout, line, os.Getenv("COMP_POINT"))
+		return exitOK
+	}
 	c, err := parse(args, stdout)
 	if errors.Is(err, errHelped) {
 		return exitOK
