@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # `make release` writes an image with the same user, paths and command, without Docker.
-FROM golang:1.26-trixie AS build
+FROM golang:1.27-trixie AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN --mount=type=cache,target=/go/pkg/mod go mod download

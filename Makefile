@@ -1,6 +1,6 @@
 # make help lists the targets.
 GO       ?= go
-LINTER   := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+LINTER   := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 FUZZTIME ?= 30s
 FUZZFLAGS ?=
 

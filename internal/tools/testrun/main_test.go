@@ -20,7 +20,7 @@ func module(t *testing.T, files map[string]string) {
 			t.Fatal(err)
 		}
 	}
-	write("go.mod", "module example.com/m\n\ngo 1.26\n")
+	write("go.mod", "module example.com/m\n\ngo 1.27\n")
 	write(subjectsFile, "")
 	for name, text := range files {
 		if name != subjectsFile {
