@@ -81,7 +81,7 @@ func newWagtailSite(t *testing.T) *wagtailSite {
 func (s *wagtailSite) install(release string) string {
 	packages := strings.Fields(release)
 	s.t.Log(packages[0])
-	return devstack.Virtualenv(s.t, "wagtail", packages...)
+	return devstack.OldVirtualenv(s.t, "wagtail", packages...)
 }
 
 func (s *wagtailSite) upgrade(python string) {

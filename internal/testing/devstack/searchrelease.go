@@ -16,7 +16,7 @@ type searchRelease struct {
 	product  string // name of the program and of the folder, without the version
 	version  string
 	sha256   string
-	java     int // the oldest version that runs it
+	oldJava  string // a version from conda-forge, if it needs the security manager, which ended with Java 23
 }
 
 // knnPlugins are the plugins that search for vectors, by release. Elasticsearch needs none, and Maven has none for
@@ -32,9 +32,9 @@ const knnPlugin = "opensearch-knn"
 
 // searchReleases are the releases that ElasticsearchOptions.Release names, besides the default one.
 var searchReleases = map[string]searchRelease{
-	"elasticsearch-9": {"org.elasticsearch.distribution.integ-test-zip:elasticsearch", "elasticsearch", "9.2.0", "bf44938a0490ba2a303d39c9cb64b38963dd08c812ce93e10816e878585bcb6b", 21},
-	"opensearch-2":    {"org.opensearch.distribution.integ-test-zip:opensearch", "opensearch", "2.19.3", "760530e522de0a9f06380d4a4a43dfd83c31fa8911f41745513ce715ed5dfd03", 17},
-	"opensearch-3":    {"org.opensearch.distribution.integ-test-zip:opensearch", "opensearch", "3.6.0", "a91faa1dc1cadc78cb278b4f63847e19e1627a4e9de698e14e7efc14ee37b286", 21},
+	"elasticsearch-9": {"org.elasticsearch.distribution.integ-test-zip:elasticsearch", "elasticsearch", "9.2.0", "bf44938a0490ba2a303d39c9cb64b38963dd08c812ce93e10816e878585bcb6b", ""},
+	"opensearch-2":    {"org.opensearch.distribution.integ-test-zip:opensearch", "opensearch", "2.19.3", "760530e522de0a9f06380d4a4a43dfd83c31fa8911f41745513ce715ed5dfd03", "21"},
+	"opensearch-3":    {"org.opensearch.distribution.integ-test-zip:opensearch", "opensearch", "3.6.0", "a91faa1dc1cadc78cb278b4f63847e19e1627a4e9de698e14e7efc14ee37b286", ""},
 }
 
 // findRelease returns an unpacked release. Maven downloads it.
@@ -46,13 +46,13 @@ func findRelease(ctx context.Context, h *host, name string) (distribution, error
 	if !known {
 		return distribution{}, fmt.Errorf("no release %q", name)
 	}
-	java, err := javaFrom(ctx, h.account, r.java)
-	if err != nil {
-		return distribution{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
 	c, err := openCache(h.progress)
 	if err != nil {
 		return distribution{}, err
+	}
+	java, err := r.javaHome(ctx, h, c)
+	if err != nil {
+		return distribution{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	var dir string
 	if plugin, has := knnPlugins[name]; has {
@@ -69,6 +69,14 @@ func findRelease(ctx context.Context, h *host, name string) (distribution, error
 		return distribution{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return distribution{home: filepath.Join(dir, r.folder()), java: java, product: r.product}, nil
+}
+
+func (r searchRelease) javaHome(ctx context.Context, h *host, c *cache) (string, error) {
+	if r.oldJava == "" {
+		return javaHome(ctx, h.account)
+	}
+	dir, err := condaPackage(ctx, h, c, "openjdk", r.oldJava)
+	return filepath.Join(dir, "lib", "jvm"), err
 }
 
 func (r searchRelease) folder() string { return r.product + "-" + r.version }
@@ -109,21 +117,6 @@ func (r searchRelease) copy(ctx context.Context, h *host, path string) error {
 		return fmt.Errorf("copy with Maven: %w", err)
 	}
 	return os.Rename(filepath.Join(dir, r.product+"-"+r.version+".zip"), path)
-}
-
-// javaFrom returns the home of a Java with at least the version oldest. It also finds those that are installed beside
-// the default one.
-func javaFrom(ctx context.Context, acc *account, oldest int) (string, error) {
-	installed, err := filepath.Glob("/usr/lib/jvm/*")
-	if err != nil {
-		return "", err
-	}
-	for _, candidate := range append(javaCandidates(ctx), installed...) {
-		if major, err := javaMajor(ctx, candidate); err == nil && major >= oldest && acc.canReach(candidate) {
-			return candidate, nil
-		}
-	}
-	return "", fmt.Errorf("no Java %d or later in ES_JAVA_HOME, JAVA_HOME, the PATH or /usr/lib/jvm", oldest)
 }
 
 // isOpenSearch reports whether the server has the settings and variables of OpenSearch.

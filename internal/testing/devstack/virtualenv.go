@@ -18,19 +18,35 @@ func Virtualenv(t testing.TB, name string, packages ...string) string {
 	if _, err := exec.LookPath("python3"); err != nil {
 		Missing(t, "python3", err)
 	}
-	python, err := installPython(t.Context(), report, name, packages)
+	python, err := installPython(t.Context(), report, "python3", name, packages)
 	requireService(t, name, err)
 	return python
 }
 
-// Python is Virtualenv for programs that are not tests.
-func (s *Stack) Python(ctx context.Context, name string, packages ...string) (string, error) {
-	return installPython(ctx, s.host.progress, name, packages)
+// OldVirtualenv is Virtualenv with Python 3.11 from conda-forge, for old releases that do not run on today's Python.
+func OldVirtualenv(t testing.TB, name string, packages ...string) string {
+	t.Helper()
+	return forTest(t, name, func(_ context.Context, h *host, _ *cache) (string, error) {
+		return (&Stack{host: h}).OldVirtualenv(t.Context(), name, packages...)
+	})
+}
+
+// OldVirtualenv is the function of that name for programs that are not tests.
+func (s *Stack) OldVirtualenv(ctx context.Context, name string, packages ...string) (string, error) {
+	c, err := openCache(s.host.progress)
+	if err != nil {
+		return "", err
+	}
+	dir, err := condaPackage(ctx, s.host, c, "python", "3.11")
+	if err != nil {
+		return "", err
+	}
+	return installPython(ctx, s.host.progress, filepath.Join(dir, "bin", "python3"), name, packages)
 }
 
 // installPython returns the Python of a virtual environment in the cache that has exactly the packages.
-func installPython(ctx context.Context, progress func(string), name string, packages []string) (string, error) {
-	version, err := exec.CommandContext(ctx, "python3", "--version").Output()
+func installPython(ctx context.Context, progress func(string), base, name string, packages []string) (string, error) {
+	version, err := exec.CommandContext(ctx, base, "--version").Output()
 	if err != nil {
 		return "", fmt.Errorf("%w: python3: %w", ErrUnavailable, err)
 	}
@@ -43,7 +59,7 @@ func installPython(ctx context.Context, progress func(string), name string, pack
 	dir, err := c.folder(fmt.Sprintf("%s-%x", name, sum[:4]), func(to string) error {
 		progress("installing " + name + " with pip (once)")
 		for _, command := range [][]string{
-			{"python3", "-m", "venv", to},
+			{base, "-m", "venv", to},
 			append([]string{python(to), "-m", "pip", "install", "-q", "--no-deps", "--no-compile"}, packages...),
 		} {
 			if out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
