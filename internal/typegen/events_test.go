@@ -17,8 +17,8 @@ func TestEventTypes(t *testing.T) {
 			"OrdersRemoved_2 {\n  id: string;\n  version: string;\n}",
 		},
 		string(Python(m)): {
-			"OrdersStored(typing_extensions.TypedDict):\n    id: str\n    version: str\n    document: Orders\n",
-			"OrdersRemoved_2(typing_extensions.TypedDict):\n    id: str\n    version: str\n",
+			"OrdersStored(typing.TypedDict):\n    id: str\n    version: str\n    document: Orders\n",
+			"OrdersRemoved_2(typing.TypedDict):\n    id: str\n    version: str\n",
 		},
 	} {
 		if !strings.Contains(text, wants[0]) || !strings.Contains(text, wants[1]) || strings.Contains(text, "OtherStored") {

@@ -45,7 +45,7 @@ func Python(m Model) []byte {
 	if m.Rule != "" {
 		out = fmt.Appendf(out, "# It has what the rule %s shows.\n", pyString(m.Rule))
 	}
-	out = append(out, "# fmt: off\n# ruff: noqa\n\nimport decimal\nimport typing\n\nimport lanternist\nimport typing_extensions\n"...)
+	out = append(out, "# fmt: off\n# ruff: noqa\n\nimport decimal\nimport typing\n\nimport lanternist\n"...)
 	return append(out, w.body.String()...)
 }
 
@@ -81,7 +81,7 @@ func (w *pyWriter) object(name string, fields []Field) string {
 		f := &fields[i]
 		text, numbers := w.typeOf(&f.Type, name, f.Name)
 		if f.Optional {
-			text = "typing_extensions.NotRequired[" + text + "]"
+			text = "typing.NotRequired[" + text + "]"
 		}
 		members[i] = pyMember{f.Name, text}
 		if numbers != "" {
@@ -128,7 +128,7 @@ func (w *pyWriter) lookups(v *View, document string) string {
 			parts, members[j] = append(parts, p.Name), pyMember{p.Name, pyValues[parameterKind(p.Kind)]}
 		}
 		for _, name := range furtherFields(parameters, v.Lookups) {
-			members = append(members, pyMember{name, "typing_extensions.NotRequired[typing.NoReturn]"})
+			members = append(members, pyMember{name, "typing.NotRequired[typing.NoReturn]"})
 		}
 		types[i] = w.names.take(parts...)
 		w.body.WriteString(pyTypedDict(types[i], members, true))

@@ -15,7 +15,7 @@ var (
 	// pyNoAttributes are the keywords, and the names that the types of later members may need.
 	pyNoAttributes = strings.Fields(`and as assert async await break class continue def del elif else except finally for
 		from global if import in is lambda nonlocal not or pass raise return try while with yield
-		bool decimal dict float int lanternist list str typing typing_extensions`)
+		bool decimal dict float int lanternist list str typing`)
 )
 
 // pyMember is a key of a TypedDict with the text of its type.
@@ -36,12 +36,12 @@ func pyTypedDict(name string, members []pyMember, total bool) string {
 		for _, m := range members {
 			fmt.Fprintf(&b, "    %s: %s\n", m.name, m.text)
 		}
-		return fmt.Sprintf("\n\nclass %s(typing_extensions.TypedDict%s):\n%s", name, options, &b)
+		return fmt.Sprintf("\n\nclass %s(typing.TypedDict%s):\n%s", name, options, &b)
 	}
 	for _, m := range members {
 		fmt.Fprintf(&b, "    %s: %s,\n", pyString(m.name), m.text)
 	}
-	return fmt.Sprintf("\n\n%s = typing_extensions.TypedDict(%q, {\n%s}%s)\n", name, name, &b, options)
+	return fmt.Sprintf("\n\n%s = typing.TypedDict(%q, {\n%s}%s)\n", name, name, &b, options)
 }
 
 // pyLiteral returns the type that has exactly these texts, or "" for none.

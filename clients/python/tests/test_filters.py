@@ -1,5 +1,5 @@
 import unittest
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from enum import Enum
 from uuid import UUID
@@ -7,7 +7,7 @@ from uuid import UUID
 from lanternist._filters import filter_text
 
 
-class Status(str, Enum):
+class Status(str, Enum):  # noqa: UP042 - str() of this kind is not its value
     PAID = "paid"
 
 
@@ -25,7 +25,7 @@ class FilterTest(unittest.TestCase):
             ({"b", "c", "a"}, '"f":"a","b","c"'),
             (UUID(int=10), '"f":"00000000-0000-0000-0000-00000000000a"'),
             ({"gte": date(2026, 1, 2), "lt": "now-7d"}, '"f">="2026-01-02" "f"<"now-7d"'),
-            ({"gt": datetime(2026, 1, 2, tzinfo=timezone.utc)}, '"f">"2026-01-02T00:00:00.000000+00:00"'),
+            ({"gt": datetime(2026, 1, 2, tzinfo=UTC)}, '"f">"2026-01-02T00:00:00.000000+00:00"'),
             ({"prefix": "a*"}, '"f":"a*"*'),
             ({"contains": '%, "'}, r'"f"~"%, \""'),
             ({"not": {"contains": "a"}}, '-"f"~"a"'),

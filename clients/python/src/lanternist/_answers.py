@@ -1,21 +1,16 @@
 """The types of answers. They have the members of the API's JSON; a test compares them with its OpenAPI document."""
 
 from decimal import Decimal
-from typing import Any, Generic, Literal
+from typing import Any, Literal, NotRequired, TypedDict
 
-from typing_extensions import NotRequired, TypeAliasType, TypedDict, TypeVar
-
-Json = TypeAliasType("Json", "bool | int | Decimal | str | list[Json] | dict[str, Json] | None")
+type Json = bool | int | Decimal | str | list[Json] | dict[str, Json] | None
 """Any JSON value. A number with a fraction or an exponent is a Decimal."""
 
-T = TypeVar("T")
-SqlArray = TypeAliasType("SqlArray", "list[T | SqlArray[T] | None]", type_params=(T,))
+type SqlArray[T] = list[T | SqlArray[T] | None]
 """An array of Postgres, which may have nulls and any number of dimensions."""
 
-Document = TypeVar("Document", default=dict[str, Any])
 
-
-class Entry(TypedDict, Generic[Document]):
+class Entry[Document = dict[str, Any]](TypedDict):
     """A document with its id, and the journal offset that it was written with.
 
     outdated is true if a newer version is a dead letter.
@@ -27,14 +22,14 @@ class Entry(TypedDict, Generic[Document]):
     outdated: NotRequired[bool]
 
 
-class Read(TypedDict, Generic[Document]):
+class Read[Document = dict[str, Any]](TypedDict):
     """The answer of a read by id. outdated is true if a newer version is a dead letter, or was discarded."""
 
     document: Document | None
     outdated: bool
 
 
-class Page(TypedDict, Generic[Document]):
+class Page[Document = dict[str, Any]](TypedDict):
     """A page of a lookup, ordered by id as text. The last page has no cursor."""
 
     documents: list[Entry[Document]]
@@ -43,7 +38,7 @@ class Page(TypedDict, Generic[Document]):
     notes: NotRequired[list[str]]
 
 
-class Synced(TypedDict, Generic[Document]):
+class Synced[Document = dict[str, Any]](TypedDict):
     """The documents of some ids in their order, and the ids without a document."""
 
     documents: list[Entry[Document]]
@@ -51,7 +46,7 @@ class Synced(TypedDict, Generic[Document]):
     position: str
 
 
-class Hit(Entry[Document]):
+class Hit[Document = dict[str, Any]](Entry[Document]):
     """A document that a search has found."""
 
     score: NotRequired[float]
@@ -122,7 +117,7 @@ class Ranges(TypedDict):
     ranges: list[Range]
 
 
-class SearchPage(TypedDict, Generic[Document]):
+class SearchPage[Document = dict[str, Any]](TypedDict):
     """A page of a search. Unless exact is true, more documents than total may match."""
 
     total: int
@@ -148,7 +143,7 @@ FieldChange = TypedDict("FieldChange", {"path": str, "was": NotRequired[Json], "
 """A field whose value has changed. was or is is absent if the field did not exist."""
 
 
-class Change(TypedDict, Generic[Document]):
+class Change[Document = dict[str, Any]](TypedDict):
     """A transaction that has changed a document. Restricted callers get no details of the transaction."""
 
     time: str
@@ -167,7 +162,7 @@ class Change(TypedDict, Generic[Document]):
     error: NotRequired[str]
 
 
-class History(TypedDict, Generic[Document]):
+class History[Document = dict[str, Any]](TypedDict):
     """A page of the changes of a document, the newest first."""
 
     view: str

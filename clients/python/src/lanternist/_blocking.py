@@ -1,27 +1,24 @@
 """The reads of a view for threads. Each method runs that of AsyncView on a BlockingTransport."""
 
 import threading
-from collections.abc import AsyncIterator, Iterable, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
 from copy import copy
 from dataclasses import replace
-from typing import Any, Generic, TypeVar
+from typing import Any, Self, Unpack
 
 import httpx
-from typing_extensions import Self, Unpack
 
-from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
+from ._answers import Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import Caller
-from ._filters import Id, Moment
+from ._filters import Filter, Id, Moment, Value
 from ._fork import PerProcess, Pool
 from ._live import AsyncLive, LiveOptions
 from ._reads import AsyncView
-from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec
+from ._spec import PageQuery, Query, ViewSpec
 from ._transport import BlockingTransport, InterruptError, finish
 
-T = TypeVar("T")
 
-
-class Live(Generic[Document]):
+class Live[Document = dict[str, Any]]:
     """The results of a live query, as documents by id. One thread iterates; any thread may call close."""
 
     def __init__(self, results: AsyncLive[Document], transport: BlockingTransport) -> None:
@@ -37,7 +34,7 @@ class Live(Generic[Document]):
             with self._running.get():
                 self._transport.check()
                 return finish(anext(self._results))
-        except (StopAsyncIteration, InterruptError):
+        except StopAsyncIteration, InterruptError:
             raise StopIteration from None
         finally:
             if self._transport.interrupted:
@@ -59,7 +56,13 @@ class Live(Generic[Document]):
         self.close()
 
 
-class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
+class View[
+    Document = dict[str, Any],
+    LookupT = Mapping[str, Value],
+    FilterT = Filter,
+    FieldT: str = str,
+    SortT: str = str,
+]:
     """A view, as one session reads it. Each read reflects the writes whose tokens the session has."""
 
     def __init__(
@@ -71,7 +74,7 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         self._view = AsyncView(caller, spec)
         self.name = spec.name
 
-    def select(self, *paths: str) -> "View[dict[str, Any], LookupT, FilterT, FieldT, SortT]":
+    def select(self, *paths: str) -> View[dict[str, Any], LookupT, FilterT, FieldT, SortT]:
         """Return the same view with only some paths of its documents. It does not change sync, history and live."""
         selected: View[Any, LookupT, FilterT, FieldT, SortT] = copy(self)
         selected._view = self._view.select(*paths)
@@ -124,7 +127,7 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         return Live(AsyncView(replace(self._caller, transport=transport), self._spec).live(**options), transport)
 
 
-def _iterate(source: AsyncIterator[T]) -> Iterator[T]:
+def _iterate[T](source: AsyncIterator[T]) -> Iterator[T]:
     while True:
         try:
             yield finish(anext(source))

@@ -98,11 +98,11 @@ class Caller:
     live: bool = False  # an exception of the token function becomes a TokenFunctionError
 
     @classmethod
-    def new(cls, settings: Settings, transport: Transport, credential: AsyncCredential) -> "Caller":
+    def new(cls, settings: Settings, transport: Transport, credential: AsyncCredential) -> Caller:
         """Return a caller without tokens."""
         return cls(settings, transport, credential, Tokens(only_writes=settings.wait_for == "writes"))
 
-    def waiting(self, wait: float | None) -> "Caller":
+    def waiting(self, wait: float | None) -> Caller:
         """Return a caller with the same tokens that waits for another time."""
         return self if wait is None else replace(self, settings=replace(self.settings, wait=wait))
 
@@ -240,7 +240,7 @@ def _takes_refresh(source: Callable[..., object]) -> bool:
     """Report whether a function has the parameter refresh. With a default other than False, it means something else."""
     try:
         found = inspect.signature(source).parameters.get("refresh")
-    except (TypeError, ValueError):  # some built-in functions have no signature
+    except TypeError, ValueError:  # some built-in functions have no signature
         return False
     if found is None or found.kind not in (found.POSITIONAL_OR_KEYWORD, found.KEYWORD_ONLY):
         return False

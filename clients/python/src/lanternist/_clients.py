@@ -1,16 +1,16 @@
 """The clients, and the sessions that share their connections."""
 
-from typing import Any, Literal
+from collections.abc import Mapping
+from typing import Any, Literal, Self
 
 import httpx
-from typing_extensions import Self
 
-from ._answers import Document
 from ._blocking import View
 from ._caller import Caller, Settings
+from ._filters import Filter, Value
 from ._fork import Pool
 from ._reads import AsyncView
-from ._spec import FieldT, FilterT, LookupT, SortT, ViewSpec
+from ._spec import ViewSpec
 from ._transport import AsyncCredential, AsyncTransport, BlockingTransport, Credential
 
 _TIMEOUT = 15.0  # seconds; longer than the daemon's default for http.read_timeout
@@ -52,7 +52,13 @@ class Session(_Writes):
         super().__init__(caller)
         self._pool = pool
 
-    def view(
+    def view[
+        Document = dict[str, Any],
+        LookupT = Mapping[str, Value],
+        FilterT = Filter,
+        FieldT: str = str,
+        SortT: str = str,
+    ](
         self, view: ViewSpec[Document, LookupT, FilterT, FieldT, SortT] | str, *, wait: float | None = None
     ) -> View[Document, LookupT, FilterT, FieldT, SortT]:
         """Return a view, by its generated ViewSpec or its name. wait replaces that of the client."""
@@ -62,7 +68,13 @@ class Session(_Writes):
 class AsyncSession(_Writes):
     """One caller: a credential, and the tokens of its writes. Any number of tasks may use it."""
 
-    def view(
+    def view[
+        Document = dict[str, Any],
+        LookupT = Mapping[str, Value],
+        FilterT = Filter,
+        FieldT: str = str,
+        SortT: str = str,
+    ](
         self, view: ViewSpec[Document, LookupT, FilterT, FieldT, SortT] | str, *, wait: float | None = None
     ) -> AsyncView[Document, LookupT, FilterT, FieldT, SortT]:
         """Return a view, by its generated ViewSpec or its name. wait replaces that of the client."""

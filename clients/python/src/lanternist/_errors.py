@@ -129,7 +129,7 @@ def response_error(response: httpx.Response) -> ProblemError:
     """Return the exception of an answer whose body has been read."""
     try:
         problem = response.json()
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         problem = None
     if not isinstance(problem, dict) or "detail" not in problem:
         problem = {"detail": " ".join(f"{response.reason_phrase} {response.text[:_FOREIGN_TEXT_MAX]}".split())}

@@ -5,19 +5,14 @@ from collections.abc import Set as AbstractSet
 from datetime import date, datetime
 from decimal import Decimal
 from enum import Enum
-from typing import Generic, TypeAlias, TypeGuard
+from typing import TypedDict, TypeGuard, TypeVar
 from uuid import UUID
 
-from typing_extensions import TypeAliasType, TypedDict, TypeVar
-
-Id: TypeAlias = str | int | UUID
-Text: TypeAlias = str | UUID | date
-Number: TypeAlias = int | float | Decimal
-Moment: TypeAlias = str | date
-Value: TypeAlias = bool | Text | Number
-
-V = TypeVar("V")
-F = TypeVar("F")
+type Id = str | int | UUID
+type Text = str | UUID | date
+type Number = int | float | Decimal
+type Moment = str | date
+type Value = bool | Text | Number
 
 
 class Exists(TypedDict, total=False):
@@ -27,7 +22,7 @@ class Exists(TypedDict, total=False):
     contains: str
 
 
-class _Positive(TypedDict, Generic[V], total=False):
+class _Positive[V](TypedDict, total=False):
     eq: V
     gt: V
     gte: V
@@ -38,35 +33,37 @@ class _Positive(TypedDict, Generic[V], total=False):
     exists: bool
 
 
+V = TypeVar("V")  # a TypedDict with keywords as keys has no syntax for parameters
 _Keywords = TypedDict("_Keywords", {"in": "Sequence[V] | AbstractSet[V]", "not": "Condition[V]"}, total=False)
 
 
-class Operators(_Positive[V], _Keywords[V], total=False):
+class Operators[V](_Positive[V], _Keywords[V], total=False):
     """Conditions on one field, all of which must hold."""
 
 
-Condition: TypeAlias = V | Sequence[V] | AbstractSet[V] | Operators[V]
+type Condition[V] = V | Sequence[V] | AbstractSet[V] | Operators[V]
 """A value, several values of which the field must have one, or operators."""
 
-Alternatives: TypeAlias = Sequence[F | Sequence[F]]
+type Alternatives[F] = Sequence[F | Sequence[F]]
 """The filters of the key "or", one of which must hold, or those of "nor", none of which may."""
 
 
-class _Some(TypedDict, Generic[F], total=False):
+class _Some[F](TypedDict, total=False):
     some: F | Sequence[F]
 
 
+F = TypeVar("F")
 _NotSome = TypedDict("_NotSome", {"not": "_Some[F]"}, total=False)
 
 
-class Elements(_Some[F], _NotSome[F], total=False):
+class Elements[F](_Some[F], _NotSome[F], total=False):
     """One element of a nested list must meet a filter. With "not", none may."""
 
 
 # Values and alternatives share one Sequence. With two, mypy cannot infer the type of a list's elements.
-_Listed = TypeAliasType("_Listed", "Sequence[Value | Filter | Sequence[Filter]] | AbstractSet[Value]")
+type _Listed = Sequence[Value | Filter | Sequence[Filter]] | AbstractSet[Value]
 
-Filter = TypeAliasType("Filter", "Mapping[str, Value | _Listed | Operators[Value] | Elements[Filter]]")
+type Filter = Mapping[str, Value | _Listed | Operators[Value] | Elements[Filter]]
 """Conditions by the paths of their fields, all of which must hold."""
 
 _BOUNDS = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}

@@ -4,25 +4,22 @@ import os
 from collections.abc import Callable
 from contextlib import suppress
 from copy import copy
-from typing import Any, Generic, TypeVar
+from typing import Any
 from weakref import WeakSet
 
 import httpcore
 import httpx
-
-T = TypeVar("T")
-Http = TypeVar("Http", httpx.Client, httpx.AsyncClient)
 
 _TRANSPORTS = (httpx.BaseTransport, httpx.AsyncBaseTransport)
 _WITHOUT_CONNECTIONS = (httpx.MockTransport, httpx.WSGITransport, httpx.ASGITransport)
 _POOLS = (httpcore.ConnectionPool, httpcore.AsyncConnectionPool)
 
 _forks = 0  # distinguishes a process from an ancestor that had the same id
-_existing: "WeakSet[PerProcess[Any]]" = WeakSet()
-_inherited: "list[PerProcess[Any]]" = []  # finalizers would close the parent's streams
+_existing: WeakSet[PerProcess[Any]] = WeakSet()
+_inherited: list[PerProcess[Any]] = []  # finalizers would close the parent's streams
 
 
-class PerProcess(Generic[T]):
+class PerProcess[T]:
     """A value of which each process has its own. renew makes that of a child from that of its parent."""
 
     def __init__(self, value: T, renew: Callable[[T], T]) -> None:
@@ -51,7 +48,7 @@ if hasattr(os, "register_at_fork"):  # Windows has no fork
     os.register_at_fork(after_in_child=_after_fork)
 
 
-class Pool(Generic[Http]):
+class Pool[Http: (httpx.Client, httpx.AsyncClient)]:
     """An httpx client. A forked process gets a copy with the same settings and no connections."""
 
     def __init__(self, http: Http) -> None:
@@ -59,7 +56,7 @@ class Pool(Generic[Http]):
         self._http: PerProcess[Http] = PerProcess(http, self._copy_client)
 
     @staticmethod
-    def of(http: Http) -> "Pool[Http]":
+    def of(http: Http) -> Pool[Http]:
         """Return the Pool of an httpx client. A child may pass one that its parent has passed to another Lanternist."""
         if "_lanternist" not in vars(http):
             vars(http)["_lanternist"] = Pool(http)

@@ -3,11 +3,11 @@
 import json
 from collections.abc import Mapping
 from decimal import Decimal, InvalidOperation
-from typing import Any, TypeAlias
+from typing import Any
 
 from ._errors import ProtocolError
 
-Numbers: TypeAlias = Mapping[str, "type[Decimal] | type[float] | Numbers"]
+type Numbers = Mapping[str, type[Decimal] | type[float] | Numbers]
 """The fields of an object that are decimals or floats, or have some. A list has the entry of its elements."""
 
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
@@ -36,7 +36,7 @@ def _loads(text: bytes) -> Any:
         return json.loads(text, parse_float=Decimal, parse_int=lambda digits: int(Decimal(digits)))
 
 
-def convert(value: Any, numbers: "type[Decimal] | type[float] | Numbers") -> Any:
+def convert(value: Any, numbers: type[Decimal] | type[float] | Numbers) -> Any:
     """Return a decoded value whose numbers have their declared types. It changes objects in place.
 
     The daemon writes 570 for a decimal without a fraction, and "NaN" as text. A value of another form stays as it is,

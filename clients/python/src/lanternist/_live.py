@@ -3,22 +3,19 @@
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Generic
+from typing import Any, Self, TypedDict
 
-from typing_extensions import Self, TypedDict
-
-from ._answers import Document
 from ._caller import Call, Caller, check_seconds, path
-from ._filters import Id, filter_text, id_text, lookup_parameters
+from ._filters import Filter, Id, Value, filter_text, id_text, lookup_parameters
 from ._fork import PerProcess
 from ._result import Result
-from ._spec import FilterT, LookupT, SortT, ViewSpec, check_options, parameters
+from ._spec import ViewSpec, check_options, parameters
 from ._subscription import Subscription
 
 _SILENCE = 45.0  # seconds; the daemon sends an event at least every 15
 
 
-class LiveOptions(TypedDict, Generic[LookupT, FilterT, SortT], total=False):
+class LiveOptions[LookupT = Mapping[str, Value], FilterT = Filter, SortT: str = str](TypedDict, total=False):
     """The options of live. One of id, lookup and filter selects the documents; with sort, the default is all.
 
     sort orders the result as in a search, and limit keeps only its first documents.
@@ -36,7 +33,7 @@ class LiveOptions(TypedDict, Generic[LookupT, FilterT, SortT], total=False):
     reconnects: int | None
 
 
-class _Reader(Generic[Document]):
+class _Reader[Document]:
     """Reads the results of a subscription, so that a cancelled wait loses none."""
 
     def __init__(self, subscription: Subscription[Document]) -> None:
@@ -75,7 +72,7 @@ class _Reader(Generic[Document]):
         await self._results.aclose()
 
 
-class AsyncLive(Generic[Document]):
+class AsyncLive[Document = dict[str, Any]]:
     """The results of a live query, as documents by id.
 
     A cancelled wait, such as a timeout, loses no result. Inside `async with`, the connection stays open. Outside, it
@@ -109,7 +106,7 @@ class AsyncLive(Generic[Document]):
         await self.aclose()
 
 
-def follow(
+def follow[Document](
     caller: Caller, spec: ViewSpec[Document, Any, Any, Any, Any], options: Mapping[str, Any]
 ) -> AsyncLive[Document]:
     """Check the options of a live query, and return its results. The first one opens the connection."""

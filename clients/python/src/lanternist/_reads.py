@@ -1,19 +1,18 @@
 """The reads of a view. The blocking View runs the same coroutines."""
 
-from collections.abc import AsyncGenerator, Iterable
+from collections.abc import AsyncGenerator, Iterable, Mapping
 from copy import copy
 from decimal import Decimal
-from typing import Any, Generic, cast
+from typing import Any, Unpack, cast
 
 import httpx
-from typing_extensions import Unpack
 
-from ._answers import Document, Entry, History, Hit, Page, Read, SearchPage, Synced
+from ._answers import Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import POSITION, Call, Caller, checked, path
-from ._filters import Id, Moment, id_text, lookup_parameters, names_text
+from ._filters import Filter, Id, Moment, Value, id_text, lookup_parameters, names_text
 from ._json import Numbers, convert, decode_object
 from ._live import AsyncLive, LiveOptions, follow
-from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec, check_options, parameters
+from ._spec import PageQuery, Query, ViewSpec, check_options, parameters
 
 ROUTE_NAMES = frozenset({"asof", "generations", "rebuild", "retire", "rollback", "search", "sync", "verify"})
 """The ids whose paths belong to other routes."""
@@ -27,7 +26,13 @@ def _fits_path(id: str) -> bool:
     return id not in ROUTE_NAMES and "/" not in id and bool(id.strip("."))
 
 
-class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
+class AsyncView[
+    Document = dict[str, Any],
+    LookupT = Mapping[str, Value],
+    FilterT = Filter,
+    FieldT: str = str,
+    SortT: str = str,
+]:
     """A view, as one session reads it. Each read reflects the writes whose tokens the session has."""
 
     def __init__(self, caller: Caller, spec: ViewSpec[Document, LookupT, FilterT, FieldT, SortT]) -> None:
@@ -36,7 +41,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         self._selection: dict[str, str] = {}  # the parameter fields
         self.name = spec.name
 
-    def select(self, *paths: str) -> "AsyncView[dict[str, Any], LookupT, FilterT, FieldT, SortT]":
+    def select(self, *paths: str) -> AsyncView[dict[str, Any], LookupT, FilterT, FieldT, SortT]:
         """Return the same view with only some paths of its documents. It does not change sync, history and live."""
         if not any(paths):
             raise ValueError("select: want at least one path")
@@ -74,7 +79,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         response = await self._caller.read(self.name, Call(path("views", self.name), query | self._selection))
         return cast("Page[Document]", self._answer(response, "documents"))
 
-    async def lookup_all(self, values: LookupT, *, limit: int | None = None) -> AsyncGenerator[Entry[Document], None]:
+    async def lookup_all(self, values: LookupT, *, limit: int | None = None) -> AsyncGenerator[Entry[Document]]:
         """Yield all documents of a lookup. limit is the size of the pages that are read."""
         cursor = None
         while True:
@@ -89,7 +94,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         check_options("search", options, PageQuery.__optional_keys__)
         return await self._search(parameters(options))
 
-    async def search_all(self, **options: Unpack[Query[FilterT, SortT]]) -> AsyncGenerator[Hit[Document], None]:
+    async def search_all(self, **options: Unpack[Query[FilterT, SortT]]) -> AsyncGenerator[Hit[Document]]:
         """Yield all hits of a search. size is that of the pages that are read."""
         check_options("search_all", options, Query.__optional_keys__)
         query = parameters(options)

@@ -1,15 +1,14 @@
 """Builds the results of a live query from its events."""
 
-from typing import Any, Generic
+from typing import Any
 
-from ._answers import Document
 from ._errors import NetworkError
 from ._json import decode_object
 from ._spec import ViewSpec
 from ._sse import Event
 
 
-class Result(Generic[Document]):
+class Result[Document]:
     """The result as of the last whole batch, and the changes of the next one."""
 
     def __init__(self, spec: ViewSpec[Document, Any, Any, Any, Any], *, ordered: bool) -> None:

@@ -2,11 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic, Literal
+from typing import Any, Literal, NotRequired, TypedDict
 
-from typing_extensions import NotRequired, TypedDict, TypeVar
-
-from ._answers import Document
 from ._filters import (
     Filter,
     Moment,
@@ -22,14 +19,15 @@ from ._filters import (
 )
 from ._json import Numbers, convert
 
-LookupT = TypeVar("LookupT", default=Mapping[str, Value])
-FilterT = TypeVar("FilterT", default=Filter)
-FieldT = TypeVar("FieldT", bound=str, default=str)
-SortT = TypeVar("SortT", bound=str, default=str)
-
 
 @dataclass(frozen=True, eq=False)
-class ViewSpec(Generic[Document, LookupT, FilterT, FieldT, SortT]):
+class ViewSpec[
+    Document = dict[str, Any],
+    LookupT = Mapping[str, Value],
+    FilterT = Filter,
+    FieldT: str = str,
+    SortT: str = str,
+]:
     """A view's name with the types of its documents, lookups, filters, facets and sort keys.
 
     `lanternist types --lang python` writes one for each view.
@@ -44,7 +42,7 @@ class ViewSpec(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         return document
 
 
-class Query(TypedDict, Generic[FilterT, SortT], total=False):
+class Query[FilterT = Filter, SortT: str = str](TypedDict, total=False):
     """The options of search_all. None selects the default."""
 
     q: str | None
@@ -63,7 +61,7 @@ class Query(TypedDict, Generic[FilterT, SortT], total=False):
     exact_total: bool | None
 
 
-class Period(TypedDict, Generic[FieldT]):
+class Period[FieldT: str = str](TypedDict):
     """A key of groups: the period that contains a time. The zone is "UTC", or a name such as "Europe/Berlin"."""
 
     path: FieldT
@@ -74,7 +72,7 @@ class Period(TypedDict, Generic[FieldT]):
 _Statistic = Literal["sum", "-sum", "avg", "-avg", "min", "-min", "max", "-max"]
 
 
-class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=False):
+class PageQuery[FilterT = Filter, FieldT: str = str, SortT: str = str](Query[FilterT, SortT], total=False):
     """The options of search. None selects the default."""
 
     facets: FieldT | Sequence[FieldT] | None

@@ -5,11 +5,9 @@ import random
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from dataclasses import replace
-from typing import Generic
 
 import httpx
 
-from ._answers import Document
 from ._caller import Call, Caller, TokenFunctionError, checked, log, network_error
 from ._errors import LanternistError, NetworkError, ProblemError, ProtocolError, problem_error
 from ._json import decode_object
@@ -28,7 +26,7 @@ class _UserChangedError(Exception):
     """The user of the result may no longer be that of the token function."""
 
 
-class Subscription(Generic[Document]):
+class Subscription[Document]:
     """One live query, over any number of connections."""
 
     def __init__(self, caller: Caller, view: str, call: Call, result: Result[Document], reconnects: int | None) -> None:
@@ -44,7 +42,7 @@ class Subscription(Generic[Document]):
         self._sent = ""  # the credential of the last request
         self._accepted = ""  # the last credential that has worked
 
-    async def results(self) -> AsyncGenerator[dict[str, Document], None]:
+    async def results(self) -> AsyncGenerator[dict[str, Document]]:
         while True:
             try:
                 async with aclosing(self._results_of_user()) as results:
@@ -73,7 +71,7 @@ class Subscription(Generic[Document]):
         if not await self.has_same_user():
             raise _UserChangedError("the user of the credential has changed")
 
-    async def _results_of_user(self) -> AsyncGenerator[dict[str, Document], None]:
+    async def _results_of_user(self) -> AsyncGenerator[dict[str, Document]]:
         while True:
             response = None
             try:
@@ -108,7 +106,7 @@ class Subscription(Generic[Document]):
         self._sent = response.request.headers.get("Authorization", "").removeprefix("Bearer ")
         return checked(response)
 
-    async def _receive(self, response: httpx.Response) -> AsyncGenerator[dict[str, Document], None]:
+    async def _receive(self, response: httpx.Response) -> AsyncGenerator[dict[str, Document]]:
         if not response.headers.get("Content-Type", "").startswith("text/event-stream"):
             raise ProtocolError("the answer is not a stream of server-sent events")
         parser = EventParser()

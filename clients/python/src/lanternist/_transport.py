@@ -10,26 +10,23 @@ import socket
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import closing, suppress
-from typing import Protocol, TypeAlias, TypeVar
+from typing import Protocol
 
 import httpx
 
 from ._fork import PerProcess, Pool
 
-T = TypeVar("T")
-T_co = TypeVar("T_co", covariant=True)
+
+class _Refreshing[T](Protocol):
+    def __call__(self, *, refresh: bool) -> T: ...
 
 
-class _Refreshing(Protocol[T_co]):
-    def __call__(self, *, refresh: bool) -> T_co: ...
-
-
-Credential: TypeAlias = str | Callable[[], str | None] | _Refreshing[str | None] | None
+type Credential = str | Callable[[], str | None] | _Refreshing[str | None] | None
 """A key or JWT, or a function that returns the current one. Its optional parameter refresh is true after a 401."""
 
-_AsyncResult: TypeAlias = Awaitable[str | None] | str | None
+type _AsyncResult = Awaitable[str | None] | str | None
 
-AsyncCredential: TypeAlias = str | Callable[[], _AsyncResult] | _Refreshing[_AsyncResult] | None
+type AsyncCredential = str | Callable[[], _AsyncResult] | _Refreshing[_AsyncResult] | None
 """A Credential, or a coroutine function that returns the current one."""
 
 
@@ -40,7 +37,7 @@ class Transport(Protocol):
     def http(self) -> httpx.Client | httpx.AsyncClient:
         """The pool of connections."""
 
-    async def result(self, value: Awaitable[T] | T) -> T:
+    async def result[T](self, value: Awaitable[T] | T) -> T:
         """Return the result of a function of the application."""
 
     async def sleep(self, seconds: float) -> None:
@@ -49,7 +46,7 @@ class Transport(Protocol):
     async def send(self, request: httpx.Request, *, stream: bool) -> httpx.Response:
         """Return the answer. With stream, the body of a 200 is not read, and the caller must close the answer."""
 
-    def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes, None]:
+    def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes]:
         """Yield the body of a streamed answer as it arrives."""
 
     async def close(self, response: httpx.Response) -> None:
@@ -66,7 +63,7 @@ class AsyncTransport:
     def http(self) -> httpx.AsyncClient:
         return self._pool.http
 
-    async def result(self, value: Awaitable[T] | T) -> T:
+    async def result[T](self, value: Awaitable[T] | T) -> T:
         return await value if inspect.isawaitable(value) else value
 
     async def sleep(self, seconds: float) -> None:
@@ -82,7 +79,7 @@ class AsyncTransport:
                 await response.aclose()
         return response
 
-    async def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes, None]:
+    async def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes]:
         async for chunk in response.aiter_bytes():
             yield chunk
 
@@ -115,7 +112,7 @@ class BlockingTransport:
             with suppress(OSError):  # it is closed already
                 socket.socket.shutdown(connection, socket.SHUT_RDWR)  # the method of SSLSocket is not safe for threads
 
-    async def result(self, value: Awaitable[T] | T) -> T:
+    async def result[T](self, value: Awaitable[T] | T) -> T:
         if inspect.isawaitable(value):
             if inspect.iscoroutine(value):
                 value.close()
@@ -135,7 +132,7 @@ class BlockingTransport:
                 response.read()
         return response
 
-    async def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes, None]:
+    async def chunks(self, response: httpx.Response) -> AsyncGenerator[bytes]:
         sockets = self._sockets.get()
         network = response.extensions.get("network_stream")
         if network is not None and response.http_version != "HTTP/2":  # there, other requests share the socket
@@ -160,7 +157,7 @@ class BlockingTransport:
             raise InterruptError
 
 
-def finish(work: Awaitable[T]) -> T:
+def finish[T](work: Awaitable[T]) -> T:
     """Run a coroutine that uses a BlockingTransport, and return its result."""
     try:
         next(work.__await__())

@@ -3,9 +3,8 @@
 import base64
 import json
 from collections.abc import Mapping
-from typing import TypeAlias
 
-User: TypeAlias = Mapping[str, object]
+type User = Mapping[str, object]
 """The claims of a JWT, or the whole text of any other credential."""
 
 # The claims that differ between two JWTs of one user. The last four are those of Microsoft Entra and Clerk.
@@ -16,7 +15,7 @@ def user_of(credential: str | None) -> User:
     """Return the user of a credential."""
     try:
         claims = json.loads(base64.urlsafe_b64decode((credential or "").split(".")[1] + "=="))
-    except (IndexError, ValueError):  # it is no JWT
+    except IndexError, ValueError:  # it is no JWT
         claims = None
     if not isinstance(claims, dict):
         return {"credential": credential or None}

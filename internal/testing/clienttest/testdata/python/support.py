@@ -1,14 +1,9 @@
 """The backend of the deployment, and a check of values against their types."""
 
 import os
-import types
 import typing
-from decimal import Decimal
 
 import httpx
-import typing_extensions
-
-import lanternist
 
 URL = os.environ["LANTERNIST_URL"]
 _backend = httpx.Client(base_url=os.environ["BACKEND_URL"], timeout=60)
@@ -33,7 +28,7 @@ def conforms(value: object, hint: typing.Any, argument: typing.Any = None) -> bo
     origin, args = typing.get_origin(hint) or hint, typing.get_args(hint)
     if isinstance(hint, typing.TypeVar):
         return conforms(value, argument)
-    if origin in (typing.Union, types.UnionType):
+    if origin is typing.Union:
         return any(conforms(value, arg, argument) for arg in args)
     if origin is typing.Literal:
         return value in args
@@ -43,11 +38,10 @@ def conforms(value: object, hint: typing.Any, argument: typing.Any = None) -> bo
         return isinstance(value, dict) and all(conforms(member, args[1], argument) for member in value.values())
     if args and not isinstance(args[0], typing.TypeVar):
         argument = args[0]
-    if isinstance(origin, typing_extensions.TypeAliasType):
-        names = {**vars(lanternist), "Decimal": Decimal, **{p.__name__: p for p in origin.__type_params__}}
-        return conforms(value, eval(origin.__value__, names), argument)
-    if typing_extensions.is_typeddict(origin):
-        hints = typing_extensions.get_type_hints(origin)
+    if isinstance(origin, typing.TypeAliasType):
+        return conforms(value, origin.__value__, argument)
+    if typing.is_typeddict(origin):
+        hints = typing.get_type_hints(origin)
         return (
             isinstance(value, dict)
             and origin.__required_keys__ <= value.keys() <= hints.keys()

@@ -5,7 +5,7 @@ import os
 import re
 import unittest
 from collections.abc import Callable, Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 
 import all_views
@@ -82,7 +82,7 @@ class DaemonTest(unittest.TestCase):
             ({"total": {"gt": 1.5, "lte": Decimal("310.00")}}, ["3"]),
             ({"note": {"exists": False}}, ["4"]),
             ({"items.sku": "BULB"}, ["1"]),
-            ({"placed_at": datetime(2026, 1, 5, 10, 30, tzinfo=timezone.utc)}, ["1", "3", "4"]),
+            ({"placed_at": datetime(2026, 1, 5, 10, 30, tzinfo=UTC)}, ["1", "3", "4"]),
             ({"or": [{"status": "paid"}, {"note": {"exists": False}}, {"note": ") | (id:*"}]}, ["1", "4"]),
             ({"nor": [{"status": "paid"}, {"or": [{"serial": 4}, {"status": []}]}]}, ["3"]),
             ({}, ["1", "3", "4"]),
@@ -114,7 +114,7 @@ class DaemonTest(unittest.TestCase):
             filter={"brand": "Oakline"},
             facets="brand",
             stats="price",
-            ranges={"price": [1000], "added": [datetime(2026, 1, 1, tzinfo=timezone.utc)]},
+            ranges={"price": [1000], "added": [datetime(2026, 1, 1, tzinfo=UTC)]},
             ignore_own_filter="brand",
             sort="id",
             size=1,
@@ -265,7 +265,7 @@ class DaemonTest(unittest.TestCase):
                 orders, want = api.view(ORDERS), ["a", "b", "c", "d"]
                 async with orders.live(lookup={"customer_id": 3}, reconnects=0) as live:
                     self.assertEqual(await anext(live), {})
-                    await asyncio.gather(*map(place, [api] * 4, want, ["xid", "position"] * 2))
+                    await asyncio.gather(*map(place, [api] * 4, want, ["xid", "position"] * 2, strict=True))
                     async for result in live:
                         if list(result) == want:
                             break

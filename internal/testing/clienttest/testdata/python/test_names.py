@@ -3,10 +3,9 @@
 import json
 import unittest
 from pathlib import Path
-from typing import get_args
+from typing import get_args, get_type_hints
 
 import odd
-from typing_extensions import get_type_hints
 
 
 class NamesTest(unittest.TestCase):

@@ -7,7 +7,6 @@ from decimal import Decimal
 from typing import Any
 
 import httpx
-import typing_extensions
 from support import URL
 
 import lanternist
@@ -25,8 +24,8 @@ class OpenAPITest(unittest.TestCase):
         if "$ref" in schema:
             schema = API["components"]["schemas"][schema["$ref"].rpartition("/")[2]]
         origin, args = typing.get_origin(hint) or hint, typing.get_args(hint)
-        if typing_extensions.is_typeddict(origin):
-            hints = typing_extensions.get_type_hints(origin)
+        if typing.is_typeddict(origin):
+            hints = typing.get_type_hints(origin)
             self.assertEqual(set(hints), set(schema["properties"]), place)
             self.assertEqual(origin.__required_keys__, set(schema.get("required", [])), place)
             for name, member in hints.items():

@@ -1,10 +1,9 @@
 """Is only type-checked. mypy --strict reports each "type: ignore" whose line has no such error."""
 
 from decimal import Decimal
-from typing import Any
+from typing import Any, assert_type
 
 import all_views
-from typing_extensions import assert_type
 from views import ORDERS, Orders
 
 import lanternist
