@@ -50,7 +50,7 @@ export class Lanternist<V extends Record<keyof V, ViewTypes> = AnyViews> {
     this.#pool = new Pool(transport, this.#tokens, options.waitMs, {
       shareQueries: choice("shareQueries", options.shareQueries, true, false),
       shareConnection: choice("shareConnection", options.shareConnection, true, false),
-      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs ?? undefined),
+      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs),
     });
   }
 

@@ -43,7 +43,7 @@ func TestFixtures(t *testing.T) {
 	t.Run("Django", func(t *testing.T) {
 		app := guideProject(t, "testdata/django", "conftest.py", "test_brands.py")
 		tools, source := copyPython(t)
-		python := installWheel(t, tools, source, "django==5.2.20", "psycopg[binary]==3.3.11", "pytest-django==4.14.0", "pytest-xdist==3.9.0")
+		python := installWheel(t, tools, source, "django==6.1.4", "psycopg[binary]==3.3.11", "pytest-django==4.14.0", "pytest-xdist==3.9.0")
 		t.Setenv("PYTHON", python)
 		if strings.Contains(run(t, t.TempDir(), nil, python, "-m", "pytest", "--fixtures"), "lanternist_daemon") {
 			t.Error("the package adds fixtures to a project that has not asked for them")

@@ -62,7 +62,7 @@ function clausesOf(name: string, filters: unknown, read: (text: string) => Term)
   if (!Array.isArray(filters)) throw wrong();
   const clauses = filters.map((entry: unknown) => ({
     choice: Array.isArray(entry),
-    terms: [entry].flat().map((text: unknown) => {
+    terms: [entry].flat().map((text) => {
       if (typeof text !== "string") throw wrong();
       return read(text);
     }),
