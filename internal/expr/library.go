@@ -13,6 +13,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/ext"
+
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 )
 
 // Functions that this package inserts. Users cannot write their names.
@@ -66,8 +68,8 @@ var fullLibrary = sync.OnceValue(func() *cel.Env {
 			cel.Overload("round_double_int", []*cel.Type{cel.DoubleType, cel.IntType}, cel.DoubleType)),
 		numberFunction("ln", 1), numberFunction("log10", 1), numberFunction("sqrt", 1), numberFunction("pow", 2),
 		textFunction("html.unescape", html.UnescapeString),
-		textFunction("lower", strings.ToLower), textMethod("lower", strings.ToLower),
-		textFunction("upper", strings.ToUpper), textMethod("upper", strings.ToUpper),
+		textFunction("lower", unicode15.Lower), textMethod("lower", unicode15.Lower),
+		textFunction("upper", unicode15.Upper), textMethod("upper", unicode15.Upper),
 	))
 })
 

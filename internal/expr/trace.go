@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"unicode"
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 )
 
@@ -168,7 +168,7 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 			t.depend("no division by zero")
 		}
 	case "lower", "upper":
-		t.depend("letter case of Unicode " + unicode.Version)
+		t.depend("letter case of Unicode " + unicode15.Version)
 	}
 	return t.function(e, operands, origins)
 }

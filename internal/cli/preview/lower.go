@@ -6,6 +6,7 @@ import (
 	"sync"
 	"unicode"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
@@ -81,12 +82,12 @@ func spellings(value string) []string {
 	return texts
 }
 
-// capitals returns the inverse of unicode.ToLower.
+// capitals returns the inverse of unicode15.ToLower.
 var capitals = sync.OnceValue(func() map[rune][]rune {
 	all := map[rune][]rune{}
 	for _, cases := range unicode.CaseRanges {
 		for r := rune(cases.Lo); r <= rune(cases.Hi); r++ {
-			if lower := unicode.ToLower(r); lower != r {
+			if lower := unicode15.ToLower(r); lower != r {
 				all[lower] = append(all[lower], r)
 			}
 		}

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/language"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -62,18 +62,18 @@ func (c Casing) Equality() Equality {
 func (c Casing) AppendLower(dst, text []byte) []byte {
 	switch c {
 	case SimpleCasing:
-		return appendMapped(dst, text, unicode.ToLower)
+		return appendMapped(dst, text, unicode15.ToLower)
 	case simpleTurkish:
-		return appendMapped(dst, text, unicode.TurkishCase.ToLower)
+		return appendMapped(dst, bytes.ReplaceAll(text, []byte("I"), []byte("ı")), unicode15.ToLower)
 	case fullTurkish:
 		return FullCasing.AppendLower(dst, []byte(turkishI.Replace(string(text))))
 	case fullLithuanian:
-		return append(dst, cases.Lower(language.Lithuanian).String(strings.ReplaceAll(string(text), "İ", "i\u0307"))...) // it would add two dots
+		return unicode15.Append(dst, bytes.ReplaceAll(text, []byte("İ"), []byte("i\u0307")), cases.Lower(language.Lithuanian).Bytes) // it would add two dots
 	case FullCasing:
 		if !bytes.ContainsRune(text, 'İ') && !bytes.ContainsRune(text, 'Σ') { // no other character has a special case
-			return appendMapped(dst, text, unicode.ToLower)
+			return appendMapped(dst, text, unicode15.ToLower)
 		}
-		return append(dst, cases.Lower(language.Und).Bytes(text)...)
+		return unicode15.Append(dst, text, cases.Lower(language.Und).Bytes)
 	}
 	for _, b := range text {
 		if 'A' <= b && b <= 'Z' {

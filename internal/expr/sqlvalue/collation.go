@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -123,9 +124,9 @@ func (c *collation) appendKey(dst, text []byte) []byte {
 // appendCases appends a byte for each letter, which is lower for upper case. The library has no such option.
 func appendCases(dst, text []byte) []byte {
 	for _, r := range string(text) {
-		if unicode.IsUpper(r) {
+		if unicode.IsUpper(r) && unicode15.Has(r) {
 			dst = append(dst, 1)
-		} else if unicode.IsLetter(r) {
+		} else if unicode.IsLetter(r) && unicode15.Has(r) {
 			dst = append(dst, 2)
 		}
 	}
@@ -148,7 +149,7 @@ func appendCountedDigits(dst, text []byte) []byte {
 
 // isSkipped reports whether the C library ignores a character until all letters, accents and cases are equal.
 func isSkipped(r rune) bool {
-	return !unicode.IsLetter(r) && !unicode.In(r, unicode.Number, unicode.Mark, unicode.Sc)
+	return !unicode15.Has(r) || !unicode.IsLetter(r) && !unicode.In(r, unicode.Number, unicode.Mark, unicode.Sc)
 }
 
 // appendLetters appends the characters that are not skipped.
@@ -177,7 +178,7 @@ func (c *collation) appendAccented(dst, text []byte) []byte {
 	others := 0
 	for _, r := range string(text) {
 		others++
-		if unicode.IsLetter(r) || unicode.IsMark(r) {
+		if (unicode.IsLetter(r) || unicode.IsMark(r)) && unicode15.Has(r) {
 			if others > 2 {
 				dst = slices.Delete(dst, beforeLast, last)
 			}

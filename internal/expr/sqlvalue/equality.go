@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -128,9 +128,9 @@ func (e Equality) Append(dst, text []byte) []byte {
 func (e Equality) Rules() string {
 	switch {
 	case strings.HasPrefix(string(e), string(Lower)):
-		return "Unicode " + unicode.Version
+		return "Unicode " + unicode15.Version
 	case strings.Contains(string(e), collatedPrefix):
-		return "Unicode " + unicode.Version + " " + collationVersion
+		return "Unicode " + unicode15.Version + " " + collationVersion
 	}
 	return ""
 }

@@ -2,11 +2,12 @@ package sqlvalue
 
 import (
 	"sync"
-	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 )
 
 // folding gives one readable text for all texts that a nondeterministic collation finds equal. It replaces each
@@ -55,7 +56,7 @@ func newFolding(tag language.Tag) *folding {
 	f := &folding{replaced: map[rune]string{}, numeric: c.numeric}
 	for _, upper := range []bool{false, true} {
 		for r := range rune(foldedBelow) {
-			if !utf8.ValidRune(r) || r == utf8.RuneError || (unicode.ToLower(r) != r) != upper {
+			if !utf8.ValidRune(r) || r == utf8.RuneError || !unicode15.Has(r) || (unicode15.ToLower(r) != r) != upper {
 				continue
 			}
 			if text := choose(string(r)); text != string(r) {
@@ -68,7 +69,7 @@ func newFolding(tag language.Tag) *folding {
 
 func (f *folding) append(dst, text []byte) []byte {
 	from := len(dst)
-	for text = norm.NFC.Bytes(text); len(text) > 0; {
+	for text = unicode15.Append(nil, text, norm.NFC.Bytes); len(text) > 0; {
 		r, size := utf8.DecodeRune(text)
 		if n := len(dst); f.numeric && isDigit(text[0]) && n > from && dst[n-1] == '0' && (n-1 == from || !isDigit(dst[n-2])) {
 			dst = dst[:n-1]

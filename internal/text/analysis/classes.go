@@ -6,6 +6,8 @@ import (
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 )
 
 // class is the set of roles that a character has in words. White space and most punctuation have none.
@@ -71,9 +73,11 @@ func classOf(r rune) class {
 
 // classify derives the class of a character from its Unicode properties.
 func classify(r rune) class {
-	c := boundaryClass(r)
-	if unicode.In(r, unicode.Han, unicode.Hiragana) {
-		c |= ideograph
+	var c class
+	if unicode15.Has(r) {
+		if c = boundaryClass(r); unicode.In(r, unicode.Han, unicode.Hiragana) {
+			c |= ideograph
+		}
 	}
 	if unspacedScripts.has(r) {
 		c = c&^alphanumeric | unspaced

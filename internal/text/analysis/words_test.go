@@ -34,6 +34,7 @@ func TestWords(t *testing.T) {
 		"👩\u200d💻":                     "👩\u200d💻",
 		long + "x":                     long + " x",
 		"a\x00b\xffc":                  "a b c",
+		"a\U00010d50b\U0002ebf0":       "a b", // letters after Unicode 15
 	} {
 		if got := strings.Join(split(text), " "); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
