@@ -147,7 +147,7 @@ func translated(t *testing.T, translator *domain.Translator, j *journal.Journal)
 
 // short returns an envelope as text, without the fields that all events have.
 func short(e *event.Envelope) string {
-	return fmt.Sprintf("%s %s v%d %s %s %s %s|%s|%s", e.ID, e.Type, e.Version, e.Subject, e.Data, e.Metadata, e.CorrelationID, e.CausationID, e.TraceParent)
+	return fmt.Sprintf("%s %s v%d %s %s %s %s|%s|%s", e.ID, e.Type, e.Version, e.Subject, e.Data, string(e.Metadata), e.CorrelationID, e.CausationID, e.TraceParent)
 }
 
 // compare compares envelopes with their short forms.

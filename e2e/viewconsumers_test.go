@@ -47,7 +47,7 @@ func wantDocuments(t *testing.T, q *lanternist.Queue, want ...string) {
 			Document json.RawMessage
 		}
 		check(t, json.Unmarshal(e.Data, &data))
-		got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s %s", e.Type, data.ID, data.Document)))
+		got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s %s", e.Type, data.ID, string(data.Document))))
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
 		t.Fatalf("got %q, want %q", got, want)

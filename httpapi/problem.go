@@ -84,7 +84,7 @@ func (p *Problem) brief() *Problem {
 	short := *p
 	short.Errors = slices.Clone(p.Errors[:min(len(p.Errors), maxErrors)])
 	if len(p.Errors) > maxErrors {
-		short.Detail += fmt.Sprintf("; %d of %d errors are listed", maxErrors, len(p.Errors))
+		short.Detail += fmt.Sprintf("; only the first %d errors are listed", maxErrors)
 	}
 	for i, detail := range short.Errors {
 		if value, err := json.Marshal(detail.Value); err != nil || len(value) > maxErrorValue {

@@ -47,7 +47,7 @@ func TestManyMistakesGetAShortAnswer(t *testing.T) {
 	w := newWorld(t, nil)
 	for _, path := range []string{"/v1/views/orders/sync", "/v1/live"} {
 		p := into[Problem](t, w.send(http.MethodPost, path, "{"+strings.Join(members, ",")+"}").want(t, 422))
-		if len(p.Errors) != 20 || !strings.Contains(p.Detail, "20 of 200") {
+		if len(p.Errors) != 20 || !strings.Contains(p.Detail, "only the first 20 errors") {
 			t.Fatalf("%s: %d errors: %s", path, len(p.Errors), p.Detail)
 		}
 		if last := p.Errors[19]; last.Value != nil || !strings.HasPrefix(last.Location, "body.k") {

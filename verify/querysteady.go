@@ -38,7 +38,7 @@ func (all *steadyDifferences) observe(of suspect, d Difference) (fields []Field,
 	if len(d.Fields) == 0 {
 		stays(d.Kind, d.Note)
 	}
-	fields = slices.DeleteFunc(d.Fields, func(f Field) bool { return !stays(f.Path, f.Got, f.Want) })
+	fields = slices.DeleteFunc(d.Fields, func(f Field) bool { return !stays(f.Path, string(f.Got), string(f.Want)) })
 	all.seen[of] = now
 	return fields, len(now) > 0
 }

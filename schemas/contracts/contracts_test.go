@@ -135,7 +135,7 @@ func TestLoadProblems(t *testing.T) {
 		"events/hole.made: v2.json is missing",
 		`events/order.ship: "ship" is not in the past tense (did you mean "order.shipped"?)`,
 		`events/Order.shipped: "Order" cannot be part of an event type's name`,
-		"events/syntax.broken/v1.json:3: JSON: ",
+		"events/syntax.broken/v1.json:2: JSON: ",
 		"events/syntax.cut/v1.json:2: JSON: the file ends too early",
 		`events/keyword.misspelt/v1.json:4: JSON Schema knows no keyword "minimun" and would ignore it (did you mean "minimum"?)`,
 		"events/type.misspelt/v1.json:4: invalid JSON Schema: ",

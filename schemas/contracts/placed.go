@@ -45,13 +45,11 @@ func readPlaced(data []byte) (*placed, *lineError) {
 	if errors.As(err, &own) {
 		return nil, own
 	}
-	at := r.decoder.InputOffset()
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
+	at, text := r.decoder.InputOffset(), err.Error()
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at = syntax.Offset
 	}
-	text := err.Error()
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || at >= int64(len(data)) && errors.As(err, new(*json.SyntaxError)) {
 		at, text = int64(len(bytes.TrimRight(data, " \t\r\n"))), "the file ends too early"
 	}
 	return nil, &lineError{1 + bytes.Count(data[:min(at, int64(len(data)))], []byte("\n")), text}

@@ -28,7 +28,7 @@ func TestFields(t *testing.T) {
 	} {
 		var texts []string
 		for _, f := range Fields([]byte(c.got), []byte(c.want)) {
-			texts = append(texts, fmt.Sprintf("%s: %s, %s", f.Path, f.Got, f.Want))
+			texts = append(texts, fmt.Sprintf("%s: %s, %s", f.Path, string(f.Got), string(f.Want)))
 		}
 		if got := strings.Join(texts, "; "); got != c.diff {
 			t.Errorf("%s, want %s: got %q, want %q", c.got, c.want, got, c.diff)
