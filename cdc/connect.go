@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"time"
 
@@ -64,9 +65,7 @@ func normalConfig(cfg Config) (*pgconnect.Config, error) {
 			}
 		}
 	}
-	for name, value := range sessionSettings {
-		pc.RuntimeParams[name] = value
-	}
+	maps.Copy(pc.RuntimeParams, sessionSettings)
 	pc.DefaultTimeout = cfg.ConnectTimeout
 	pc.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		return pgproto3.NewFrontend(bufio.NewReaderSize(r, readBufferSize), w)

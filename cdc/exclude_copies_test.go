@@ -160,7 +160,7 @@ func TestCopyOfAChangedTable(t *testing.T) {
 			`CREATE TABLE older (id int PRIMARY KEY, password text, bio text)`)
 		s.cfg.Tables, s.cfg.Columns = []string{"older"}, &cdc.ColumnMemory{}
 		s.cfg.NamedTables = []string{"public.*"}
-		for _, step := range strings.Split(`CREATE TABLE wifi (id int PRIMARY KEY, ssid text, password text);`+test.migrations, "|") {
+		for step := range strings.SplitSeq(`CREATE TABLE wifi (id int PRIMARY KEY, ssid text, password text);`+test.migrations, "|") {
 			s.expectColumns("older(id,password,bio)")
 			s.Exec(step)
 		}

@@ -98,12 +98,10 @@ func addresses(pc *pgconn.Config) string { return strings.Join(pgconnect.Address
 
 // reason returns the cause of a connection error, without the text that pgconn adds.
 func reason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Err.Error()
 	}
-	var dns *net.DNSError
-	if errors.As(err, &dns) {
+	if dns, ok := errors.AsType[*net.DNSError](err); ok {
 		return dns.Error()
 	}
 	lines := strings.Split(err.Error(), "\n")

@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -70,10 +71,8 @@ func recognizeProvider(ctx context.Context, conn *pgx.Conn) (provider, error) {
 		return aurora, nil
 	}
 	for _, p := range roleProviders {
-		for _, role := range roles {
-			if role == p.role {
-				return p.provider, nil
-			}
+		if slices.Contains(roles, p.role) {
+			return p.provider, nil
 		}
 	}
 	return providerOfHost(conn.Config().Host), nil

@@ -172,8 +172,7 @@ func (c *Config) SettingOf(p Problem) string { return c.settings[p] }
 // yaml turns the decoder's error into problems with their lines.
 func (p *parser) yaml(err error) {
 	texts := []string{err.Error()}
-	var several *yaml.TypeError
-	if errors.As(err, &several) {
+	if several, ok := errors.AsType[*yaml.TypeError](err); ok {
 		texts = several.Errors
 	}
 	for _, text := range texts {
@@ -250,7 +249,7 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 		return fields
 	}
 	for f := range t.Fields() {
-		if name := strings.Split(f.Tag.Get("yaml"), ",")[0]; name != "" && name != "-" {
+		if name, _, _ := strings.Cut(f.Tag.Get("yaml"), ","); name != "" && name != "-" {
 			fields[name] = f.Type
 		}
 	}

@@ -69,7 +69,7 @@ func defaultsOf(v reflect.Value, path string, settings map[string]string) {
 		return
 	}
 	for f, value := range v.Fields() {
-		name := strings.Split(f.Tag.Get("yaml"), ",")[0]
+		name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		if name == "" || name == "-" {
 			continue
 		}

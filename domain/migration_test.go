@@ -37,7 +37,7 @@ func newDeployment(t *testing.T) *deployment {
 func (d *deployment) define(oid uint32, name, columns string) *row.Schema {
 	s := table(uint32(len(d.known)+1), "public", name)
 	s.OID = oid
-	for _, name := range strings.Fields(columns) {
+	for name := range strings.FieldsSeq(columns) {
 		if s.Width++; name != "-" {
 			c := column(name, row.Int)
 			if c.Number = s.Width; name == "type" || name == "kind" {

@@ -195,8 +195,7 @@ func (t *Translator) Others(ctx context.Context, ev *event.Event, f func(*row.Sc
 		}
 		for i, w := range c.with {
 			rows, err := t.others(ctx, w, c.ours[i], ev)
-			var passing *passingError
-			if errors.As(err, &passing) {
+			if passing, ok := errors.AsType[*passingError](err); ok {
 				return fmt.Errorf("%v: event %s: %w", c.Rule, ev.Offset, passing.cause)
 			}
 			for _, other := range rows { // none after an error, by which the rule makes no event

@@ -224,7 +224,7 @@ events: {store: {url: "${DATABASE_URL}", connections: 2}%[3]s}
 	j.returns(j.daemon, j.Text(started), "SELECT stream FROM booked ORDER BY 1")
 	j.returns(j.daemon, "", "SELECT stream FROM lanternist.instances")
 	j.daemon.stop()
-	for _, job := range strings.Fields(j.Text(started)) {
+	for job := range strings.FieldsSeq(j.Text(started)) {
 		if got := j.reports[job]; len(got) != 1 || !strings.HasSuffix(got[0], " >abc") {
 			t.Errorf("%s has reported %q, want once >abc", job, got)
 		}

@@ -109,12 +109,12 @@ func faultPoints(part string) (all []situation) {
 		"process": "decided advanced leased called",
 	}
 	if points[part] != "" {
-		for _, point := range strings.Fields(points[part]) {
+		for point := range strings.FieldsSeq(points[part]) {
 			add(part+"/"+point, nil)
 		}
 		return all
 	}
-	for _, point := range strings.Fields("write wrote round/written checkpoint/saving checkpoint/saved") {
+	for point := range strings.FieldsSeq("write wrote round/written checkpoint/saving checkpoint/saved") {
 		add("ledger."+part+"/"+point, nil)
 	}
 	for _, point := range []string{"fencing", "fenced"} {

@@ -150,7 +150,7 @@ func (c *chaos) some(t *testing.T) {
 }
 
 func (c *chaos) use(k kind, busy bool) {
-	for _, what := range strings.Fields(k.uses) {
+	for what := range strings.FieldsSeq(k.uses) {
 		c.busy[what] = busy
 	}
 }

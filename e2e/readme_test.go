@@ -99,7 +99,7 @@ func deleteDemoIndices(t *testing.T, cluster string) {
 		return string(body)
 	}
 	for _, view := range shop.Views() {
-		for _, index := range strings.Fields(call(http.MethodGet, "/_cat/indices/"+view+"-*?h=index")) {
+		for index := range strings.FieldsSeq(call(http.MethodGet, "/_cat/indices/"+view+"-*?h=index")) {
 			call(http.MethodDelete, "/"+index)
 		}
 	}

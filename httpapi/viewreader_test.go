@@ -338,7 +338,7 @@ func (w *ruledWorld) pagesOf(caller, query string) (pages [][]string) {
 
 func TestRestrictedLookupFillsPages(t *testing.T) {
 	rows := ticketsOf(adas("c"), adas("d"), adas("p"), adas("t"))
-	for _, id := range strings.Split("abefghijklmnoqrsuvwxyz", "") {
+	for id := range strings.SplitSeq("abefghijklmnoqrsuvwxyz", "") {
 		rows[id] = foreign(id)
 	}
 	w := newRuledWorld(t, inMemory, rows)

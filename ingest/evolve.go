@@ -316,8 +316,7 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 	if err == nil {
 		err = applyPublication(ctx, w.source, plan)
 	}
-	var refused *cdc.PublicationError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*cdc.PublicationError](err); ok {
 		problem = fmt.Sprintf("%s is not in the publication: %s", name, refused.Error())
 		w.refused[now.Definition.OID] = problem
 		return problem, nil

@@ -247,8 +247,7 @@ func lost(err error) bool {
 	if errors.Is(err, cdc.ErrSnapshotGone) {
 		return true
 	}
-	var refusal *pgconn.PgError
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return len(refusal.Code) == 5 && (refusal.Code[:2] == "08" || refusal.Code[:3] == "57P")
 	}
 	return cdc.Retryable(err) && !errors.Is(err, cdc.ErrRewritten) && !errors.Is(err, pgx.ErrNoRows)

@@ -13,7 +13,7 @@ import (
 func split(parts []journal.Part, maxBytes int) [][]journal.Part {
 	var batches [][]journal.Part
 	from, bytes, count := 0, 0, 0
-	for i := 0; i < len(parts); i++ {
+	for i := range parts {
 		for k := 0; k < len(parts[i].Events); {
 			next, size := groupEnd(parts[i].Events, k)
 			if count > 0 && (bytes+size > maxBytes || count+next-k > event.MaxBatchEvents) {

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -174,9 +175,7 @@ func (j *Journal) Stats(ctx context.Context) Stats {
 		Stored: stored, Oldest: j.first.time(), Cached: j.recent.bytes, Blocked: j.blocked,
 		Readers: make(map[string]event.Offset, len(j.readers)),
 	}
-	for name, offset := range j.readers {
-		s.Readers[name] = offset
-	}
+	maps.Copy(s.Readers, j.readers)
 	return s
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
@@ -130,12 +131,7 @@ func (b *Batch) stage(oid uint32) *stage {
 // holds reports whether s belongs to the batch. It searches the batch's list and does not read s, because a stage's
 // fields are only written by the holder of the table's lock.
 func (b *Batch) holds(s *stage) bool {
-	for _, have := range b.stages {
-		if have == s {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(b.stages, s)
 }
 
 func (b *Batch) insert(s *stage, p *plan, ev *event.Event) error {

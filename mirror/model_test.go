@@ -601,9 +601,7 @@ func (md *model) newSession() *session {
 	md.wal += pglogrepl.LSN(rapid.IntRange(0, 1).Draw(md.t, "other WAL"))
 	s.point = md.wal
 	md.wal += pglogrepl.LSN(rapid.IntRange(0, 1).Draw(md.t, "WAL after the session"))
-	for k, c := range md.rows {
-		s.rows[k] = c
-	}
+	maps.Copy(s.rows, md.rows)
 	md.sessions = append(md.sessions, s)
 	return s
 }
@@ -722,8 +720,7 @@ func (md *model) finish() {
 		return
 	}
 	err := md.m.FinishLoad(md.t.Context(), modelTable)
-	var unfilled *UnfilledError
-	if errors.As(err, &unfilled) {
+	if unfilled, ok := errors.AsType[*UnfilledError](err); ok {
 		if len(md.points) == 1 && !md.resumed {
 			md.t.Fatalf("one snapshot must have all values: %v", err)
 		}

@@ -2,6 +2,7 @@ package projectors
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -223,15 +224,9 @@ func (m *rowSet) draw(rt *rapid.T) (changes []change) {
 
 func (m *rowSet) clone() *rowSet {
 	c := newRowSet()
-	for k, v := range m.customers {
-		c.customers[k] = v
-	}
-	for k, v := range m.orders {
-		c.orders[k] = v
-	}
-	for k, v := range m.items {
-		c.items[k] = v
-	}
+	maps.Copy(c.customers, m.customers)
+	maps.Copy(c.orders, m.orders)
+	maps.Copy(c.items, m.items)
 	return c
 }
 

@@ -194,7 +194,7 @@ func namedBy(text string) map[string][]string {
 	case json.Unmarshal([]byte(text), &list) == nil:
 		itself(list)
 	case text[0] == '{':
-		for _, element := range strings.Split(strings.Trim(text, "{}"), ",") {
+		for element := range strings.SplitSeq(strings.Trim(text, "{}"), ",") {
 			if element != "NULL" && element != "" {
 				itself([]any{strings.Trim(element, `"`)})
 			}

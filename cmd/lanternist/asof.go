@@ -89,8 +89,7 @@ func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *ph
 
 // refusedInput makes the command exit with exitBadInput if the daemon's answer means that the input is wrong.
 func refusedInput(err error) error {
-	var refused *remote.AnswerError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*remote.AnswerError](err); ok {
 		switch refused.Status {
 		case http.StatusNotFound, http.StatusConflict, http.StatusUnprocessableEntity, http.StatusNotImplemented:
 			return badInput(err)

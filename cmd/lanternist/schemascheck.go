@@ -65,12 +65,11 @@ func (c *schemasCheckCmd) Run(a *app) error {
 
 // add adds the problems that an error contains.
 func (r *contractsReport) add(err error) {
-	var several contracts.Problems
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, one := range joined.Unwrap() {
 			r.add(one)
 		}
-	} else if errors.As(err, &several) {
+	} else if several, ok := errors.AsType[contracts.Problems](err); ok {
 		r.Problems = append(r.Problems, several...)
 	}
 }

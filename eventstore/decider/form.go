@@ -31,8 +31,7 @@ func describe(to *strings.Builder, t reflect.Type, within map[reflect.Type]bool)
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		describe(to, t.Elem(), within)
 	case reflect.Struct:
-		for i := range t.NumField() {
-			f := t.Field(i)
+		for f := range t.Fields() {
 			fmt.Fprintf(to, "{%s %q ", f.Name, f.Tag.Get("json"))
 			describe(to, f.Type, within)
 			to.WriteByte('}')

@@ -11,7 +11,7 @@ import (
 
 // tablesOf parses tables such as "public.users:id,name". The first column is the key.
 func tablesOf(text string) (tables []*row.Schema) {
-	for _, table := range strings.Fields(text) {
+	for table := range strings.FieldsSeq(text) {
 		parts := strings.FieldsFunc(table, func(r rune) bool { return strings.ContainsRune(".:,", r) })
 		s := &row.Schema{Namespace: parts[0], Name: parts[1], Key: []int{0}}
 		for _, name := range parts[2:] {
@@ -41,7 +41,7 @@ func TestSensitiveWarnings(t *testing.T) {
 	} {
 		cfg := &config.Config{Privacy: &config.Privacy{Subjects: map[string]map[string]config.Personal{"user": {}}}}
 		cfg.Source.ExcludeColumns, cfg.Source.ReviewedColumns = strings.Fields(c.excluded), strings.Fields(c.reviewed)
-		for _, table := range strings.Fields(c.personal) {
+		for table := range strings.FieldsSeq(c.personal) {
 			cfg.Privacy.Subjects["user"][table] = config.Personal{ID: "id", Columns: []string{"email"}}
 		}
 		got := sensitive.Warnings(cfg, tablesOf(c.tables), nil)

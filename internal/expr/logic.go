@@ -105,8 +105,7 @@ func loopRange(c *call, f *frame) ref.Val {
 func loopResult(c *call, f *frame) ref.Val {
 	v := c.args[0].Exec(f)
 	if err, failed := v.(*types.Err); failed {
-		var null *nullRange
-		if errors.As(err, &null) {
+		if null, ok := errors.AsType[*nullRange](err); ok {
 			return c.null(f, null.operand)
 		}
 	}

@@ -3,6 +3,7 @@ package process_test
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -197,9 +198,7 @@ func TestCallOfEarlierStep(t *testing.T) {
 		if err := trial.Event("reserved", json.RawMessage(`{"id": 1}`)); err != nil {
 			t.Fatal(err)
 		}
-		for id, c := range open {
-			trial.At.Calls[id] = c
-		}
+		maps.Copy(trial.At.Calls, open)
 		if !slices.Equal(trial.Calls(), []string{"reserve", "invoice"}) {
 			t.Fatal(trial.Calls())
 		}

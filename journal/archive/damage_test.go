@@ -108,7 +108,7 @@ func TestEveryFlippedByteIsFound(t *testing.T) {
 	}
 	all := os.Getenv("LANTERNIST_TEST_FLIPS") == "all"
 	tried := 0
-	for at := 0; at < len(whole); at++ {
+	for at := range whole {
 		inBlocks := at > headSize+blockHeaderSize+50 && uint64(at) < tail.index
 		inIndex := uint64(at) >= tail.index && at < len(whole)-tailSize
 		if !all && (inBlocks && at%step != 0 || inIndex && at%(step/4) != 0) {

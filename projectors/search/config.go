@@ -148,8 +148,7 @@ func (c Config) validate() error {
 func validURL(text string) error {
 	u, err := url.Parse(text)
 	if err != nil {
-		var parse *url.Error
-		if errors.As(err, &parse) {
+		if parse, ok := errors.AsType[*url.Error](err); ok {
 			err = parse.Err // the rest repeats the URL
 		}
 		return fmt.Errorf("elasticsearch: url is not a URL: %w", err)

@@ -83,7 +83,7 @@ func (c *Client) listIndices(ctx context.Context, views []viewNames) ([]map[stri
 	for _, path := range paths(names) {
 		var some map[string]indexState
 		err := c.do(ctx, esapi.IndicesGetRequest{
-			Index: []string{path}, IgnoreUnavailable: esapi.BoolPtr(true),
+			Index: []string{path}, IgnoreUnavailable: new(true),
 			ExpandWildcards: "open,closed,hidden", FilterPath: []string{"*.aliases", "*.mappings._meta.lanternist"},
 		}, &some)
 		if err != nil {

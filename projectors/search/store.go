@@ -189,7 +189,7 @@ func (s *Store) Prepare(ctx context.Context, number int) error {
 func (s *Store) awaitCopies(ctx context.Context, g *Generation) error {
 	for {
 		err := s.client.do(ctx, esapi.ClusterHealthRequest{
-			Index: []string{g.names.index}, WaitForNoInitializingShards: esapi.BoolPtr(true), Timeout: s.client.cfg.Timeout / 2,
+			Index: []string{g.names.index}, WaitForNoInitializingShards: new(true), Timeout: s.client.cfg.Timeout / 2,
 		}, nil)
 		if statusOf(err) == http.StatusRequestTimeout {
 			continue // they are not finished

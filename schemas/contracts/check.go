@@ -94,7 +94,7 @@ func (t *Type) Gives(version int) error {
 // lineOfMember returns the line where the schema describes a place in the data, or the nearest place above it.
 func (v *Version) lineOfMember(at string) int {
 	pointer := ""
-	for _, part := range strings.Split(strings.TrimPrefix(at, "/"), "/") {
+	for part := range strings.SplitSeq(strings.TrimPrefix(at, "/"), "/") {
 		next := pointer + "/properties/" + part
 		if _, ok := v.lines[next]; !ok {
 			break

@@ -41,8 +41,7 @@ func readPlaced(data []byte) (*placed, *lineError) {
 			err = errors.New("a second value begins here")
 		}
 	}
-	var own *lineError
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*lineError](err); ok {
 		return nil, own
 	}
 	at, text := r.decoder.InputOffset(), err.Error()

@@ -78,8 +78,7 @@ func (t *Type) Read(writer, reader int) *Reading {
 			if cast != nil && string(cast) != string(data) {
 				r.Cast = cast
 			}
-			var b *breach
-			if errors.As(err, &b) {
+			if b, ok := errors.AsType[*breach](err); ok {
 				r.at, r.Why = b.at, b.brief
 			}
 			return r

@@ -28,8 +28,7 @@ func Flatten(err error) []error {
 	if err == nil {
 		return nil
 	}
-	var problems config.Problems
-	if errors.As(err, &problems) {
+	if problems, ok := errors.AsType[config.Problems](err); ok {
 		all := make([]error, len(problems))
 		for i, p := range problems {
 			all[i] = p

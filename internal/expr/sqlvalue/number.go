@@ -70,8 +70,8 @@ func compareMagnitude(a, b []byte) int {
 // splitDecimal returns the digits before the point, without leading zeros, and those after it.
 func splitDecimal(text []byte) (whole, fraction []byte) {
 	whole = text
-	if i := bytes.IndexByte(text, '.'); i >= 0 {
-		whole, fraction = text[:i], text[i+1:]
+	if before, after, ok := bytes.Cut(text, []byte{'.'}); ok {
+		whole, fraction = before, after
 	}
 	return bytes.TrimLeft(whole, "0"), fraction
 }

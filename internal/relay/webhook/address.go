@@ -34,7 +34,7 @@ func parse(address relay.Address) (u *url.URL, keys [][]byte, err error) {
 	if len(problems) > 0 {
 		problems[len(problems)-1] += ": write a URL such as https://partner.example/hooks"
 	}
-	for _, secret := range strings.Fields(address.Secret) {
+	for secret := range strings.FieldsSeq(address.Secret) {
 		text, hasPrefix := strings.CutPrefix(secret, secretPrefix)
 		key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 		if err != nil || !hasPrefix || len(key) == 0 {

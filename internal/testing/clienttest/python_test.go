@@ -102,7 +102,7 @@ func writeOddPython(t *testing.T, dir string) {
 		odd.Search = append(odd.Search, typegen.SearchField{Path: name, Kind: typegen.SearchText, Exact: true})
 	}
 	kinds := typegen.View{Name: "a", Searched: true, Search: []typegen.SearchField{{Path: "text"}}}
-	for kind := typegen.String; kind < typegen.Object; kind++ {
+	for kind := range typegen.Object {
 		name, array := string(rune('a'+kind)), typegen.Type{Kind: typegen.Array, Elem: &typegen.Type{Kind: kind}, Null: true}
 		kinds.Fields = append(kinds.Fields,
 			typegen.Field{Name: name, Type: typegen.Type{Kind: kind, Null: kind != typegen.JSON}, Optional: true},

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -56,9 +57,7 @@ func (l *Loop) Counts() Counts {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	kinds := make(map[string]int64, len(l.byKind))
-	for k, n := range l.byKind {
-		kinds[k] = n
-	}
+	maps.Copy(kinds, l.byKind)
 	return Counts{Committed: l.committed.Load(), RolledBack: l.rolledBack.Load(), Conflicts: l.conflicts.Load(), ByKind: kinds}
 }
 

@@ -170,7 +170,7 @@ func (o *outcomes) compare(t *testing.T, subjects []*subject) {
 	}
 	t.Errorf("the outcomes differ from %s; if that is intended, run the test with -update", outcomesFile)
 	recorded := strings.Split(string(want), "\n\n")
-	for _, entry := range strings.Split(got, "\n\n") {
+	for entry := range strings.SplitSeq(got, "\n\n") {
 		if !slices.Contains(recorded, entry) {
 			t.Logf("now:\n%s", entry)
 		}

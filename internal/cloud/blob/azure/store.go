@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -37,9 +38,7 @@ func (s *store) request(method, key string, query url.Values) rest.Request {
 	u.RawPath = ""
 	all := url.Values{}
 	for _, values := range []url.Values{query, s.sas} {
-		for name, value := range values {
-			all[name] = value
-		}
+		maps.Copy(all, values)
 	}
 	u.RawQuery = all.Encode()
 	return rest.Request{Method: method, URL: &u, Header: http.Header{}}
