@@ -52,11 +52,8 @@ func readKeys(ctx context.Context, url, prefix string) (_ held, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, client.Close()) }()
-	var keys []string
 	scan := client.Scan(ctx, 0, prefix+"*", comparedAtOnce).Iterator()
-	for scan.Next(ctx) {
-		keys = append(keys, scan.Val())
-	}
+	keys := slices.Collect(scan.Vals(ctx))
 	if err := scan.Err(); err != nil {
 		return nil, fmt.Errorf("list keys: %w", err)
 	}

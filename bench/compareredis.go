@@ -33,7 +33,7 @@ func (r *round) compareRedis(ctx context.Context, what subject) (err error) {
 		return fmt.Errorf("compare documents: %w", err)
 	}
 	have, keys := 0, client.Scan(ctx, 0, prefix+"*", comparedAtOnce).Iterator()
-	for keys.Next(ctx) {
+	for range keys.Vals(ctx) {
 		have++
 	}
 	if err := keys.Err(); err != nil {

@@ -83,9 +83,9 @@ func TestLoadWithoutSecretsReportsMistakes(t *testing.T) {
 
 func TestSettingOf(t *testing.T) {
 	for text, want := range map[string]string{
-		"log: {}":                                            "views",
-		"views: a.yaml\nevents: {consumers: {}}":             "views",
-		"views: [[a]]":                                       "views[0]",
+		"log: {}":                                "views",
+		"views: a.yaml\nevents: {consumers: {}}": "views",
+		"views: [[a]]":                           "views[0]",
 		"source: {slot: '${UNSET}', create: true}":           "source.slot",
 		"mirror: {dir: a, dir: b}":                           "mirror.dir",
 		"journal: {schema: a}":                               "journal.schema",

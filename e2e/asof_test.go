@@ -394,9 +394,7 @@ func (in *installation) redisKeys(begin string) (all []string) {
 	db := redis.NewClient(opts)
 	defer db.Close()
 	keys := db.Scan(in.t.Context(), 0, begin+"*", 5000).Iterator()
-	for keys.Next(in.t.Context()) {
-		all = append(all, keys.Val())
-	}
+	all = slices.AppendSeq(all, keys.Vals(in.t.Context()))
 	if err := keys.Err(); err != nil {
 		in.t.Fatal(err)
 	}

@@ -191,8 +191,8 @@ func measuredRedis(in *installation) (string, func(string) int64) {
 		db := redis.NewClient(opts)
 		defer db.Close()
 		keys := db.Scan(t.Context(), 0, space.Prefix()+"{"+view+"}:*", 1000).Iterator()
-		for keys.Next(t.Context()) {
-			n, err := db.MemoryUsage(t.Context(), keys.Val()).Result()
+		for key := range keys.Vals(t.Context()) {
+			n, err := db.MemoryUsage(t.Context(), key).Result()
 			check(t, err)
 			size += n
 		}

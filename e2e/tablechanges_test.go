@@ -464,17 +464,16 @@ func (c *tableChange) expired(view string, m momentOfTruth) (documents, error) {
 	opts.Protocol, opts.DisableIdentity = 2, true
 	db := redis.NewClient(opts)
 	defer db.Close()
-	for it := db.Scan(ctx, 0, c.in.cachePrefix+"{"+view+"}:g*:d:*", 1000).Iterator(); ; {
-		if !it.Next(ctx) {
-			if err := it.Err(); err != nil {
-				return nil, err
-			}
-			return c.byID(view, m)
-		}
-		if err := db.Del(ctx, it.Val()).Err(); err != nil {
+	keys := db.Scan(ctx, 0, c.in.cachePrefix+"{"+view+"}:g*:d:*", 1000).Iterator()
+	for key := range keys.Vals(ctx) {
+		if err := db.Del(ctx, key).Err(); err != nil {
 			return nil, err
 		}
 	}
+	if err := keys.Err(); err != nil {
+		return nil, err
+	}
+	return c.byID(view, m)
 }
 
 // asOf reads each document as of the moment.

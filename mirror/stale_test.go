@@ -16,7 +16,7 @@ func TestMissedChangesOfReleasedFailures(t *testing.T) {
 		`unchanged value is not in the mirror: row "1"; the table must be loaded again`:                     true,
 		`a row has taken the key of one that was removed without an event: "1"`:                             true,
 		`two rows have the same key: a row has taken the key of one that was removed without an event: "1"`: true,
-		`two rows have the same key: "1"`:                                                                   false,
+		`two rows have the same key: "1"`: false,
 	} {
 		if MissedChanges(stored) != want {
 			t.Errorf("%s: want %t", stored, want)

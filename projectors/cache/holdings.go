@@ -43,9 +43,9 @@ func (c *Client) storedViews(ctx context.Context) ([]string, error) {
 	var views []string
 	scan := func(ctx context.Context, node *redis.Client) error {
 		keys := node.Scan(ctx, 0, escapeGlob(begin)+"*"+end, scanCount).Iterator()
-		for keys.Next(ctx) {
+		for key := range keys.Vals(ctx) {
 			mu.Lock()
-			views = append(views, strings.TrimSuffix(strings.TrimPrefix(keys.Val(), begin), end))
+			views = append(views, strings.TrimSuffix(strings.TrimPrefix(key, begin), end))
 			mu.Unlock()
 		}
 		return keys.Err()

@@ -22,7 +22,7 @@ const (
 // Get combines concurrent calls into one request to Elasticsearch.
 func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	if id == checkpointID || checkID(id) != nil {
-		return query.Hit{}, false, nil
+		return query.Hit{}, false, nil //nolint:nilerr // no document can have such an id
 	}
 	var doc stored
 	err := s.client.cfg.Circuit.Read(ctx, func() (err error) {

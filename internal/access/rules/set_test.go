@@ -76,12 +76,12 @@ func TestFirstRuleApplies(t *testing.T) {
   {rule: manager, when: "'manager' in user.roles", rows: {text: user.tenant}, fields: all},
   {rule: member, rows: {text: user.tenant, texts: user.id}, fields: [id]}`)
 	for want, user := range map[string]claims{
-		`manager ["t"]`:                                                                   {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
-		`when is false; member ["t"] ["u"]`:                                               {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
-		`user.roles is absent; member ["t"] ["u"]`:                                        {"tenant": "t", "id": "u"},
-		`when is neither true nor false; user.id is absent`:                               {"roles": nil, "tenant": "t"},
-		`user.tenant is absent`:                                                           {"roles": []any{"manager"}, "id": "u"},
-		`user.roles is absent; user.tenant is absent`:                                     nil,
+		`manager ["t"]`:                                     {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
+		`when is false; member ["t"] ["u"]`:                 {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
+		`user.roles is absent; member ["t"] ["u"]`:          {"tenant": "t", "id": "u"},
+		`when is neither true nor false; user.id is absent`: {"roles": nil, "tenant": "t"},
+		`user.tenant is absent`:                             {"roles": []any{"manager"}, "id": "u"},
+		`user.roles is absent; user.tenant is absent`:       nil,
 		`'manager' in user.roles has failed: no such overload, so no later rule is tried`: {"roles": "manager"},
 	} {
 		got := explained(s, v, user)

@@ -50,7 +50,7 @@ func Append(dst []byte, v ref.Val) ([]byte, error) {
 	case types.Duration:
 		return fmt.Appendf(dst, `"%ss"`, strconv.FormatFloat(v.Seconds(), 'f', -1, 64)), nil
 	case *types.Err: // an element of a list
-		return dst, fmt.Errorf("%w: %w", ErrNoForm, v)
+		return dst, fmt.Errorf("%w: %w", ErrNoForm, v.Unwrap())
 	case Appender:
 		return v.AppendJSON(dst)
 	case traits.Lister:

@@ -69,10 +69,7 @@ func compareMagnitude(a, b []byte) int {
 
 // splitDecimal returns the digits before the point, without leading zeros, and those after it.
 func splitDecimal(text []byte) (whole, fraction []byte) {
-	whole = text
-	if before, after, ok := bytes.Cut(text, []byte{'.'}); ok {
-		whole, fraction = before, after
-	}
+	whole, fraction, _ = bytes.Cut(text, []byte{'.'})
 	return bytes.TrimLeft(whole, "0"), fraction
 }
 

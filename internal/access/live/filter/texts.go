@@ -26,10 +26,10 @@ func textTest(engine Engine, c query.Filter) (test, error) {
 		}
 		bounds[i] = []byte(value)
 	}
-	switch {
-	case c.Op == query.Exists: // Postgres records the texts that it cannot store
+	switch c.Op {
+	case query.Exists: // Postgres records the texts that it cannot store
 		return func([]byte) bool { return true }, nil
-	case c.Op == query.Prefix:
+	case query.Prefix:
 		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
 	}
 	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil
