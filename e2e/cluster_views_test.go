@@ -107,6 +107,14 @@ func TestFaultClusterViews(t *testing.T) {
 	c.runsOn("shelf", b)
 	c.wantGenerations(generations)
 
+	t.Log("an inheriting table")
+	c.database.Exec("CREATE TABLE old_shelves () INHERITS (shelves)")
+	c.runsOn("shelf", third)
+	devstack.Eventually(t, readyWithin, func() error { return b.shows("/v1/status", "lacks the rows of public.old_shelves") })
+	c.database.Exec("DROP TABLE old_shelves")
+	c.runsOn("shelf", b)
+	c.wantGenerations(generations)
+
 	t.Log("the leader cannot reach the holder")
 	b.cut(fromNodes)
 	c.runsOn("shelf", third)
