@@ -73,7 +73,7 @@ func finishProblem(_ huma.Context, _ string, body any) (any, error) {
 	return body, nil
 }
 
-// Limits of Problem.Errors. huma makes an error for each unknown member of an object, and each has the whole object.
+// Limits of Problem.Errors. A request can have a mistake in each member of an object, and in values of any size.
 const (
 	maxErrors     = 20
 	maxErrorValue = 1 << 10

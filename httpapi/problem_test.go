@@ -50,7 +50,7 @@ func TestManyMistakesGetAShortAnswer(t *testing.T) {
 		if len(p.Errors) != 20 || !strings.Contains(p.Detail, "only the first 20 errors") {
 			t.Fatalf("%s: %d errors: %s", path, len(p.Errors), p.Detail)
 		}
-		if last := p.Errors[19]; last.Value != nil || !strings.HasPrefix(last.Location, "body.k") {
+		if last := p.Errors[19]; last.Value != 0.0 || !strings.HasPrefix(last.Location, "body.k") {
 			t.Errorf("%s: the last error is %.200s", path, last)
 		}
 	}

@@ -87,7 +87,7 @@ func (d *deployment) checkLoaded() error {
 	return nil
 }
 
-// parse returns the configuration with the consumers of trials.
+// parse writes the configuration with the consumers of trials, and returns it.
 func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 	consumers := object{}
 	for _, tr := range trials {
@@ -108,7 +108,9 @@ func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 		"http": object{"listen": d.address}, "projectors": object{"backoff_max": "1s"}, "events": object{"consumers": consumers},
 	}, "", " ")
 	must(d.t, err)
-	return config.Parse(filepath.Join(d.dir, "lanternist.yaml"), text, lookUp)
+	file := filepath.Join(d.dir, "lanternist.yaml")
+	must(d.t, os.WriteFile(file, text, 0o600))
+	return config.Parse(file, text, lookUp)
 }
 
 func (d *deployment) configure(trials ...*trial) *config.Config {
