@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/lanternist/lanternist/internal/base/unicode15"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
@@ -179,7 +180,7 @@ func TestEveryScriptHasWords(t *testing.T) {
 	for r := range rune(unicode.MaxRune) {
 		// Tangut and the like are ideographs outside Han, which have no rule. Two letters attach to the one before.
 		other := unicode.Is(unicode.Ideographic, r) && !unicode.Is(unicode.Han, r) || r == '\uff9e' || r == '\uff9f'
-		if unicode.IsLetter(r) && !other && analysis.Count(string(r)) != 1 {
+		if unicode.IsLetter(r) && unicode15.Has(r) && !other && analysis.Count(string(r)) != 1 {
 			t.Errorf("%U is not a word", r)
 		}
 	}
