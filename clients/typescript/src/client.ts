@@ -25,7 +25,7 @@ export interface Options {
    * Live queries pause when the tab has been hidden for this many milliseconds, or never with false.
    * Default: false for `live`, and 10,000 for `useLive`.
    */
-  hiddenMs?: number | false | undefined;
+  hiddenMs?: number | false | null | undefined;
   /** Sends the requests. Default: the global fetch. */
   fetch?: typeof fetch | undefined;
 }
@@ -50,7 +50,7 @@ export class Lanternist<V extends Record<keyof V, ViewTypes> = AnyViews> {
     this.#pool = new Pool(transport, this.#tokens, options.waitMs, {
       shareQueries: choice("shareQueries", options.shareQueries, true, false),
       shareConnection: choice("shareConnection", options.shareConnection, true, false),
-      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs),
+      hiddenMs: options.hiddenMs === false ? false : duration("hiddenMs", options.hiddenMs ?? undefined),
     });
   }
 

@@ -172,6 +172,7 @@ for (const [options, carried] of [[{ shareQueries: false }, ["a b a"]], [{ share
 
 test("wrong options throw", () => {
   for (const name of ["waitFor", "shareQueries", "shareConnection", "hiddenMs"]) assert.throws(() => scripted([], { [name]: "no" }), new RegExp(name));
+  assert.doesNotThrow(() => scripted([], { hiddenMs: null }));
 });
 
 test("by default, a hidden tab keeps its connection", async (t) => {
