@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 )
 
-// keyMember is the member of an appended event's metadata that has the name of the caller's key.
+// keyMember is the metadata member in which an appended event records the name of the caller's key.
 const keyMember = "lanternist.key"
 
 // permitAppends checks the scope for each stream, and adds the name of the key to each event. Without Config.Access it
@@ -35,8 +35,8 @@ func (s *eventStoreRoutes) permitAppends(ctx context.Context, appends []eventsto
 	return nil
 }
 
-// withKey returns metadata with keyMember, in place of any that the client has sent. Metadata that is no object becomes
-// the member "metadata", as in an envelope.
+// withKey returns metadata with keyMember, in place of any that the client has sent. Metadata that is not an object
+// becomes the member "metadata", as in an envelope.
 func withKey(metadata json.RawMessage, name string) (json.RawMessage, error) {
 	var given map[string]json.RawMessage
 	if len(metadata) > 0 && json.Unmarshal(metadata, &given) != nil {

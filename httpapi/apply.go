@@ -182,9 +182,9 @@ const (
 	applySubject = "configuration"
 )
 
-// Apply reads the configuration again and starts to apply what has changed. It does not wait for the end. It replaces
-// a change that is being carried out. After an error nothing was started. The error is a RefusedError if the
-// configuration has problems. It logs the warnings of the plan, and the settings that need a restart.
+// Apply reads the configuration again and starts to apply what has changed. It does not wait for completion. It
+// replaces a running change. After an error nothing was started. The error is a RefusedError if the configuration has
+// problems. It logs the warnings of the plan, and the settings that need a restart.
 func (s *Server) Apply(ctx context.Context, o plan.Options) error {
 	if s.changes.changes == nil {
 		return errors.New("this server does not support changes of its configuration")
@@ -209,7 +209,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	earlier := s.jobs.get(kindApply, applySubject)
 	if earlier != nil {
-		// The earlier change may not have come to the views whose documents it was asked to keep.
+		// A running change with KeepData may not have reached all its views yet, so the new one inherits it.
 		was := applyState(earlier)
 		o.KeepData = o.KeepData || was.State == string(JobRunning) && was.Plan.KeepData
 	}
@@ -255,7 +255,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	return &body, nil
 }
 
-// replaceApply ends the job of a change, which may be nil. It returns its start if it was unfinished.
+// replaceApply cancels the job of a change, which may be nil. It returns the job's start time if it was unfinished.
 func replaceApply(j *job) time.Time {
 	if j == nil || j.status().State != JobRunning {
 		return time.Time{}

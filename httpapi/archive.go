@@ -12,8 +12,8 @@ import (
 
 // Archiver is what the API needs of an *archive.Archiver.
 type Archiver interface {
-	// Request asks the archiver to archive everything that is in the journal now. It returns the sequence of the last
-	// batch of that.
+	// Request asks the archiver to archive everything that is in the journal now. It returns the sequence number of the
+	// last batch to be archived.
 	Request() uint64
 	Status() archive.Status
 }

@@ -173,7 +173,7 @@ func (s *asofRoutes) dropAsOf(ctx context.Context, in *ViewInput) (*dropOutput, 
 	return out, nil
 }
 
-// asofProblem returns the problem of a moment for which no view can be made.
+// asofProblem returns the problem for a view that cannot be created as of the requested moment.
 func (s *asofRoutes) asofProblem(ctx context.Context, in *asofInput, err error) error {
 	switch {
 	case ctx.Err() != nil:

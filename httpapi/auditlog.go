@@ -30,7 +30,7 @@ const (
 type auditLog struct {
 	log      *slog.Logger
 	refusals *rate.Limiter
-	omitted  atomic.Int64 // refusals without a record since the last record of one
+	omitted  atomic.Int64 // refusals omitted since the last recorded one
 }
 
 func newAuditLog(log *slog.Logger) *auditLog {
@@ -44,8 +44,8 @@ func isAudited(scopes []access.Scope) bool {
 	})
 }
 
-// serve has next answer a request. If audited is false, only a refusal by next is recorded. A change or a stream also
-// gets a record before it runs, because the process may end first.
+// serve calls next and audits the request. If audited is false, only a refusal by next is recorded. A change or a
+// stream also gets a record before it runs, because the process may end first.
 func (a *auditLog) serve(w http.ResponseWriter, r *http.Request, audited bool, next http.Handler) {
 	answer := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
 	operation := r.Pattern // next may replace it
@@ -69,7 +69,7 @@ func (a *auditLog) serve(w http.ResponseWriter, r *http.Request, audited bool, n
 	returned = true
 }
 
-// refused records a refusal, unless there are too many. The next record has the number of those that were left out.
+// refused records a refusal, unless there are too many. The next record counts the omitted refusals.
 func (a *auditLog) refused(r *http.Request, operation string, status int, reason string) {
 	if !a.refusals.Allow() {
 		a.omitted.Add(1)

@@ -85,7 +85,7 @@ func (c *Config) unauthenticated(err error) *Problem {
 	return p
 }
 
-// whilePermitted returns a context that ends when the credential of a request expires, or no longer meets a need.
+// whilePermitted returns a context that ends when the credential of a request expires, or no longer satisfies n.
 func (g *gate) whilePermitted(r *http.Request, n need) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(r.Context())
 	checked, done := r.Clone(ctx), make(chan struct{}) // the handler changes the query of r

@@ -16,7 +16,7 @@ import (
 type goal struct {
 	lsn    pglogrepl.LSN
 	offset event.Offset
-	xid    uint64 // that lsn stands for, or 0
+	xid    uint64 // the transaction that lsn was resolved from, or 0
 	bare   bool   // the token names no epoch
 
 	scope     readScope
@@ -24,7 +24,7 @@ type goal struct {
 	confirmed Confirmation
 }
 
-// marked returns how far a projector is, with a channel that is closed when that changes.
+// marked provides a watermark, with a channel that is closed when the watermark changes.
 type marked interface {
 	Watermark() (mirror.Progress, <-chan struct{})
 }
@@ -35,8 +35,8 @@ type lack int
 const (
 	lacksNothing      lack = iota
 	lacksConfirmation      // goal.confirmed has the reason
-	lacksTenant            // its documents are stale
-	lacksPosition          // that of the token, or the floor
+	lacksTenant            // the tenant's documents are stale
+	lacksPosition          // the token's position, or the confirmed floor
 	lacksVersion           // the goal's offset
 	lacksDocuments         // the sink has the position, but has not answered
 )
@@ -51,12 +51,12 @@ type awaited struct {
 
 	// These are for reads from the mirror.
 	applied   <-chan struct{}  // the mirror has moved
-	headStart <-chan time.Time // that of the sink is over
+	headStart <-chan time.Time // the sink's head start is over
 	slots     chan<- struct{}  // a send takes a slot for composing
 	answered  <-chan struct{}  // the sink has answered
 }
 
-// check returns what a watermark lacks of the goal.
+// check compares a watermark with the goal, and returns what the request must still wait for.
 func (g goal) check(mark marked) awaited {
 	answer, floor := g.scope.trustOf(g.projector, mark, nil), g.confirmed.Floor
 	a := awaited{at: answer.Position, moved: answer.Changed}
@@ -84,7 +84,7 @@ const (
 	byInterval
 	byMirror
 	byHeadStart
-	bySlot // the request has taken it
+	bySlot // the request has taken a slot
 	byAnswer
 )
 
@@ -95,9 +95,9 @@ const (
 	nudgeIntervalMax = 100 * time.Millisecond
 )
 
-// until is the wait of a read. While a lacks something, it blocks, and gets another a from next. With an error
-// it returns what it was waiting for. Meanwhile it asks for keepalives, because nothing else moves the mirror and the
-// watermarks on a quiet source.
+// until blocks until a lacks nothing. After each wakeup it calls next for the new value of a. On an error it returns
+// what it was waiting for. While it waits, it requests keepalives, because nothing else advances the mirror and the
+// watermarks on an idle source.
 func (w *waiter) until(ctx context.Context, a awaited, next func(wakeup) (awaited, error)) (awaited, error) {
 	if a.lack == lacksNothing {
 		return a, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
-// certificateFiles is a TLS certificate that follows its files. It is safe for concurrent use.
+// certificateFiles is a TLS certificate that is reloaded when its files change. It is safe for concurrent use.
 type certificateFiles struct {
 	certFile, keyFile string
 	log               *slog.Logger
@@ -27,8 +27,8 @@ func loadCertificate(certFile, keyFile string, log *slog.Logger) (*certificateFi
 	return c, err
 }
 
-// get implements tls.Config.GetCertificate. It reads the files for each handshake, which takes much longer than they
-// do. While they are no valid pair, such as between the writes of a renewal, it returns the former certificate.
+// get implements tls.Config.GetCertificate. It reads the files for each handshake, which is much slower than the reads.
+// If they are not a valid pair, as between the writes of a renewal, it returns the previous certificate.
 func (c *certificateFiles) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -26,8 +26,8 @@ func (b claimsBasis) changed() <-chan struct{} {
 	return b.document.Changed()
 }
 
-// outdated reports whether the claims must be read again. Otherwise they hold for everything that this node's views have
-// written before the call.
+// outdated reports whether the claims must be read again. If not, they are valid for all documents that this node's
+// views wrote before the call.
 func (b claimsBasis) outdated(ctx context.Context) bool {
 	return b.document != nil && (b.isStale(ctx) || !b.document.IsCurrent(ctx))
 }
@@ -48,7 +48,7 @@ const claimsPatience = 2 * time.Second
 
 var errStaleClaims = errors.New("its rows are not known to be newer than access.max_staleness")
 
-// claimsOf returns what rules see as user. Its error is a Problem.
+// claimsOf returns the claims that rules read from the variable user. Its error is a Problem.
 func (s *servedViews) claimsOf(ctx context.Context, p *access.Principal) (map[string]any, claimsBasis, error) {
 	switch {
 	case p.ClaimsFrom == nil:

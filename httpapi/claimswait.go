@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// awaitClaims waits until the claims of a principal, which may be nil, reflect a token and an offset. It comes before
-// the rules, because older claims may grant no view. Its error is a Problem.
+// awaitClaims waits until the claims of a principal, which may be nil, reflect a token and an offset. It runs before
+// the rules are applied, because older claims may not grant the view. Its error is a Problem.
 func (s *servedViews) awaitClaims(ctx context.Context, p *access.Principal, f Freshness, least event.Offset) error {
 	if !s.hasViewClaims(p) || f.After == "" && least == 0 {
 		return nil
@@ -51,8 +51,8 @@ func (s *servedViews) hasViewClaims(p *access.Principal) bool {
 	return p != nil && p.ClaimsFrom != nil && s.claims != nil
 }
 
-// awaitClaims is servedViews.awaitClaims for a live query. No other limit counts such a request, so it waits in one of
-// the caller's places.
+// awaitClaims is servedViews.awaitClaims for a live query. No other limit counts such a request, so it takes one of the
+// caller's places while it waits.
 func (s *liveRoutes) awaitClaims(ctx context.Context, f Freshness) error {
 	p := access.FromContext(ctx)
 	if !s.views.hasViewClaims(p) || f.After == "" {
@@ -82,7 +82,7 @@ func (s *servedViews) confirmClaims(ctx context.Context, p *access.Principal, wa
 	return w.awaitConfirmation(ctx, q, want, func(q *ConfirmRequest) error { return s.describeClaims(ctx, p, q) })
 }
 
-// describeClaims makes a request name the view and the tenant of a principal's claims. Its error is a Problem.
+// describeClaims sets the view and the tenant of a principal's claims in q. Its error is a Problem.
 func (s *servedViews) describeClaims(ctx context.Context, p *access.Principal, q *ConfirmRequest) error {
 	source, err := s.claims.Source(ctx, p.ClaimsFrom.View)
 	if err != nil {

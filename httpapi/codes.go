@@ -77,8 +77,8 @@ var (
 	codeViewPaused            = newCode("view_paused", http.StatusGatewayTimeout)
 )
 
-// generalCode returns the code for an error that has only a status. A status that the API does not use gets
-// the name of its class.
+// generalCode returns the code for an error that has only a status. A status that the API does not use gets the code
+// name of its status class.
 func generalCode(status int) errorCode {
 	for _, code := range errorCodes {
 		if code.status == status {

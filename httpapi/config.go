@@ -39,9 +39,9 @@ type Config struct {
 	RulesNeedCredential bool
 	// MaxStaleness returns how old documents may be for a caller whose rule compares rows. Default, or 0: no bound.
 	MaxStaleness func() time.Duration
-	// Reopens reports that another Server follows at once in the Lobby. That one then answers the waiting reads. Optional.
+	// Reopens reports whether another Server follows at once in the Lobby, and answers waiting reads. Optional.
 	Reopens func() bool
-	// Ages has what earlier servers of the process knew for that bound. Default: none.
+	// Ages has the ages of positions from earlier servers of the process, for MaxStaleness. Default: none.
 	Ages *Ages
 	// Tuning returns the current synonyms and other settings of a view's searches. Default: no view has any.
 	Tuning func(view string) searchbox.Tuning
@@ -106,7 +106,7 @@ type Config struct {
 	// files that the process may open is a good value: it leaves the other half to journal, mirror and sinks. Default:
 	// no bound.
 	MaxConnections int
-	// ReadTimeout bounds what a sink may take for one answer, after the wait. Default 10s.
+	// ReadTimeout bounds the time that a sink may take for one answer, after the wait. Default 10s.
 	ReadTimeout time.Duration
 	// SearchAge is the maximum age of the index that a search without a token sees. If the index is older, one search
 	// refreshes it for all. Default 1s.

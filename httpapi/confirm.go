@@ -11,22 +11,22 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// Confirmer finds the migrations before a token that have sent nothing through the stream. A position alone does not
-// prove that a view reflects these.
+// Confirmer finds the migrations that committed before a token and sent no events. A position alone does not prove that
+// a view reflects them.
 type Confirmer interface {
 	// Confirm makes one attempt. It returns a Confirmation with a Hold if ctx ends.
 	Confirm(ctx context.Context, q ConfirmRequest) Confirmation
 }
 
-// ConfirmRequest is a token and what is read with it. Nodes exchange its JSON.
+// ConfirmRequest names a token and the documents that are read with it. Nodes exchange it as JSON.
 type ConfirmRequest struct {
 	Projector string        `json:"projector"`
 	Tenants   []string      `json:"tenants"` // whose documents are read; nil for all documents
 	LSN       pglogrepl.LSN `json:"lsn"`
 	XID       uint64        `json:"xid,omitempty"`       // if the token is a transaction
 	HasEpoch  bool          `json:"has_epoch,omitempty"` // LSN is known to be of the daemon's epoch
-	Remote    bool          `json:"-"`                   // a follower asks
-	// Composes is the version of the view by which a follower composes claims. It then need not run the projector.
+	Remote    bool          `json:"-"`                   // the request comes from a follower
+	// Composes is the version of the view that a follower composes claims with, without running the projector.
 	Composes string `json:"composes,omitempty"`
 }
 
@@ -54,8 +54,8 @@ func (s *Server) Confirm(ctx context.Context, q ConfirmRequest) Confirmation {
 const (
 	// confirmTimeout bounds one attempt to confirm a token.
 	confirmTimeout = 2 * time.Second
-	// confirmGrace is the time that the first attempt gets if the wait is shorter, and the position is reached. So
-	// wait=0s can succeed.
+	// confirmGrace is the minimum time for the first attempt if the position is already reached. It lets a request with
+	// wait=0s succeed.
 	confirmGrace = time.Second
 )
 
@@ -112,7 +112,7 @@ func (w *waiter) attempt(ctx context.Context, q ConfirmRequest, limit time.Durat
 	return w.confirmer.Confirm(ctx, q)
 }
 
-// awaitConfirmation makes attempts until the goal is confirmed. It calls prepare before a repetition, to change
+// awaitConfirmation makes attempts until the goal is confirmed. Before each retry it calls prepare, which may change
 // the request or end the wait.
 func (w *waiter) awaitConfirmation(ctx context.Context, q ConfirmRequest, want *goal, prepare func(*ConfirmRequest) error) error {
 	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold == "" {
@@ -153,12 +153,12 @@ func (w *waiter) floorOf(ctx context.Context, p Projector, scope readScope, f Fr
 	return want.confirmed.Floor, err
 }
 
-// mirrored is as far as the mirror is.
+// mirrored implements marked with the progress of the mirror.
 type mirrored struct{ mirror *mirror.Mirror }
 
 func (m mirrored) Watermark() (mirror.Progress, <-chan struct{}) { return m.mirror.Progress() }
 
-// pausedProblem returns the problem of a request that has waited in vain for a paused view.
+// pausedProblem returns the problem for a request whose wait failed because the view is paused.
 func pausedProblem(view, reason string) *Problem {
 	p := problem(codeViewPaused, "view %s is paused, and has not reached the position in time", view)
 	p.public = p.Detail

@@ -14,7 +14,7 @@ import (
 // change something.
 const anyOrigin = "*"
 
-// Headers that browsers let pages of other origins send and read only if the server says so.
+// Browsers let pages of other origins send and read these headers only if the server allows it.
 var (
 	corsRequestHeaders  = []string{"Authorization", "Content-Type", "Accept", "If-None-Match", "Last-Event-ID", "Traceparent", "Tracestate"}
 	corsResponseHeaders = []string{
@@ -29,8 +29,8 @@ const preflightAge = 2 * time.Hour
 // sameOrigin refuses the requests of other origins that change something.
 var sameOrigin = http.NewCrossOriginProtection()
 
-// permitPage adds the headers by which a browser lets the page read the answer, whatever its status, and reports whether
-// there are any. It returns an error if the page may not send the request.
+// permitPage adds the CORS headers that let the page read the answer, whatever its status. It reports whether it added
+// any. It returns an error if the page may not send the request.
 func (c *Config) permitPage(w http.ResponseWriter, r *http.Request) (permitted bool, err error) {
 	entries, page := c.CORS, r.Header.Get("Origin")
 	if c.Origins != nil {
@@ -51,7 +51,7 @@ func (c *Config) permitPage(w http.ResponseWriter, r *http.Request) (permitted b
 	return true, err
 }
 
-// isPreflight reports whether a browser asks if a page may send a request. Such a question has no token.
+// isPreflight reports whether a request is a CORS preflight request. Such a request has no credential.
 func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
 }

@@ -58,13 +58,13 @@ const (
 	decisionBytes = 1536
 )
 
-// decisionKey relies on authenticators, which return the same principal for a credential while it is in use.
+// decisionKey can compare pointers: authenticators return the same principal for a credential while it is in use.
 type decisionKey struct {
 	principal *access.Principal
 	view      string
 }
 
-// decisions remembers the decisions that were used last. The zero value is ready, and safe for concurrent use.
+// decisions caches the most recently used decisions. The zero value is ready, and safe for concurrent use.
 type decisions struct {
 	mu       sync.Mutex
 	recent   lru.Cache[decisionKey, *decision]

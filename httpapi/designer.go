@@ -45,7 +45,7 @@ type designRoutes struct {
 	log      *slog.Logger
 	mirror   *mirror.Mirror
 	personal func(*row.Schema) []string
-	previews chan struct{} // one for each that runs
+	previews chan struct{} // has an element for each running preview
 	timeout  time.Duration // of a preview, and of compiling a view to save
 }
 
@@ -109,7 +109,7 @@ func noDesigner() error {
 	return problem(codeNotConfigured, "this server does not support designing views")
 }
 
-// compile compiles the text of one view. The error is a *Problem if ctx has ended, else it has the mistakes.
+// compile compiles the text of one view. The error is a *Problem if ctx has ended. Otherwise it lists the mistakes.
 func (s *designRoutes) compile(ctx context.Context, text string) (*views.View, error) {
 	v, err := s.designer.Compile(ctx, text)
 	switch {

@@ -25,7 +25,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// documentRoutes answers requests for documents, as they are and as they were.
+// documentRoutes answers requests for current and past documents.
 type documentRoutes struct {
 	cfg     *Config
 	ending  context.Context
@@ -156,7 +156,7 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	return out.finish(selection, in.IfNoneMatch), nil
 }
 
-// findDocument returns the document as new as the request asks for. Its error is a Problem.
+// findDocument returns a document that is at least as new as the request requires. Its error is a Problem.
 func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *getInput) (readResult, error) {
 	least, err := in.least()
 	if err != nil {
@@ -244,7 +244,7 @@ func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id str
 	return doc, nil
 }
 
-// readRestricted is readDocument for a restricted caller. With exact it asks the store of letters, which is never behind.
+// readRestricted is readDocument for a restricted caller. With exact it checks the dead letter store, which never lags.
 func (s *documentRoutes) readRestricted(ctx context.Context, r *viewReader, id string, pos position, exact bool) (document, error) {
 	doc, err := r.get(ctx, id)
 	if errors.Is(err, query.ErrNotFound) {
@@ -266,8 +266,8 @@ func (s *documentRoutes) readRestricted(ctx context.Context, r *viewReader, id s
 	return doc, nil
 }
 
-// etag returns the ETag of a document. It has the version, and the definition that the document was composed with: a
-// new definition makes other documents of the same rows.
+// etag returns the ETag of a document. It includes the version and the definition that composed the document, because a
+// new definition produces different documents from the same rows.
 func etag(v *View, doc document) string {
 	hash := cmp.Or(doc.Definition, v.Definition.Hash())
 	return fmt.Sprintf(`"%d-%s"`, doc.Version, hash[:min(8, len(hash))])
@@ -347,8 +347,8 @@ func decodeLookupCursor(text string) (string, error) {
 	return string(b), err
 }
 
-// decodeBase64 decodes what this package has encoded. It refuses line ends, which package base64 ignores: a cursor that
-// consists of them would be that of the first page.
+// decodeBase64 decodes what this package has encoded. It refuses line ends, which package base64 ignores: a cursor of
+// only line ends would select the first page.
 func decodeBase64(text string) ([]byte, error) {
 	if at := strings.IndexAny(text, "\r\n"); at >= 0 {
 		return nil, base64.CorruptInputError(at)

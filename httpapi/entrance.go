@@ -78,7 +78,7 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 	return e, nil
 }
 
-// Report sets the reason why the daemon has not started yet; "" is the usual one.
+// Report sets the reason why the daemon has not started yet. "" selects startingReason.
 func (e *Entrance) Report(reason string) {
 	if reason == "" {
 		reason = startingReason
@@ -157,7 +157,8 @@ func (e *Entrance) routes() http.Handler {
 			return
 		}
 		reason := ""
-		if !e.gate.cfg.authenticates() { // else this page needs no credential, and the reason may name users
+		// With authentication, omit the reason: this route is public, and the reason may name users.
+		if !e.gate.cfg.authenticates() {
 			reason = ": " + e.why()
 		}
 		writeProblem(w, problem(codeNotReady, "not ready: the daemon is starting%s", reason))

@@ -67,8 +67,8 @@ func (s *eventRoutes) auditedEvents(ctx context.Context, in *eventsInput, feed *
 	return s.eventsPage(body, &page), nil
 }
 
-// auditEnd reads to=. It reports whether that is a time before everything that the journal has. Then only the index has
-// the requested events.
+// auditEnd parses to=. It reports whether the value is a time before the journal's oldest event. Then only the index
+// has the requested events.
 func (s *eventRoutes) auditEnd(ctx context.Context, in *eventsInput, q *audit.Query) (past bool, err error) {
 	if in.To == "" {
 		return false, nil

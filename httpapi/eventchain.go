@@ -106,7 +106,7 @@ type chain struct {
 	found    []event.Envelope
 	bytes    int
 	missing  string
-	until    time.Time // until when the journal is read
+	until    time.Time // the deadline for reading the journal
 	from, to event.Offset
 	complete bool
 }
@@ -151,8 +151,8 @@ func (c *chain) cause(ctx context.Context, id string, effect *event.Envelope) (e
 	return c.server.find(ctx, eventQuery{id: id}, stream.Span{After: after, Last: effect.Place.Offset}, time.Time{})
 }
 
-// search reads the journal for the effects of the event, and for events with its correlation id. For these it begins
-// lookBack before the event.
+// search reads the journal for the effects of the event, and for events with its correlation id. If the event has a
+// correlation id, the search begins searchWindow before the event.
 func (c *chain) search(ctx context.Context) error {
 	s := c.server
 	c.from = c.root.Place.Offset - 1

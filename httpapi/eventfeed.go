@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
-// The beginning of the media types of CloudEvents, and the type of a body with several events.
+// The prefix of the CloudEvents media types, and the media type of a body with several events.
 const (
 	cloudEvents      = "application/cloudevents"
 	cloudEventsBatch = cloudEvents + "-batch+json"
@@ -39,7 +39,8 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 		return nil, problem(codeInvalidRequest, "%v", err)
 	}
 	var err error
-	inspects := s.cfg.allows(ctx, access.Inspect) // else no answer may suggest tables, types or other consumers
+	// Without this scope, answers must not suggest tables, types or other consumers.
+	inspects := s.cfg.allows(ctx, access.Inspect)
 	if inspects {
 		if f.notes, err = s.checkNames(ctx, &f.filter); err != nil {
 			return nil, err

@@ -30,8 +30,8 @@ func (w *eventQuery) is(e *event.Envelope) bool {
 	return e.Type != event.Type(event.Gap, nil) // gaps pass every filter
 }
 
-// committed returns the position at which the transaction of an event committed, if the event's id has it. Ids of
-// changes do; see event.Event.AppendID.
+// committed returns the commit position of an event's transaction, if the event's id contains it. The ids of changes
+// do; see event.Event.AppendID.
 func committed(id string) (pglogrepl.LSN, bool) {
 	parts := strings.Split(id, "-")
 	if len(parts) < 3 || len(parts[1]) != 16 {
@@ -44,8 +44,8 @@ func committed(id string) (pglogrepl.LSN, bool) {
 // searchWindow is how far back a search begins if the event's id does not have a position.
 const searchWindow = time.Minute
 
-// findFrom returns the offset after which to search for an event: the place that its id names, or else lookBack before
-// a moment.
+// findFrom returns the offset after which to search for an event. That is the place that its id names, or else
+// searchWindow before a moment.
 func (s *eventRoutes) findFrom(ctx context.Context, id string, moment time.Time) (event.Offset, error) {
 	if lsn, ok := committed(id); ok {
 		return s.journal.SeekLSN(ctx, lsn)
@@ -53,8 +53,8 @@ func (s *eventRoutes) findFrom(ctx context.Context, id string, moment time.Time)
 	return s.back(ctx, moment)
 }
 
-// back returns the last offset before the events that committed lookBack before a moment or later. If some of these are
-// no longer retained, it returns the offset before the oldest event.
+// back returns the offset just before the first event that committed at or after moment minus searchWindow. If the
+// journal no longer reaches back that far, it returns the offset before the oldest event.
 func (s *eventRoutes) back(ctx context.Context, moment time.Time) (event.Offset, error) {
 	after, err := s.journal.SeekTime(ctx, moment.Add(-searchWindow))
 	if errors.Is(err, journal.ErrTrimmed) {
@@ -66,7 +66,7 @@ func (s *eventRoutes) back(ctx context.Context, moment time.Time) (event.Offset,
 var (
 	// errNotFound means that the event is not in the span, and will not be.
 	errNotFound = errors.New("there is no such event")
-	// errNotYet means that the journal was read to its end, and did not have the event in time.
+	// errNotYet means that the search reached the journal's end, and the event did not arrive in time.
 	errNotYet = errors.New("there is no such event yet")
 )
 

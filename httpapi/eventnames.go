@@ -15,13 +15,13 @@ import (
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
-// A filter may name a table or an event type that has no events yet, so an unknown name is no mistake in itself. It is
+// A filter may name a table or an event type that has no events yet, so an unknown name is not always a mistake. It is
 // refused only if it is similar to a known name.
 
 // typeScanTime bounds how long the journal is searched for events of an unknown type.
 const typeScanTime = 2 * time.Second
 
-// eventNames stores the results of checks of names, so that a client that repeats a request is answered at once.
+// eventNames caches the results of name checks, so that a repeated request is answered at once.
 type eventNames struct {
 	mu    sync.Mutex
 	found map[string]event.Offset
@@ -29,7 +29,7 @@ type eventNames struct {
 
 const eventNamesMax = 4096
 
-// known is stored instead of an offset for a name that is no mistake.
+// known is stored instead of an offset for a valid name.
 const known = event.Offset(1<<63 - 1)
 
 // upto returns the offset up to which the journal has no event of a name, or known.
@@ -103,7 +103,7 @@ func (s *eventRoutes) tableNames() ([]string, error) {
 	return names, nil
 }
 
-// typeNames returns the event types that are declared or follow from tables.
+// typeNames returns the event types that are declared or derived from tables.
 func (s *eventRoutes) typeNames() ([]string, error) {
 	types, err := s.schemas.EventTypes()
 	names := make([]string, len(types))

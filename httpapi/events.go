@@ -149,7 +149,7 @@ func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsO
 	}
 	if feed.Unfit() != nil && len(events) == 0 {
 		const waits = "the next event waits, because an event rule or an outbox no longer fits its table; see: lanternist status"
-		if in.To != "" { // the client would ask again at once
+		if in.To != "" { // after an empty page, the client would ask again at once
 			return nil, problem(codeUnavailable, waits).retryAfter(time.Second)
 		}
 		feed.notes = append(feed.notes, waits)
@@ -251,7 +251,7 @@ type eventsPage struct {
 	server *eventRoutes
 	feed   *feed
 	limit  int
-	until  time.Time // until when events are waited for
+	until  time.Time // the deadline for waiting for events
 	next   domain.Cursor
 }
 

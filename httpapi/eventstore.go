@@ -32,7 +32,7 @@ type eventStoreRoutes struct {
 	views      *servedViews
 }
 
-// Bounds of appends: their bodies are larger than others, so fewer are read at once.
+// Limits of appends. Their bodies are larger than those of other requests, so fewer are read at once.
 const (
 	maxAppendBytes = 1 << 20
 	maxAppends     = 128
@@ -170,7 +170,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	return out, nil
 }
 
-// checkProject determines the document that the answer to an append has, and sets in.ID. Its error is a Problem.
+// checkProject determines which document the answer to an append includes, and sets in.ID. Its error is a Problem.
 func (s *eventStoreRoutes) checkProject(ctx context.Context, in *appendInput) error {
 	r, err := s.views.open(ctx, in.Project)
 	if err != nil {
@@ -209,8 +209,8 @@ func (s *eventStoreRoutes) appendToStreams(ctx context.Context, in *appendAllInp
 	return out, nil
 }
 
-// withTrace makes a valid trace context that of the append's transaction. In the events themselves it would make a retry
-// differ, which has another span.
+// withTrace attaches a valid trace context to the append's transaction. It is not stored in the events, because a retry
+// has another span, and its events would then differ from the first ones.
 func withTrace(ctx context.Context, parent, state string) context.Context {
 	trace := process.NewTrace(parent, state)
 	if trace.Parent == "" {

@@ -86,7 +86,7 @@ func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (fro
 }
 
 // eventStream writes events to one client. Every block has an id, after which the client can resume. The id of an event
-// is its place. That of a block without data is a cursor after everything that was read.
+// is its place. The id of a block without data is a cursor after everything that was read.
 type eventStream struct {
 	sseWriter
 	server *eventRoutes
@@ -94,7 +94,7 @@ type eventStream struct {
 	sent   domain.Cursor // the last id that was sent
 }
 
-// Bounds of what a stream holds in memory for its client, and how soon a client reconnects after the end of its stream.
+// Limits on the memory that a stream uses, and the delay before a client reconnects after its stream ends.
 const (
 	streamReadEvents = 256
 	streamReadBytes  = 1 << 20

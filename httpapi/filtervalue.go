@@ -16,10 +16,9 @@ import (
 // storedFormsBytesMax limits the converted values of a filter. A character(n) can have ten million characters.
 const storedFormsBytesMax = 1 << 20
 
-// addStoredForms makes conditions of equality find what they find in SQL. Every engine compares a uuid, a
-// character(n), a time, an interval, an address and a range as text, so each value gets the form that documents have. The
-// value as it was written stays too, while the condition has room: an expression or an earlier generation may have that
-// form.
+// addStoredForms makes equality conditions match as they do in SQL. Every engine compares a uuid, a character(n), a
+// time, an interval, an address and a range as text, so each value is converted to the form that documents have. The
+// original value is kept too, up to query.FilterValuesMax: an expression or an earlier generation may have that form.
 func addStoredForms(v *views.View, filters []query.Filter) error {
 	size := 0
 	for i, f := range filters {
@@ -30,7 +29,7 @@ func addStoredForms(v *views.View, filters []query.Filter) error {
 		values := slices.Clone(f.Values)
 		for j, written := range f.Values {
 			stored, err := storedForm(t, written)
-			if err != nil || stored == written { // a text that is no value of the type finds nothing
+			if err != nil || stored == written { // an invalid value matches nothing
 				continue
 			}
 			if size += len(stored); size > storedFormsBytesMax {

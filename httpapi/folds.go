@@ -97,7 +97,7 @@ func (s *foldRoutes) reach(ctx context.Context, f Freshness) error {
 	defer cancel()
 	if s.outages != nil && s.outages.Outage() != nil { // the token may be of another server's log
 		if leave, err := s.wait.enter(); err == nil {
-			<-ctx.Done() // an outage ends with this server
+			<-ctx.Done() // an outage lasts as long as this server
 			leave()
 		}
 		s.cfg.leaveIfReopening(ctx)

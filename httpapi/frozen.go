@@ -128,7 +128,7 @@ func (f *Frozen) Replay(context.Context, projectors.ReplayRange, func(projectors
 	return projectors.ReplayResult{}, errFrozen
 }
 
-// refusal returns the problem of a request that only a view that follows the source can serve.
+// refusal returns the problem for an operation that a view as of a moment does not support.
 func (f *Frozen) refusal(what string) *Problem {
 	return problem(codeViewFrozen, "view %s shows view %s as of %s, and cannot be %s; make another one under a new name with: lanternist rebuild %s --as-of %s --into NAME",
 		f.view.Name, f.view.View, f.view.At, what, f.view.View, f.view.At)

@@ -45,7 +45,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			return
 		}
 		if !g.cfg.authenticates() && !isLoopback(hostOf(r.Host)) {
-			// A web page whose host name was made to point to this machine could read everything.
+			// DNS rebinding: a web page whose host name resolves to this machine could otherwise read everything.
 			writeProblem(w, problem(codeHostNotAllowed, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
 			return
 		}
@@ -103,7 +103,7 @@ func (g *gate) boundBody(next http.Handler) http.Handler {
 		if g.node != nil && strings.HasPrefix(r.URL.Path, NodesPath) {
 			size = maxNodeBodyBytes
 		}
-		if isApply(r) { // its checks have no common limit, and the client must learn their result
+		if isApply(r) { // its checks have no overall time limit, and the client needs their result
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // fails only on a closed connection
 		}
 		if r.Method == http.MethodPost && isAppend(r.URL.Path) {
@@ -168,7 +168,8 @@ func (g *gate) count(next http.Handler) http.Handler {
 			g.metrics.requests.WithLabelValues(route, strconv.Itoa(recorder.status)).Inc()
 			g.metrics.durations.WithLabelValues(route).Observe(time.Since(began).Seconds())
 			if aborted {
-				panic(cause) // closes the connection, so that the client does not take a part of an answer for all of it
+				// Closes the connection, so that the client cannot mistake a partial answer for a whole one.
+				panic(cause)
 			}
 		}()
 		next.ServeHTTP(recorder, r)
@@ -194,7 +195,7 @@ func hostOf(host string) string {
 	return strings.Trim(host, "[]")
 }
 
-// statusRecorder remembers the status of an answer, and adds the prefix that clients need to the path in its Location.
+// statusRecorder records the status of an answer, and adds Config.Prefix to the path in its Location header.
 type statusRecorder struct {
 	http.ResponseWriter
 	status  int

@@ -72,7 +72,7 @@ func (s *Server) registerHealth(api huma.API) {
 	})
 }
 
-// cannotTakeOver returns why the node that has reported a status could not replace the leader at once.
+// cannotTakeOver returns the reasons why the node that reported c could not replace the leader at once.
 func cannotTakeOver(c ClusterStatus) []string {
 	i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.Name == c.Node })
 	switch {
@@ -86,9 +86,9 @@ func cannotTakeOver(c ClusterStatus) []string {
 
 // notReady returns the projectors that keep the daemon from being ready, each with the reason. The daemon is ready when
 // every view can be read and is kept up to date. For this, each sink of a view must have documents and answer reads,
-// and its projector must run. A projector that retries a failed write is behind, which every answer shows, but its
-// documents can be read. A view that was added while the daemon runs counts when it has its first documents, or if it
-// cannot be built. Projectors of events, such as relays, queues and processes, do not count.
+// and its projector must run. A projector that retries a failed write is ready: its documents can be read, and every
+// answer shows its lag. A view that was added while the daemon runs counts only when it has its first documents, or if
+// it cannot be built. Projectors of events, such as relays, queues and processes, do not count.
 func (s *Server) notReady(all []ProjectorStatus) []string {
 	silent := s.silentSinks()
 	reasons := []string{}

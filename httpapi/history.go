@@ -314,7 +314,7 @@ func fieldChanges(was, is []byte) (changes []FieldChange, more bool) {
 	return changes, more
 }
 
-// historyProblem returns the problem of a past that cannot be read. name and value are the parameter that asked for it.
+// historyProblem returns the problem for a failed read of history. name and value identify the request's parameter.
 func (s *documentRoutes) historyProblem(ctx context.Context, r *viewReader, id, name, value string, err error) error {
 	v, err := r.view, r.concealPast(err)
 	switch {

@@ -73,7 +73,7 @@ func (s *Server) clusterStatus(ctx context.Context) Status {
 }
 
 // withoutProjector returns a reason for each view that no node runs. A duty that was released without a successor does
-// not count: its view was removed, or is taken with the next heartbeat.
+// not count: its view was removed, or a node takes it with the next heartbeat.
 func withoutProjector(status *Status) (reasons []string) {
 	for _, d := range status.Cluster.Duties {
 		view, isView := strings.CutPrefix(d.Name, "view/")
@@ -96,7 +96,7 @@ func (s *servedViews) holder(view string) string {
 	return s.node.Holder(view)
 }
 
-// getProjected reads the document that the answer to an append has. In a cluster, the view may run on another node.
+// getProjected reads the document for the answer to an append. In a cluster, the view may run on another node.
 func (s *documentRoutes) getProjected(ctx context.Context, in *getInput) (*getOutput, error) {
 	if s.views.node == nil || s.views.own(in.View) != nil {
 		return s.getDocument(ctx, in)

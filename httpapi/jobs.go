@@ -185,7 +185,7 @@ func (j *job) progress(done, total int64) {
 	j.meter.Observe(done, total)
 }
 
-// retrying sets the error of what the job repeats; "" if it repeats nothing.
+// retrying records the error that the job is retrying after. "" means that it is not retrying.
 func (j *job) retrying(reason string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -201,7 +201,7 @@ func (j *job) count(unit string) {
 	}
 }
 
-// change replaces the detail with what edit makes of it.
+// change replaces the detail with the result of edit.
 func (j *job) change(edit func(detail any) any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

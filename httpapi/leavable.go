@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// leavable is the answer to a read in a Lobby. It discards what is written after leaveToNextServer.
+// leavable is the ResponseWriter of a read in a Lobby. It discards what is written after leaveToNextServer.
 type leavable struct {
 	http.ResponseWriter
 	left     bool
@@ -25,14 +25,14 @@ func mayLeave(method, path string) bool {
 	return method == http.MethodGet && (ofView || strings.HasPrefix(path, "/v1/folds/") || path == "/v1/events/wait")
 }
 
-// leaveIfReopening leaves a read that waits to the next Server, if one follows.
+// leaveIfReopening passes a waiting read to the next Server, if one follows.
 func (c *Config) leaveIfReopening(ctx context.Context) {
 	if c.Reopens != nil && c.Reopens() {
 		leaveToNextServer(ctx)
 	}
 }
 
-// leaveToNextServer makes the Lobby repeat a read, if that has come through one. Nothing may have been written yet.
+// leaveToNextServer makes the Lobby, if there is one, repeat the read. Call it before anything is written.
 func leaveToNextServer(ctx context.Context) {
 	if answer, ok := ctx.Value(leavableKey{}).(*leavable); ok {
 		answer.left = true

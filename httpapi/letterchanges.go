@@ -94,7 +94,7 @@ func (s *letterRoutes) changesAfter(text string) (after uint64, known bool, err 
 		return 0, false, badQuery("after", text, "want the value of next in the previous answer")
 	}
 	if life != strconv.FormatInt(s.started.UnixMicro(), 10) {
-		return 0, false, nil // whatever this daemon has seen is new to the client
+		return 0, false, nil // the value is from another run, so all changes of this run are new to the client
 	}
 	return after, true, nil
 }

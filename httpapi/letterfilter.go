@@ -26,7 +26,7 @@ func (f *LetterFilter) filter() letterSelection {
 	}}
 }
 
-// checkOwner refuses a view or a projector that does not exist, unless it has left dead letters.
+// checkOwner refuses a view or a projector that does not exist, unless dead letters of it remain.
 func (s *letterRoutes) checkOwner(ctx context.Context, f *LetterFilter) error {
 	if f.View == "" && f.Projector == "" {
 		return nil
@@ -59,7 +59,8 @@ type chooseInput struct {
 // choose returns the filter for the selected letters. It refuses a bad selection before anything is done.
 func (s *letterRoutes) choose(ctx context.Context, in *chooseInput) (letterSelection, error) {
 	f := in.filter()
-	f.ID, f.WithSent = in.ID, in.ID != "" || in.Projector != "" // so that mending a view leaves its consumers alone
+	// A redrive or discard for a view must not affect its consumers.
+	f.ID, f.WithSent = in.ID, in.ID != "" || in.Projector != ""
 	if err := f.Validate(); err != nil {
 		return f, problem(codeInvalidRequest, "%v; see: lanternist deadletters list", err)
 	}

@@ -86,7 +86,7 @@ func (in *liveListInput) Resolve(ctx huma.Context) []error {
 	return nil
 }
 
-// newLiveRequest copies its texts, so that a ticket does not keep the memory of the whole request.
+// newLiveRequest copies the strings, so that a ticket does not retain the memory of the whole request.
 func newLiveRequest(ctx huma.Context, view, id string, f Freshness) *liveRequest {
 	r, _ := humago.Unwrap(ctx)
 	query := r.URL.Query()
@@ -184,7 +184,7 @@ func (s *liveRoutes) follow(ctx context.Context, request *liveRequest, lastEvent
 	return st.open(ctx, reader, lastEvent)
 }
 
-// followTicket opens the live query of a ticket for the caller that has asked for it.
+// followTicket opens the live query of a ticket on behalf of the caller that requested the ticket.
 func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*huma.StreamResponse, error) {
 	t := s.places.find(in.Ticket)
 	if t == nil || t.request.view != in.View {
@@ -214,8 +214,8 @@ func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*
 	return answer, err
 }
 
-// lastingStatuses are the problems of a first result that the next ticket would have, too. They are sent as events:
-// EventSource does not show the status of an HTTP error, so a page would request tickets for ever.
+// lastingStatuses are the errors of a first result that a new ticket would not fix. They are sent as events, because
+// EventSource does not show the status of an HTTP error, and a page would request tickets forever.
 var lastingStatuses = []int{http.StatusConflict, http.StatusGone, http.StatusUnprocessableEntity}
 
 // problemStream returns a stream that has some events, and then ends with a problem.
@@ -235,7 +235,7 @@ var (
 	errExpired = &access.Refusal{Reason: "the credential has expired"}
 )
 
-// issueTicket checks a live query as far as that needs no sink, and returns its ticket.
+// issueTicket runs the checks of a live query that need no sink, and returns its ticket.
 func (s *liveRoutes) issueTicket(ctx context.Context, request *liveRequest) (*ticketOutput, error) {
 	return readViewAfter(ctx, s.views, request.view, request.fresh, 0, func(r *viewReader) (*ticketOutput, error) {
 		if _, err := s.check(ctx, r, request); err != nil {

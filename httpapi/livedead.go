@@ -11,7 +11,7 @@ import (
 )
 
 // watchClient makes the system close the connection of a live query if its client acknowledges nothing for
-// Config.StreamStall. Heartbeats never fill the buffers, so no write would block, and the query would keep its place.
+// Config.StreamStall. Otherwise the query would keep its place: heartbeats never fill the buffers, so no write blocks.
 func (g *gate) watchClient(r *http.Request) {
 	if !strings.HasPrefix(r.URL.Path, sharedLivePath) && !strings.HasPrefix(r.URL.Path, subscriptionsPath) {
 		return

@@ -61,8 +61,8 @@ func streamHead(header http.Header) []byte {
 	return append(head.Bytes(), "\r\n"...)
 }
 
-// awaitClose blocks until either side has closed a connection. A client that sends more has not understood the answer,
-// and counts as gone.
+// awaitClose blocks until either side closes a connection. A client that sends more data has misunderstood the answer,
+// and is treated as disconnected.
 func awaitClose(conn net.Conn) {
 	_, _ = conn.Read(make([]byte, 1))
 }

@@ -13,12 +13,14 @@ import (
 // emptiedHash ends the event id of a result that was sent without a subscription. No query resumes from that id.
 const emptiedHash = "0000000000000000"
 
-// refuse answers a query without a first result. Clients keep their documents after a 503, which lasts as long as a view
-// is paused. So a caller whose rule grants no documents first gets the empty result, unless it has that already.
+// refuse answers a query whose first result cannot be read. Clients keep their documents after a 503, which lasts as
+// long as a view is paused. So if the caller's rule grants no documents, refuse first sends an empty result, unless the
+// client already has it.
 func (st *liveStream) refuse(ctx context.Context, err error, lastEvent string) (*huma.StreamResponse, error) {
 	r := st.query.reader
 	p, ok := errors.AsType[*Problem](err)
-	unavailable := ok && (p.Status == http.StatusServiceUnavailable || p.Code == codeViewPaused.name) // a token gets the latter
+	// A request with a token gets codeViewPaused instead of 503.
+	unavailable := ok && (p.Status == http.StatusServiceUnavailable || p.Code == codeViewPaused.name)
 	if !unavailable || !r.restricted() || r.grant.Empty() == nil || parseEventID(lastEvent).hash == emptiedHash {
 		return nil, err
 	}

@@ -14,20 +14,20 @@ import (
 	"github.com/lanternist/lanternist/internal/access/live"
 )
 
-// When a client reconnects.
+// The delays before a client reconnects.
 const (
-	// retrySpread is the time over which the clients of a daemon that has failed come back.
+	// retrySpread is the period over which clients reconnect after a failure of the daemon.
 	retrySpread = 10 * time.Second
-	// retryLeast is the shortest pause after an end that the daemon has chosen.
+	// retryLeast is the shortest pause after the daemon has ended a stream on purpose.
 	retryLeast = 100 * time.Millisecond
-	// retryEach is what each open stream adds to the spread after such an end. It may concern all of them.
+	// retryEach is what each open stream adds to the spread in that case, because all streams may end together.
 	retryEach = time.Millisecond
 )
 
 // liveWriteBytes is the size from which a batch is sent in parts.
 const liveWriteBytes = 32 << 10
 
-// liveBuffers has *[]byte. A stream has a buffer only while it writes.
+// liveBuffers is a pool of *[]byte. A stream holds a buffer only while it writes.
 var liveBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // borrowBuffer gives the writer an empty buffer until giveBack is called.
@@ -112,7 +112,7 @@ func appendRetry(buf []byte, least, most time.Duration) []byte {
 	return fmt.Appendf(buf, "retry: %d\n\n", (least + rand.N(most-least)).Milliseconds())
 }
 
-// shortSpread returns the longest pause after an end that the daemon has chosen, while some streams are open.
+// shortSpread returns the longest pause after the daemon ends a stream on purpose, given the number of open streams.
 func shortSpread(streams int) time.Duration {
 	return min(time.Second+time.Duration(streams)*retryEach, retrySpread)
 }

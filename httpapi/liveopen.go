@@ -46,7 +46,7 @@ func (st *liveStream) authorizeOnce(ctx context.Context) (*access.Principal, *vi
 	return p, reader, err
 }
 
-// open reads the first result before it answers, so that the status can report an error. The stream has its place.
+// open reads the first result before it answers, so that the status can report an error. st must hold a place.
 func (st *liveStream) open(ctx context.Context, reader *viewReader, lastEvent string) (*huma.StreamResponse, error) {
 	opened := false
 	defer func() {
@@ -93,12 +93,13 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 	if st.subscription, err = s.hubs.Subscribe(q.projector, selection); err != nil {
 		return s.notBegun(ctx, q, err)
 	}
-	// A failover can take journal and sink back together. A document then returns to a version before the client's id.
+	// The hash includes the epoch, because a failover can roll back both journal and sink. A document then returns to a
+	// version that is older than the client's event id.
 	sum := sha256.Sum256([]byte(s.cfg.Epoch + "\x00" + st.subscription.Generation() + "\x00" + q.key()))
 	st.hash = hex.EncodeToString(sum[:8])
 	since := resumed.offsetFor(st.hash)
 	if present, _ := s.mirror.Progress(); s.views.node == nil && since > max(present.Offset, s.journal.Head().Offset) {
-		since = 0 // only another node can have been further
+		since = 0 // without a cluster, no client can be ahead of this daemon
 	}
 	if st.batch, err = st.subscription.Begin(ctx, since, st.readFirst); err != nil {
 		return s.notBegun(ctx, q, err)
@@ -116,13 +117,13 @@ func (st *liveStream) readFirst(ctx context.Context, after mirror.Progress, add 
 
 // offsetOf returns the offset that a read after a watermark must reflect.
 func (s *liveRoutes) offsetOf(after mirror.Progress) event.Offset {
-	if after.Offset == 0 { // the watermark does not know its offset: show all that was written
+	if after.Offset == 0 { // the offset is unknown, so require all writes
 		return s.journal.Head().Offset
 	}
 	return after.Offset
 }
 
-// notBegun returns the Problem of a live query without a first result.
+// notBegun returns the Problem for a live query whose first result could not be read.
 func (s *liveRoutes) notBegun(ctx context.Context, q *liveQuery, err error) error {
 	if ctx.Err() == nil || !errors.Is(err, context.DeadlineExceeded) {
 		if errors.Is(err, live.ErrOrder) {

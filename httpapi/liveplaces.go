@@ -17,9 +17,9 @@ const (
 	ticketBytesMax = 64 << 20
 )
 
-// livePlaces counts the live queries of each caller, and keeps the tickets. A stream takes a place. A ticket takes one,
-// too, and shares it with its stream. If no place is free, a ticket without a stream loses its own: pages that were
-// closed leave such tickets behind. It is safe for concurrent use.
+// livePlaces counts the live queries of each caller, and keeps the tickets. A stream takes a place. A ticket also takes
+// one, and shares it with its stream. If no place is free, a ticket without a stream is evicted, because closed pages
+// leave such tickets behind. It is safe for concurrent use.
 type livePlaces struct {
 	most  int
 	life  time.Duration
@@ -51,7 +51,7 @@ type liveTicket struct {
 
 	// livePlaces.mu guards the rest.
 	expiry *time.Timer
-	spare  time.Time     // since when it may lose its place, while it has no stream
+	spare  time.Time     // from this time on, it may be evicted if it has no stream
 	stream chan struct{} // closed when another stream uses the ticket; nil without a stream
 }
 
@@ -109,7 +109,7 @@ func (l *livePlaces) find(text string) *liveTicket {
 }
 
 // use gives the place of a ticket to a stream. It ends the ticket's former stream, whose client may have lost its
-// connection unnoticed. replaced is closed when this stream must end in turn. It is nil if the ticket no longer exists.
+// connection unnoticed. replaced is closed when a later stream takes over. It is nil if the ticket no longer exists.
 func (l *livePlaces) use(t *liveTicket) (replaced <-chan struct{}, leave func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -174,7 +174,7 @@ func (l *livePlaces) free(caller liveCaller) {
 	}
 }
 
-// evict removes the ticket that has been spare for the longest time. It reports false if no ticket is spare.
+// evict removes the idle ticket with the earliest spare time. It reports false if no ticket may be evicted yet.
 func (l *livePlaces) evict(idle map[*liveTicket]struct{}) bool {
 	var oldest *liveTicket
 	for t := range idle {
@@ -216,7 +216,7 @@ func (l *livePlaces) wake(t *liveTicket) {
 	delete(l.callers[t.caller].idle, t)
 }
 
-// hasExpired reports whether a time has come. The zero time never does.
+// hasExpired reports whether t has passed. The zero time never expires.
 func hasExpired(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
 
 // earliest returns the earlier of two times. The zero time is later than all others.

@@ -135,7 +135,7 @@ func (q *liveQuery) selectByLookup(given url.Values) error {
 	return q.follow(r.view.Cache.Projector)
 }
 
-// notLive has the reason why a parameter of other reads is refused.
+// notLive maps the parameters of other reads to the reason why a live query refuses them.
 var notLive = map[string]string{
 	"q":      "a live query cannot search for words; use filter=",
 	"size":   "a live result has no pages; follow its first documents with sort= and limit=",

@@ -73,7 +73,7 @@ func (s *liveRoutes) registerShared(api huma.API) {
 	})
 }
 
-// carry counts the queries of a connection. Places alone do not bound them, because a query that waits has none.
+// carry counts the queries of a connection. Waiting queries hold no place, so places alone do not bound them.
 func (s *liveRoutes) carry(p *access.Principal, queries int) (leave func(), _ *Problem) {
 	if p = new(*p); p.Limits.Live > 0 {
 		p.Limits.Live += sharedWaiting
@@ -105,7 +105,7 @@ type sharedConnection struct {
 
 	mu     sync.Mutex // guards the rest, and is held during a write
 	writer sseWriter
-	named  *sharedQuery // by the last event query
+	named  *sharedQuery // the query that the last "query" event named
 	err    error        // ends all further writes
 }
 
@@ -141,7 +141,7 @@ func (c *sharedConnection) serve(ctx context.Context, queries []sharedLiveQuery)
 	}
 }
 
-// follow starts the queries at the caller's rate, and waits for their ends. Those without a result start first.
+// follow starts the queries at the caller's rate, and waits until they end. Those without a Last id start first.
 func (c *sharedConnection) follow(ctx context.Context, queries []sharedLiveQuery) {
 	slices.SortStableFunc(queries, func(a, b sharedLiveQuery) int { return cmp.Compare(len(a.Last), len(b.Last)) })
 	var running sync.WaitGroup
@@ -153,8 +153,8 @@ func (c *sharedConnection) follow(ctx context.Context, queries []sharedLiveQuery
 	running.Wait()
 }
 
-// send writes whole events of a query, or with nil those of the connection. An error ends the connection. The time
-// limit includes the wait for other queries, because a query keeps its batch meanwhile.
+// send writes whole events of q, or of the connection if q is nil. An error ends the connection. The time limit
+// includes the wait for other queries, because a query keeps its batch meanwhile.
 func (c *sharedConnection) send(q *sharedQuery, events []byte) error {
 	deadline := time.Now().Add(c.routes.cfg.StreamStall)
 	c.mu.Lock()
@@ -170,7 +170,7 @@ func (c *sharedConnection) send(q *sharedQuery, events []byte) error {
 	}
 	w.buf, w.stall = append(w.buf, events...), time.Until(deadline)
 	if c.err = w.flush(); c.err == nil {
-		// HTTP/2 would also apply the shortened deadline to the idle stream.
+		// Extend the deadline, because HTTP/2 would also apply the shortened one to the idle stream.
 		c.err = w.control.SetWriteDeadline(time.Now().Add(c.routes.cfg.StreamHeartbeat + c.routes.cfg.StreamStall))
 	}
 	if c.err != nil {

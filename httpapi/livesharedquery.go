@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// costShared is what opening a query of a shared connection takes from a second bucket of its caller. The default
-	// burst opens a full connection at once, and reconnections take nothing from reads.
+	// costShared is the cost of opening a query on a shared connection. The caller has a separate bucket for it, so
+	// reconnections do not use up the rate for reads. The default burst opens a full connection at once.
 	costShared = 2
 	// turnWaitMax is the longest wait for that bucket. A query that would wait longer gets 429.
 	turnWaitMax = time.Second
@@ -50,7 +50,7 @@ func (q *sharedQuery) awaitTurn(ctx context.Context) *Problem {
 	return nil //nolint:nilerr // run notices the end of ctx
 }
 
-// run opens the query again and again, until it is over or ctx ends. refusal is the result of its first awaitTurn.
+// run reopens the query until it is over or ctx ends. refusal is the result of its first awaitTurn.
 func (q *sharedQuery) run(ctx context.Context, refusal *Problem) {
 	c := q.connection
 	defer func() {
@@ -75,7 +75,7 @@ func (q *sharedQuery) run(ctx context.Context, refusal *Problem) {
 			c.routes.log.Debug("shared connection of live queries ended", "status", cmp.Or(a.problem, a.status), "error", err)
 			c.end(nil)
 			return
-		case a.problem == 0: // the same end may concern all streams
+		case a.problem == 0: // all streams may have ended at the same time
 			pauses.Reset()
 			pause = retryLeast + rand.N(shortSpread(c.routes.carried.count()))
 		case a.problem != http.StatusTooManyRequests && a.problem < http.StatusInternalServerError:
@@ -116,7 +116,7 @@ type sharedAnswer struct {
 	status   int
 	pending  []byte      // an incomplete event, or the body of a refusal
 	detached *liveStream // continues the answer after its handler; may be nil
-	problem  int         // the status of the event problem, or 0
+	problem  int         // the status in the "problem" event, or 0
 }
 
 type sharedAnswerKey struct{}
@@ -175,7 +175,7 @@ func (a *sharedAnswer) pass(events []byte) error {
 	return a.query.connection.send(a.query, events)
 }
 
-// finish sends a refusal as the event problem. It drops the incomplete event of a stream that was cut off.
+// finish sends a refusal as a "problem" event. It drops the incomplete event of a stream that was cut off.
 func (a *sharedAnswer) finish() error {
 	if a.WriteHeader(http.StatusOK); a.status == http.StatusOK {
 		return nil

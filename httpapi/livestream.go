@@ -83,7 +83,7 @@ func (st *liveStream) send(ctx context.Context) {
 	}
 }
 
-// boundLastWrite interrupts a blocked write soon after the subscription ends, because its memory is then given away.
+// boundLastWrite interrupts a blocked write soon after the subscription ends, as its memory then goes to other queries.
 func (st *liveStream) boundLastWrite() (stop func()) {
 	done := make(chan struct{})
 	forget := context.AfterFunc(st.subscription.Context(), func() {
@@ -112,8 +112,8 @@ func (st *liveStream) run(ctx context.Context) *liveEnd {
 	}
 }
 
-// awaitBatch blocks until the result has changed, or a heartbeat is due. An earlier empty batch would reveal the time of
-// a hidden change.
+// awaitBatch blocks until the result has changed, or a heartbeat is due. It returns no empty batch before that, because
+// the batch would reveal the time of a hidden change.
 func (st *liveStream) awaitBatch(ctx context.Context, timer *time.Timer, due time.Time) *liveEnd {
 	for {
 		timer.Reset(time.Until(earliest(due, st.expires)))
@@ -179,8 +179,9 @@ func endOfRequest(ctx context.Context) *liveEnd {
 	return &liveEnd{reason: endView} // the node has ended it
 }
 
-// recheck checks the request as if it were new. It returns nil if the request still means the same query. Another grant
-// restarts the stream, unless the configuration has changed: that may concern all streams, whose clients then pause.
+// recheck checks the request as if it were new. It returns nil if the request still means the same query. A changed
+// grant restarts the stream. If the configuration has changed too, the stream ends instead: all streams may be
+// affected, and their clients then pause before they reconnect.
 func (st *liveStream) recheck(ctx context.Context) *liveEnd {
 	s := st.routes
 	configured := isClosed(st.accessChanged) || isClosed(st.viewsChanged)
@@ -209,7 +210,7 @@ func (st *liveStream) recheck(ctx context.Context) *liveEnd {
 	return &liveEnd{next: now}
 }
 
-// endOf returns the end for the reason of the subscription. A rebuild or a stop is no problem of the stream.
+// endOf converts the error that ended the subscription to a liveEnd. A rebuild or a stop sends no problem.
 func (st *liveStream) endOf(err error) *liveEnd {
 	reason, p := st.routes.hubEnd(st.query, err)
 	switch reason {

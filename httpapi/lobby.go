@@ -89,9 +89,9 @@ func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// await is enter after the next Server has begun. It returns nil if none does in time.
+// await waits for the next Server to begin, and calls enter. It returns nil if none begins in time.
 func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct{}) (*Server, <-chan struct{}) {
-	if len(l.disks.Waiting()) > 0 { // a person must make room first
+	if len(l.disks.Waiting()) > 0 { // an operator must free disk space first
 		return nil, nil
 	}
 	wait, _ := l.cfg.waitTime(r.URL.Query().Get("wait")) // the Server refuses a bad one
@@ -146,8 +146,8 @@ func serveUntil(end context.Context, h http.Handler, w http.ResponseWriter, r *h
 	h.ServeHTTP(w, r.WithContext(ctx))
 }
 
-// enter returns the present Server, which then waits for the caller. Without one, it returns a channel that is closed
-// when the next begins.
+// enter returns the current Server, which cannot stop until the caller's request ends. Without a Server, the caller can
+// wait on the channel, which is closed when the next one begins.
 func (l *Lobby) enter() (*Server, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -72,7 +72,8 @@ func lookupValue(t *row.Type, text string) (string, error) {
 	case row.String, row.Interval:
 		return sqlvalue.Stored(t, text), nil
 	case row.Range, row.Other:
-		return cmp.Or(sqlvalue.Stored(t, text), text), nil // blanks are an empty tsvector, and "" would be null
+		// Keep blanks: they are an empty tsvector, but "" would mean null.
+		return cmp.Or(sqlvalue.Stored(t, text), text), nil
 	}
 	return text, nil
 }
@@ -100,7 +101,7 @@ func checkAsSQL(t *row.Type, text string) error {
 	return nil
 }
 
-// lookupBool reads what Postgres reads as a boolean.
+// lookupBool parses the boolean literals that Postgres accepts.
 func lookupBool(text string) (string, error) {
 	switch strings.ToLower(text) {
 	case "true", "t", "yes", "y", "on", "1":
@@ -182,7 +183,7 @@ var longYear = regexp.MustCompile(`^\d{5,}-\d\d-\d\d`)
 // postgresTimestamp matches a timestamp as Postgres writes it in UTC.
 var postgresTimestamp = regexp.MustCompile(`^\d{4,}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)?(\+00)?(?: BC)?$`)
 
-// lookupTimestamp writes a time as documents have it: one with a zone in UTC.
+// lookupTimestamp formats a timestamp as documents have it. A timestamp with a zone is converted to UTC.
 func lookupTimestamp(t *row.Type, text string) (string, error) {
 	zoned := t.Class == row.TimestampTZ
 	if endless(text) || strings.HasSuffix(text, " BC") || longYear.MatchString(text) {
@@ -207,7 +208,7 @@ func lookupTimestamp(t *row.Type, text string) (string, error) {
 	return "", errors.New("want a time with its zone, such as 2026-01-31T12:00:00Z")
 }
 
-// lookupTime writes a time of day. One with a zone is taken as it is if it cannot be read.
+// lookupTime formats a time of day. A time with a zone is returned unchanged if it cannot be parsed.
 func lookupTime(t *row.Type, text string) (string, error) {
 	if t.BaseName() != "time without time zone" {
 		return sqlvalue.Stored(t, text), nil
@@ -235,7 +236,7 @@ func lookupBytes(text string) (string, error) {
 	return `\x` + digits, nil
 }
 
-// lookupNetwork writes an address as Postgres does. A MAC address is taken as it is if it cannot be read.
+// lookupNetwork formats an address as Postgres does. A MAC address is returned unchanged if it cannot be parsed.
 func lookupNetwork(t *row.Type, text string) (string, error) {
 	if t.BaseName() != "inet" && t.BaseName() != "cidr" {
 		return sqlvalue.Stored(t, text), nil

@@ -79,13 +79,13 @@ func (s *Server) sourceSilence() float64 {
 	if at := s.source.Stats().Keepalive.Time; at.After(heard) {
 		heard = at
 	}
-	if slot := s.slot(); slot != nil && slot.Seen.After(heard) { // asked more often than keepalives come
+	if slot := s.slot(); slot != nil && slot.Seen.After(heard) { // polled more often than keepalives arrive
 		heard = slot.Seen
 	}
 	return max(0, time.Since(heard).Seconds())
 }
 
-// heldMetric reports whether the source holds changes back. Its label names the cause, so that an alert can.
+// heldMetric reports whether the source holds changes back. Its label names the cause, for use in alerts.
 type heldMetric struct{ server *Server }
 
 var heldDesc = prometheus.NewDesc("lanternist_source_held",

@@ -152,11 +152,11 @@ func (r *mirrorRead) read(ctx, waiting context.Context) (readResult, error) {
 	}
 }
 
-// errLeftToSink means that a request gets the answer of the sink, whatever it is.
+// errLeftToSink means that the request must use the sink's answer, even if that is an error.
 var errLeftToSink = errors.New("the documents were not composed")
 
-// await waits until it has composed the documents, or until answered is closed, which may be nil. With orSink it also
-// ends when the watermark has reached r.want; the result then has only the position.
+// await waits until it has composed the documents, or until answered is closed. answered may be nil. With orSink it
+// also returns when the watermark reaches r.want; the result then has only the position.
 func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <-chan struct{}) (got readResult, err error) {
 	if !orSink && r.refused {
 		return got, errLeftToSink
@@ -189,8 +189,8 @@ func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <
 	return got, err
 }
 
-// orMirror adds to a, which the watermark lacks, what a read needs for composing. rest has the channels that are left
-// from earlier steps of the wait.
+// orMirror extends a, the wait for the watermark, with the channels that a read needs for composing. rest has the
+// channels that remain from earlier steps of the wait.
 func (r *mirrorRead) orMirror(a, rest awaited, orSink bool) awaited {
 	if !orSink {
 		a.lack = lacksDocuments
@@ -217,8 +217,8 @@ func tryToSend(c chan<- struct{}) bool {
 	}
 }
 
-// sinkMayArrive reports whether the sink gets its head start. It gets none if it lags by more already, or if too little
-// time would be left for the mirror.
+// sinkMayArrive reports whether the sink gets its head start. It gets none if its lag already exceeds sinkHeadStart, or
+// if too little time would be left for the mirror.
 func (r *mirrorRead) sinkMayArrive(waiting context.Context) bool {
 	if end, _ := waiting.Deadline(); time.Until(end) < 2*sinkHeadStart {
 		return false

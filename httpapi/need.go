@@ -118,7 +118,7 @@ func parameter(r *http.Request, name string) (values []string) {
 	return values
 }
 
-// describeScopes returns an alternative with the names of a request.
+// describeScopes returns the text of an alternative, with the names from the request filled in.
 func describeScopes(all []access.Scope, r *http.Request) string {
 	texts := make([]string, len(all))
 	for i, scope := range all {

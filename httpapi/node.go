@@ -56,7 +56,7 @@ type Position struct {
 	Withholds bool
 }
 
-// Serves reports whether the server has a view, and has not begun to stop. With "", it reports only the latter.
+// Serves reports whether the server has a view and is not stopping. If view is "", it checks only the latter.
 func (s *Server) Serves(view string) bool {
 	return s.ending.Err() == nil && (view == "" || s.views.own(view) != nil)
 }

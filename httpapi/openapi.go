@@ -25,7 +25,7 @@ var sharedAnswers = []struct {
 	{func(op *huma.Operation) bool { return hasParameter(op, "view") || hasParameter(op, "projector") }, []int{404}},
 	// A view as of a moment refuses what needs a live view.
 	{func(op *huma.Operation) bool { return strings.HasPrefix(op.Path, "/v1/views/{view}") }, []int{409}},
-	// Whatever reads expiring data, such as the journal, has a time limit.
+	// An operation that reads expiring data, such as the journal, also has a time limit.
 	{func(op *huma.Operation) bool { return slices.Contains(op.Errors, http.StatusGone) }, []int{504}},
 }
 

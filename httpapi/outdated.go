@@ -88,8 +88,8 @@ func (r *viewReader) lettersUnknown() *Problem {
 	return problem(codeUnavailable, "it is not known which documents of view %s are dead letters", r.name()).retryAfter(time.Second)
 }
 
-// markOutdated marks those of the n entries of a list that are not withdrawn yet. It returns the number of failed
-// documents, and a note if there are any. A restricted caller gets neither, because these documents may be
+// markOutdated sets Outdated on those of the n list entries whose newer version is a dead letter. It returns the number
+// of failed documents, and a note if there are any. A restricted caller gets neither, because these documents may be
 // forbidden. Its error is a Problem.
 func (r *viewReader) markOutdated(ctx context.Context, p Projector, n int, entry func(i int) *DocumentEntry) (letters int, notes []string, _ error) {
 	if r.restricted() {

@@ -132,7 +132,7 @@ func (q *queryReader) fail(name string, value any, format string, args ...any) {
 	q.problems = append(q.problems, &huma.ErrorDetail{Location: "query." + name, Value: value, Message: fmt.Sprintf(format, args...)})
 }
 
-// parse separates names and values. Unlike url.ParseQuery it leaves nothing out.
+// parse splits a query into names and values. Unlike url.ParseQuery, it drops no parameter.
 func (q *queryReader) parse(raw string) {
 	for pair := range strings.SplitSeq(raw, "&") {
 		if pair == "" {
@@ -259,7 +259,7 @@ func (q *queryReader) value(name, given string, schema *huma.Schema) (string, bo
 	return text, len(result.Errors) == 0
 }
 
-// quotes are the quotation marks that people, and the programs that they write in, put around a value.
+// quotes are the quotation marks that users or their editors may put around a value.
 const quotes = "\"'`“”„‟‘’‚‛«»"
 
 // lostPlus matches a time whose zone has a space instead of the plus sign: in a URL, an unescaped + means a space.

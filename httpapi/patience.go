@@ -8,8 +8,8 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// How long a failed read is repeated, from its first failure. That can be late: a frozen server is left
-// only after seconds.
+// How long a failed read is retried, counted from its first failure. That failure can come late, because a client needs
+// seconds to give up on an unresponsive server.
 const (
 	// reconnectPatience covers dead connections to a sink that answers again.
 	reconnectPatience = time.Second
@@ -26,8 +26,8 @@ func (p *Problem) passesWithin(d time.Duration) *Problem {
 	return p
 }
 
-// awaitRepeat reports whether a failed read is repeated, and pauses before that. The projectors of a server that stops
-// open nothing more, so it leaves the read to its successor. Nothing repairs a frozen view.
+// awaitRepeat reports whether to retry a failed read, and pauses first if so. A stopping server passes the read to its
+// successor, because its projectors open nothing more. A read of a frozen view is never retried: nothing repairs it.
 func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Time) bool {
 	spent := time.Since(failed)
 	if r.view.frozen() != nil || spent >= p.patience || time.Since(r.began) >= r.views.cfg.ReadTimeout {
@@ -41,7 +41,7 @@ func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Ti
 }
 
 // demand returns what a read needs from the sink of a projector. exact means that the request has a token or a version.
-// Call it before the wait for that.
+// Call demand before waiting for either.
 func (r *viewReader) demand(p Projector, exact bool) query.Demand {
 	switch {
 	case r.view.frozen() != nil:

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access/limit"
 )
 
-// What a request takes from the rate of its principal.
+// The costs of requests, which count against the rate limit of the principal.
 const (
 	costRead    = 1
 	costSearch  = 5
@@ -103,7 +103,7 @@ func admitLive(limiter *limit.Limiter, p *access.Principal, cost int) *Problem {
 	return nil
 }
 
-// overLimit rounds the time up, because an earlier request would be refused again.
+// overLimit returns the problem for an exceeded limit. It rounds retryAfter up, because an earlier retry would fail.
 func overLimit(retryAfter time.Duration) *Problem {
 	return problem(codeRateLimited, "the caller has exceeded its limit of requests").
 		retryAfter((retryAfter + time.Second - 1).Truncate(time.Second))

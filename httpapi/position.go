@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/event"
 )
 
-// position is what an answer reflects at least: everything that committed before an LSN, and everything that had
-// committed at a time.
+// position is the point that an answer is known to reflect. The answer includes everything that committed before lsn,
+// and everything that had committed by the time at.
 type position struct {
 	lsn    pglogrepl.LSN
 	epoch  string // of lsn

@@ -18,8 +18,8 @@ import (
 const (
 	maxPreviews      = 4 // at once
 	previewTimeout   = 10 * time.Second
-	previewDocuments = 5               // without ids and limit
-	previewRootRows  = 2000            // that are tried for documents which the view's where keeps
+	previewDocuments = 5               // if the request has neither ids nor a limit
+	previewRootRows  = 2000            // tried in search of documents that pass the view's where
 	previewCheckTime = 2 * time.Second // after which no further row is checked
 	previewFailures  = 5               // that a check lists
 	previewIndexRows = 200_000         // that are scanned for joins without an index

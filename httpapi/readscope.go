@@ -121,8 +121,8 @@ func (s readScope) isReplaced() bool {
 	return s.reader != nil && s.reader.views.own(s.reader.name()) != s.reader.view
 }
 
-// trustOf returns how far the scope's documents can be trusted. Without mark the answer has no position, and without m
-// no doubts. p may be nil, too.
+// trustOf returns how far the scope's documents can be trusted. If mark is nil, the answer has no position. If m is
+// nil, it has no doubts. p may also be nil.
 func (s readScope) trustOf(p Projector, mark marked, m *mirror.Mirror) trust.Answer {
 	var facts trust.Projector
 	if mark != nil {

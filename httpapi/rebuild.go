@@ -73,7 +73,7 @@ func (s *viewRoutes) getRebuild(_ context.Context, in *ViewInput) (*rebuildOutpu
 	return s.getChange(in, changeRebuild)
 }
 
-// change is a rebuild, a rollback or a retirement: each changes which generations of a view there are, or which one is
+// change is a rebuild, a rollback or a retirement: each changes which generations of a view exist, or which one is
 // live. Its name is in the path, and is the kind of the job.
 type change string
 

@@ -291,8 +291,8 @@ func (s *letterRoutes) redrive(ctx context.Context, j *job, f letterSelection) e
 
 var errEnough = errors.New("enough")
 
-// settled counts which of the letters are gone. Damaged letters never are, because it is not known which documents to
-// try.
+// settled counts the letters that are gone and those that are left. Damaged letters are always left, because their
+// documents are unknown.
 func (s *letterRoutes) settled(ctx context.Context, some []deadletter.Letter) (done, left int, err error) {
 	for i := range some {
 		if some[i].Class == deadletter.Damaged {
@@ -312,8 +312,8 @@ func (s *letterRoutes) settled(ctx context.Context, some []deadletter.Letter) (d
 	return done, left, nil
 }
 
-// countReleased counts the selected letters that were gone before their turn as done. A stream sends waiting letters
-// together with the one that they wait for.
+// countReleased counts as done the selected letters that were gone before the job reached them. This happens because a
+// stream sends waiting letters together with the letter that blocks them.
 func (j *job) countReleased(parkedSince map[string]int) {
 	for _, p := range lettersState(j).Projectors {
 		if gone := p.Letters - p.Done - p.Left - parkedSince[p.Projector]; gone > 0 && p.Refusal == "" {

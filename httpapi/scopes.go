@@ -84,7 +84,7 @@ var routeNeeds = map[string][]string{
 		"POST /v1/process-services/{name}/pause", "POST /v1/process-services/{name}/continue",
 		"POST /v1/journal/archive", "POST /v1/mirror/checkpoints", stepDownRoute,
 	},
-	// The progress of what operate starts.
+	// These routes show the progress of work that the scope operate starts.
 	"operate or inspect": {
 		"GET /v1/views/{view}/generations", "GET /v1/views/{view}/rebuild", "GET /v1/views/{view}/rollback",
 		"GET /v1/views/{view}/retire", "GET /v1/views/{view}/asof", "GET /v1/projectors/{projector}/replay",

@@ -69,7 +69,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 		pos, err = s.indexPosition(ctx, sink, scope, in.Freshness, q)
 		shown = pos
 	} else if pos, err = s.cursorPosition(ctx, sink, scope, in, q); err == nil && r.restricted() {
-		// Such a page has no point in time. A cursor must not get an older index than a first page does.
+		// A later page of a restricted caller has no point in time, so its index must be as new as a first page's.
 		shown, err = s.indexPosition(ctx, sink, scope, Freshness{}, q)
 	}
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, scop
 	q.After = pos.offset
 	if traitsOf(sink.Projector).checkpointed != nil {
 		q.After = pos.written
-	} else if q.After == 0 { // the watermark does not know its offset: show all that was written
+	} else if q.After == 0 { // the offset is unknown, so require all writes
 		q.After = s.journal.Head().Offset
 	}
 	return pos, nil

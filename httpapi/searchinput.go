@@ -51,7 +51,7 @@ func (in *searchInput) request() (searchbox.Request, error) {
 	if strings.TrimSpace(in.Typed) != "" {
 		r.Typed, r.Share = &typed.Input{Text: in.Typed, Prefix: in.Prefix}, in.Meaning
 	}
-	if in.Page > 0 { // any larger number is refused, too
+	if in.Page > 0 { // the capped offset is still refused, like any larger one
 		r.Numbered, r.Offset = true, min(in.Page-1, query.WindowMax)*min(in.Size, math.MaxInt16)
 	}
 	problems := in.conflicts()

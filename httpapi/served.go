@@ -66,7 +66,7 @@ func (s *servedViews) put(v *View) error {
 	return nil
 }
 
-// drop removes a view. Requests that have found it before are answered.
+// drop removes a view. Requests that already have the view are still answered.
 func (s *servedViews) drop(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,8 +118,8 @@ func (s *servedViews) noView(name string, shown func(view string) bool) *Problem
 	return problem(codeViewNotFound, "there is no view %q; there are %q", name, names)
 }
 
-// following returns a view that follows the source. It refuses a view as of a moment, because that cannot be what:
-// "rebuilt", for example.
+// following returns a view that follows the source. It refuses a view as of a moment. what names the refused operation
+// in the error, such as "rebuilt".
 func (s *servedViews) following(name, what string) (*View, error) {
 	v, err := s.find(name)
 	if err != nil {

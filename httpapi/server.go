@@ -39,7 +39,7 @@ type Source interface {
 	Stats() cdc.Stats
 }
 
-// Parts are the components that the API uses. All are required but those that say otherwise.
+// Parts are the components that the API uses. They are required unless their comment says otherwise.
 type Parts struct {
 	Views   []*View
 	Source  Source
@@ -150,13 +150,13 @@ type Server struct {
 
 	consumers    *consumers.Set
 	objects      func() Objects
-	eventStreams chan struct{} // one for each that is open
+	eventStreams chan struct{} // has an element for each open stream
 
 	follower     *transactions
 	wait         *waiter
 	runConfirmer func(context.Context) // may be nil
 	mirrorReads  *mirrorReader
-	ending       context.Context // ends when the server begins to stop: what is waited for will not come
+	ending       context.Context // ends when the server begins to stop, which ends all waits
 	end          context.CancelFunc
 	metrics      *metrics
 	jobs         *jobs
@@ -248,11 +248,11 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 // PutView serves a view from now on. It replaces a view of the same name.
 func (s *Server) PutView(v *View) error { return s.views.put(v) }
 
-// DropView stops serving a view. Requests that found it before are answered.
+// DropView stops serving a view. Requests that already have the view are still answered.
 func (s *Server) DropView(name string) { s.views.drop(name) }
 
-// Handler returns the handler that answers requests, for a server of the caller's own. Run must still be running. It
-// stops the jobs, and learns of transactions without asking the source.
+// Handler returns the API's handler, for use in the caller's own HTTP server. Run is still needed: it stops the jobs,
+// and reads transactions from the journal so that requests need not ask the source.
 func (s *Server) Handler() http.Handler { return s.handler }
 
 // Address returns the address that the server listens on; nil before it does.

@@ -20,12 +20,12 @@ const (
 	clockWarmUp = 5 * time.Second
 	// clockPoll is the interval of such waits.
 	clockPoll = 20 * time.Millisecond
-	// clockPrecision is the least ratio of the age of a mark to the gap before it.
+	// clockPrecision is the minimum ratio of a mark's age to the interval since the previous mark.
 	clockPrecision = 16
 )
 
-// sourceClock remembers where the source's log has ended at earlier times. So it knows the age of any position, whatever
-// keeps a view there. A position from before the start of the process has no known age. It is safe for concurrent use.
+// sourceClock records where the source's log ended at earlier times. This gives the age of any position, regardless of
+// why a view lags. A position from before the start of the process has no known age. It is safe for concurrent use.
 type sourceClock struct {
 	wait *waiter
 	// logEnd asks the source for the end of its log. Keepalives name only what the source has sent so far.
@@ -86,13 +86,14 @@ func (c *sourceClock) run(ctx context.Context) {
 		if usable {
 			c.add(logMark{end, at})
 		}
-		if !usable && c.warming() || time.Since(at) > 2*clockInterval { // refusals must end as soon as an outage does
+		// Retry soon, so that reads are accepted as soon as an outage ends.
+		if !usable && c.warming() || time.Since(at) > 2*clockInterval {
 			pause = clockPoll
 		}
 	}
 }
 
-// add appends a mark, and thins out the older ones. A year leaves under 600.
+// add appends a mark, and thins out the older ones. After a year, fewer than 600 marks remain.
 func (c *sourceClock) add(newest logMark) {
 	all := c.list()
 	if len(all) > 0 && !newest.at.After(all[len(all)-1].at) {
@@ -131,7 +132,7 @@ func (c *sourceClock) warming() bool {
 	return c.wait.cfg.maxStaleness() != 0 && (began == nil || time.Since(*began) < clockWarmUp)
 }
 
-// within reports whether a position is at most as old as bound. Just after the start, it waits for that.
+// within reports whether a position is at most as old as bound. During clockWarmUp, it waits for this to hold.
 func (c *sourceClock) within(ctx context.Context, bound time.Duration, lsn func() pglogrepl.LSN) bool {
 	for time.Since(c.currentAt(lsn())) > bound {
 		if !c.warming() || delay.For(ctx, clockPoll) != nil {

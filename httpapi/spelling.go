@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// findIDs returns results of View.StoredID in the spelling of the rows whose keys are equal. That spelling shows that a
-// row exists, so no answer may have it unless the caller gets the document. Its error is a Problem.
+// findIDs takes results of View.StoredID, and returns each as the row with an equal key spells it. That spelling
+// reveals that a row exists, so an answer may include it only if the caller gets the document. Its error is a Problem.
 func (r *viewReader) findIDs(ctx context.Context, ids ...string) ([]string, error) {
 	v, found := r.view.Definition, slices.Clone(ids)
 	switch {

@@ -261,8 +261,8 @@ func (s *Server) SourceLag() float64 {
 	return max(0, time.Since(since).Seconds())
 }
 
-// shareSinkErrors gives projectors that wait for the circuit of their sink an error that refers to it. The error that
-// opened the circuit is that of one projector, and names its view.
+// shareSinkErrors replaces the error of each projector that waits for its sink's circuit with a reference to the
+// circuit. The original error comes from the projector that opened the circuit, and names that projector's view.
 func shareSinkErrors(status *Status) {
 	for _, sink := range status.Sinks {
 		if sink.Circuit.Error == "" {

@@ -9,17 +9,17 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 )
 
-// admission is how a restricted caller was authenticated.
+// admission records how a restricted caller was authenticated.
 type admission struct {
 	credential string
-	changed    <-chan struct{} // Config.accessChanged from before that
+	changed    <-chan struct{} // from Config.accessChanged, before the authentication
 }
 
 type admissionKey struct{}
 
-// asOneVersion runs a read so that a restricted caller's principal, claims, rules and documents are those of one version
-// of the files. It authenticates and reads again after a change of access. During a switch, it waits for the
-// promotions, and after a failure for the end.
+// asOneVersion runs a read so that a restricted caller's principal, claims, rules and documents all come from one
+// version of the files. If access changes, it authenticates and reads again. During a switch, it first waits for the
+// promotions. If the read then fails, it waits for the end of the switch.
 func asOneVersion[T any](ctx context.Context, s *servedViews, wait string, read func(context.Context) (*T, error)) (*T, error) {
 	admitted, restricted := ctx.Value(admissionKey{}).(admission)
 	if !restricted {
@@ -43,11 +43,11 @@ func asOneVersion[T any](ctx context.Context, s *servedViews, wait string, read 
 }
 
 // mustRepeat reports whether access has changed since a read began. After a failure that a switch may have caused, it
-// waits for that.
+// first waits for the switch to end.
 func (s *servedViews) mustRepeat(ctx context.Context, changed <-chan struct{}, failure error, began time.Time, wait string) bool {
 	authority, _ := s.cfg.Access.(*access.Authority)
 	p, failed := errors.AsType[*Problem](failure)
-	// The end of a switch closes the channel, so this order misses none.
+	// The end of a switch closes changed. Checking IsSwitching before changed therefore misses no switch.
 	if failed && authority != nil && authority.IsSwitching() && (p.Status == http.StatusServiceUnavailable || p.Code == codeViewNotFound.name) {
 		ctx, cancel := context.WithDeadline(ctx, began.Add(s.switchPatience(wait)))
 		defer cancel()
@@ -62,7 +62,7 @@ func (s *servedViews) mustRepeat(ctx context.Context, changed <-chan struct{}, f
 	return isClosed(changed)
 }
 
-// awaitPromotions waits while the rules of a switch are in force and not all of its documents, for at most a wait.
+// awaitPromotions blocks while a switch has applied its rules but not promoted all its views, up to switchPatience.
 func (s *servedViews) awaitPromotions(ctx context.Context, began time.Time, wait string) {
 	authority, _ := s.cfg.Access.(*access.Authority)
 	if authority == nil || !authority.IsSwitching() {
@@ -76,7 +76,7 @@ func (s *servedViews) awaitPromotions(ctx context.Context, began time.Time, wait
 	}
 }
 
-// switchPatience returns how long a read with a wait, which may be "", waits for a switch.
+// switchPatience returns how long a read waits for a switch. wait is the read's parameter, and may be "".
 func (s *servedViews) switchPatience(wait string) time.Duration {
 	if limit, err := s.cfg.waitTime(wait); wait != "" && err == nil {
 		return limit

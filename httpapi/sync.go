@@ -42,7 +42,7 @@ func (s *documentRoutes) registerSync(api huma.API) {
 	}, s.syncDocuments)
 }
 
-// inBody replaces the parameters after and wait in a problem by the members of the body that they came from.
+// inBody rewrites a problem so that it names the body members after and wait instead of the query parameters.
 func inBody(err error) error {
 	if p, ok := errors.AsType[*Problem](err); ok {
 		for _, e := range p.Errors {

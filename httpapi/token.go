@@ -19,7 +19,7 @@ import (
 type Token struct {
 	LSN   pglogrepl.LSN
 	XID   uint64 // 0 when the token is a position
-	Epoch string // "" when the token does not say
+	Epoch string // "" if the token names no epoch
 }
 
 // tokenBytesMax is longer than any token.

@@ -28,7 +28,7 @@ type traits struct {
 	vectors   vectorProjector
 	upgraded  upgradedProjector
 
-	// Of both of these:
+	// Of a projector that runs here or in another process:
 	switching switchingProjector
 	tenants   tenantProjector
 }
@@ -39,7 +39,7 @@ type (
 	definedProjector interface{ Definition() projectors.Definition }
 )
 
-// traitsOf is the only place that asks for the type of a projector. It may be nil.
+// traitsOf is the only function that checks the type of a projector. projector may be nil.
 func traitsOf(projector Replayer) (t traits) {
 	p := any(projector) // assertions on a value that was converted from another interface miss the runtime's cache
 	if v, ok := p.(byVectors); ok {

@@ -35,7 +35,7 @@ const (
 // errUnresolved means that nothing is known of a transaction, and that there is no source to ask.
 var errUnresolved = errors.New("the transaction is not known")
 
-// resolver finds the position of a transaction: a committed one is visible at every position from lsn on.
+// resolver finds the position of a transaction. A committed transaction is visible at that position and all later ones.
 type resolver interface {
 	resolve(ctx context.Context, xid uint64) (Outcome, pglogrepl.LSN, error)
 }
@@ -55,8 +55,8 @@ type transactions struct {
 	conn   *pgx.Conn
 }
 
-// transactionsKept is how many of the newest transactions are known without asking. It is far fewer than there are
-// 32-bit ids, so that none of them is taken for an older one.
+// transactionsKept is how many of the newest transactions are known without asking. It is far below the number of
+// 32-bit ids, so that no id is confused with an older one.
 const transactionsKept = 1 << 16
 
 // sourceTimeout bounds one question to the source.
@@ -111,11 +111,11 @@ func (t *transactions) note(b *journal.Batch) event.Offset {
 }
 
 // resolve implements resolver. With synchronous_commit off, a commit can be seen before its record in the log is
-// flushed. So resolve waits until the log is flushed up to the end that it had when the commit was seen. It waits no
-// longer than such a flush takes at most, and stops when the journal has the transaction.
+// flushed. So resolve waits until the log is flushed up to the end that it had when the commit was seen. It waits at
+// most for the longest time that such a flush can take, and stops early when the journal has the transaction.
 func (t *transactions) resolve(ctx context.Context, xid uint64) (Outcome, pglogrepl.LSN, error) {
 	waits := backoff.New(backoff.Config{Min: time.Millisecond, Max: 20 * time.Millisecond})
-	var seen time.Time // as committed
+	var seen time.Time // when the commit was first seen
 	var end pglogrepl.LSN
 	for {
 		t.mu.RLock()
@@ -167,8 +167,8 @@ type wal struct {
 	delay             time.Duration // wal_writer_delay
 }
 
-// flushesWithin is how many of its delays the WAL writer takes at most to flush a commit that did not wait for it. See
-// "Asynchronous Commit" in PostgreSQL's documentation, which says three. One more allows for its clock.
+// flushesWithin is the longest time until an asynchronous commit is flushed, in multiples of wal_writer_delay.
+// "Asynchronous Commit" in PostgreSQL's documentation says three. One more allows for the WAL writer's clock.
 const flushesWithin = 4
 
 // statusQuery reads a transaction's state and then the end of the log, in this order. On a standby that is the end of
@@ -218,7 +218,7 @@ func (t *transactions) ask(ctx context.Context, xid uint64) (outcome Outcome, lo
 	return outcomeOf(status), log, nil
 }
 
-// outcomeOf reads pg_xact_status. Null is a transaction too old for it.
+// outcomeOf converts the result of pg_xact_status. Null means that the transaction is too old to have a status.
 func outcomeOf(status *string) Outcome {
 	switch {
 	case status == nil, *status == "committed":
@@ -264,7 +264,7 @@ func (t *transactions) connect(ctx context.Context) error {
 	return nil
 }
 
-// disconnect closes the connection, once the question that is being asked is answered.
+// disconnect closes the connection after any running query has finished.
 func (t *transactions) disconnect() {
 	t.asking <- struct{}{}
 	defer func() { <-t.asking }()

@@ -25,7 +25,7 @@ func upgradeProblem(p Projector) *Problem {
 	if upgrading.public = upgrading.Detail; isUnreadable(p) {
 		return upgrading
 	}
-	return upgrading.passesWithin(reopenPatience) // the projector may be about to find the generation current
+	return upgrading.passesWithin(reopenPatience) // the projector may soon find that the generation needs no upgrade
 }
 
 // checkSearchable returns a Problem if the sink of a view as of a moment answers only reads by id.

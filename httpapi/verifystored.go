@@ -20,8 +20,8 @@ import (
 // idsPerEvent is how many ids an event of the list has at most.
 const idsPerEvent = 1000
 
-// storedRoutes gives a caller what the sinks hold, so that it can compare that with a query which it runs itself. See
-// verify.Stored.
+// storedRoutes returns the contents of the sinks, so that a caller can compare them with the result of its own query.
+// See verify.Stored.
 type storedRoutes struct {
 	cfg        *Config
 	comparison func(view string) (verify.Comparison, error)
@@ -192,7 +192,7 @@ func (s *storedRoutes) listIDs(ctx context.Context, in *storedIDsInput) (*huma.S
 	}}, nil
 }
 
-// sendIDs sends the events of a list. It sends an empty one while the sink is silent, so that no proxy gives up.
+// sendIDs sends the events of a list. While the sink is silent, it sends empty events so that proxies do not time out.
 func (s *storedRoutes) sendIDs(ctx context.Context, w *sseWriter, sink verify.Sink) error {
 	ctx, cancel := context.WithCancel(ctx)
 	lists, listed := make(chan []string), make(chan error, 1)

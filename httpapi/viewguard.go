@@ -16,7 +16,7 @@ type switchingProjector interface {
 	Reachable() ([]projectors.Reachable, bool)
 }
 
-// remoteProjector is a Checkpointed projector that can vouch for restricted reads.
+// remoteProjector is a Checkpointed projector that provides the checks that restricted reads need.
 type remoteProjector interface {
 	// Reported returns the last report of the view's holder about this generation, or the zero value.
 	Reported() Position

@@ -17,12 +17,12 @@ func readView[T any](ctx context.Context, views *servedViews, name string, read 
 	return readViewAfter(ctx, views, name, Freshness{}, 0, read)
 }
 
-// regrantsMax is how often a read is repeated because the caller's claims have changed meanwhile.
+// regrantsMax is the most times that a read is repeated because the caller's claims have changed during it.
 const regrantsMax = 8
 
 // readViewAfter calls read with the caller's reader of a view, and conceals the error from a restricted caller. The
-// caller's claims reflect a token, an offset, and all that read has seen. It calls read again if the grant has changed
-// meanwhile, if the view was replaced while a token was confirmed, and if its failure may pass.
+// caller's claims reflect the token, the offset, and everything that read has seen. It calls read again if the grant
+// has changed, if the view was replaced while a token was confirmed, or after a temporary failure.
 func readViewAfter[T any](ctx context.Context, views *servedViews, name string, f Freshness, least event.Offset, read func(*viewReader) (*T, error)) (*T, error) {
 	began := time.Now()
 	return asOneVersion(ctx, views, f.Wait, func(ctx context.Context) (*T, error) {
@@ -35,7 +35,7 @@ func readViewAfter[T any](ctx context.Context, views *servedViews, name string, 
 
 // readWithPresentGrant is the part of readViewAfter that follows the wait for claims.
 func readWithPresentGrant[T any](ctx context.Context, views *servedViews, name string, began time.Time, read func(*viewReader) (*T, error)) (*T, error) {
-	var failed time.Time // when read has first returned a problem that may pass
+	var failed time.Time // when read first returned a problem that may be temporary
 	for regrants := 0; regrants <= regrantsMax; {
 		r, err := views.open(ctx, name)
 		if err != nil {
@@ -80,12 +80,12 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	return &viewReader{view: v, views: s, log: s.log, caller: searchCaller(p)}, nil
 }
 
-// searchCaller lets an eighth of a principal's requests in flight search at once, rounded up.
+// searchCaller limits the concurrent searches of a principal to an eighth of its limit of requests, rounded up.
 func searchCaller(p *access.Principal) query.Caller {
 	return query.Caller{Issuer: p.Issuer, Name: p.Name, Searches: (p.Limits.Concurrent + 7) / 8}
 }
 
-// openRestricted is open for a principal with claims. A view without a grant does not exist for it.
+// openRestricted is open for a principal with claims. A view without a grant is reported as unknown.
 func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, name string) (*viewReader, error) {
 	v := s.get(name)
 	d, policy, err := s.decide(ctx, p, v)
@@ -104,7 +104,7 @@ func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, n
 		s.warn("restricted reads refused until a generation with the field of their rule is live", name, "rule "+grant.Rule()+" compares "+grant.Missing())
 		return nil, r.unavailable(reasonMisfit).retryAfter(5 * time.Second)
 	}
-	// Earlier states are composed by this definition. Each read of a sink checks the generation that it reaches.
+	// Earlier states are composed with this definition, so check it here. Reads of a sink check their own generation.
 	if err := r.checkDefinition(v.Definition.Declared()); err != nil {
 		return nil, err
 	}

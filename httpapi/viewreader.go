@@ -55,7 +55,7 @@ func (r *viewReader) admit(body []byte) []byte {
 	return r.grant.Project(body)
 }
 
-// impossibleID is the id of no document, because a text of Postgres cannot contain NUL.
+// impossibleID is an id that no document can have, because Postgres text cannot contain NUL.
 const impossibleID = "\x00"
 
 // impossibleLike returns an impossible id that is composed from the same tables as another id.
@@ -116,7 +116,8 @@ func concernsOneDocument(err error) bool {
 var errNotVisible = errors.New("a document is not visible to the caller")
 
 // compose composes documents from the mirror. For a restricted caller it returns errNotVisible unless all are visible.
-// A read of an oversized document waits for the sink. A read of a missing one must also wait, or the wait would reveal an id.
+// A read of an oversized document falls back to the sink. A read of a missing one must do the same, or the wait would
+// reveal that an id exists.
 func (r *viewReader) compose(ctx context.Context, p composingProjector, ids []string) (projectors.Composed, error) {
 	if !r.restricted() {
 		return p.Compose(ctx, ids)
@@ -158,8 +159,8 @@ func (r *viewReader) etag(doc document) string {
 	return strings.TrimSuffix(tag, `"`) + "-" + r.grantHash + `"`
 }
 
-// conceal gives the failures of a restricted caller fixed texts. The usual ones name projectors and nodes, and may
-// quote rows. Problems of the request itself stay as they are. A code is hidden with its text.
+// conceal replaces the error texts for a restricted caller with fixed ones. The usual texts name projectors and nodes,
+// and may quote rows. Client errors stay unchanged. A specific code is hidden together with its text.
 func (r *viewReader) conceal(err error) error {
 	if err == nil || !r.restricted() {
 		return err
@@ -170,7 +171,7 @@ func (r *viewReader) conceal(err error) error {
 		p = problem(codeInternalError, "")
 	}
 	fixed := *p
-	if p.Code != codeTokenNotReached.name { // the position in such an answer shows the same
+	if p.Code != codeTokenNotReached.name { // the answer's position already reveals this code
 		fixed.Code = generalCode(p.Status).name
 	}
 	switch {

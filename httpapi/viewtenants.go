@@ -45,7 +45,7 @@ func (t goneTenants) has(id string) bool {
 	return len(t.gone) > 0 && slices.Contains(t.gone, t.SchemaOf(id))
 }
 
-// exclude keeps a query from finding the tenants' documents. It reports false if no field can tell them apart.
+// exclude keeps a query from finding the tenants' documents. It reports false if no field identifies the tenant.
 func (t goneTenants) exclude(q *query.Query) bool {
 	if len(t.gone) == 0 {
 		return true

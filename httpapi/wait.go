@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Freshness is what a request says about how new its answer must be.
+// Freshness has the parameters that set how new an answer must be.
 type Freshness struct {
 	After string `query:"after" format:"token" minLength:"1" maxLength:"96" doc:"A token: the answer reflects everything that committed before it. The result of position_token() after the write, or a header Lanternist-Position. It is a position in the log, or xid: and a transaction id." example:"0/16B3748"`
 	Wait  string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
@@ -105,8 +105,8 @@ func (w *waiter) addToken(ctx context.Context, p Projector, after string, want *
 	return err
 }
 
-// reachFrozen reports at once whether a view as of a moment reflects what a request asks for, because the view does not
-// change.
+// reachFrozen checks whether a view as of a moment reflects what a request asks for. It does not wait for the view,
+// which never changes.
 func (w *waiter) reachFrozen(ctx context.Context, f *Frozen, fresh Freshness, minVersion event.Offset) (position, error) {
 	pos := f.position()
 	if minVersion > pos.offset {
@@ -140,9 +140,9 @@ func (w *waiter) reachFrozen(ctx context.Context, f *Frozen, fresh Freshness, mi
 // nudgeAge is how old the last keepalive may be before an answer asks for another one, which the next answer uses.
 const nudgeAge = 250 * time.Millisecond
 
-// position returns how far a projector's documents are, and as of when. A projector that has reached the position of
-// the last keepalive was complete at the time of that keepalive; another one is as old as the oldest change that it has
-// not applied.
+// position returns the position and the time that a projector's documents reflect. If the projector has reached the
+// position of the last keepalive, the time is that of the keepalive. Otherwise it is the time of the oldest change that
+// the projector has not applied.
 func (w *waiter) position(p Projector, scope readScope, progress mirror.Progress) position {
 	if f := traitsOf(p).frozen; f != nil {
 		return f.position()
@@ -172,7 +172,7 @@ func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
 	return stats.CurrentAt(), keepalive.WALEnd
 }
 
-// problem returns why a request waited in vain. last is the result of its wait.
+// problem returns the problem for a failed wait. last is the result of that wait.
 func (w *waiter) problem(ctx context.Context, p Projector, want goal, last awaited, pos position, err error) error {
 	status := p.Status()
 	refused := w.refusal(ctx, status, err)
@@ -204,7 +204,7 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, last await
 	return refused.at(pos).retryAfter(time.Second)
 }
 
-// refusal returns why a request waited in vain, or nil when the time was too short.
+// refusal returns the reason why a wait failed, or nil if it only timed out.
 func (w *waiter) refusal(ctx context.Context, status projectors.Status, err error) *Problem {
 	switch {
 	case errors.Is(err, errBusy):
@@ -271,10 +271,10 @@ func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error
 	return late.at(pos)
 }
 
-// errEnding is the cause of the end of a request that waits when the server begins to stop.
+// errEnding is the cause with which waiting requests end when the server begins to stop.
 var errEnding = errors.New("the daemon is stopping")
 
-// untilDrained returns a context that also ends with ending, which ends when the server begins to stop.
+// untilDrained returns a child of ctx that is also canceled by ending, when the server begins to stop.
 func untilDrained(ctx, ending context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(ending, func() { cancel(errEnding) })

@@ -15,7 +15,7 @@ type vectorProjector interface {
 	VectorWatermark() (mirror.Progress, <-chan struct{})
 }
 
-// byVectors is a projector that is as far as its vectors are.
+// byVectors is a projector whose watermark is that of its vectors.
 type byVectors struct{ vectorProjector }
 
 func (p byVectors) Watermark() (mirror.Progress, <-chan struct{}) { return p.VectorWatermark() }

@@ -8,8 +8,9 @@ import (
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
 
-// A restricted caller never gets the older version of a dead letter, because the newer one may have other readers. The
-// projector deletes that version from the sink. These functions cover the time until then, which is long if it has stopped.
+// A restricted caller never gets the older version of a dead letter, because the newer one may be granted to other
+// callers. The projector deletes that version from the sink. These functions cover the time until then, which is long
+// if the projector has stopped.
 
 // withheld returns the documents of a projector that the caller must not get. Its error is a Problem.
 func (r *viewReader) withheld(p Projector) (deadletter.Unwritten, error) {
@@ -19,8 +20,8 @@ func (r *viewReader) withheld(p Projector) (deadletter.Unwritten, error) {
 	return r.unwritten(p)
 }
 
-// withhold removes the Body of an outdated document. It reads no letter of a forbidden one, because a failure would
-// show that it exists. Its error is a Problem.
+// withhold removes the Body of an outdated document. It does not read the dead letter of a forbidden document, because
+// a failure would reveal that the document exists. Its error is a Problem.
 func (r *viewReader) withhold(ctx context.Context, u deadletter.Unwritten, doc *document) error {
 	if u.Empty() || r.admit(doc.Body) == nil {
 		return nil

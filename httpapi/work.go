@@ -141,7 +141,7 @@ func (w *watch) see(kind, subject, unit string, done, total int64) jobName {
 	return name
 }
 
-// end marks the work as ended. Its projector or the load reports whether it succeeded.
+// end marks the work as ended. The status of its projector or of the load shows whether it succeeded.
 func (o *watched) end() {
 	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting = JobDone, time.Now().UTC(), nil, ""
 }
