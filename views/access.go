@@ -18,14 +18,14 @@ const (
 	byIndex                    // through a mirror index
 )
 
-// access finds rows of one object by the values of some of its columns, or of forms of them.
+// access finds the rows of one object by the values of some of its columns, or by key forms of those columns.
 type access struct {
 	kind    accessKind
-	index   mirror.Index   // the columns sought, and their forms; with Nulls, a null finds the rows that have null
+	index   mirror.Index   // the columns sought, and their forms; with Nulls, a null matches null
 	source  []int          // slots of the object on the other side, in the order of the columns sought
 	forms   []keyform.Form // of source; nil if none changes a text
-	several bool           // one of forms gives several values, so setKeys takes the place of appendValues
-	// converts is set if one side has a form. The values may then be no valid texts of the columns sought.
+	several bool           // a form gives several values, so use setKeys instead of appendValues
+	// converts is set if either side has a form. The values may then be invalid for the columns sought.
 	converts bool
 }
 
@@ -34,7 +34,7 @@ func (a *access) appendValues(dst []byte, values []row.Value) ([]byte, bool) {
 	return appendForms(dst, values, a.source, a.forms, a.index.Nulls)
 }
 
-// setKeys sets k to the encoded values of an access that has several. It returns false if there are too many.
+// setKeys sets k to the encoded values, for an access with several set. It returns false if there are too many.
 func (a *access) setKeys(k *keyform.Keys, values []row.Value) bool {
 	return setKeys(k, values, a.source, a.forms)
 }
@@ -80,7 +80,7 @@ func appendForms(dst []byte, values []row.Value, slots []int, forms []keyform.Fo
 	return dst, true
 }
 
-// setKeys sets k to the encoded values that forms make of some slots. It returns false if there are too many.
+// setKeys applies forms to some slots, and sets k to the encoded results. It returns false if there are too many.
 func setKeys(k *keyform.Keys, values []row.Value, slots []int, forms []keyform.Form) bool {
 	picked := make([]row.Value, 0, 4)
 	for _, i := range slots {
@@ -89,8 +89,8 @@ func setKeys(k *keyform.Keys, values []row.Value, slots []int, forms []keyform.F
 	return k.Set(forms, picked)
 }
 
-// newAccess returns the access to the rows of o whose terms equal those of a row of another object. Terms are put into
-// the order of the primary key when they are its first columns, else into table order, so that views share indexes.
+// newAccess returns the access to the rows of o whose terms equal those of a row of another object. Terms that are a
+// prefix of the primary key get its order. Others get table order, so that views share indexes.
 func newAccess(o *object, sought []term, from *object, source []term) access {
 	a := access{kind: kindOf(o.schema, sought), index: mirror.Index{OID: o.schema.OID}}
 	rank := func(i int) int {
@@ -151,7 +151,7 @@ func (o *object) accesses() []*access {
 	return []*access{&o.down, &o.up}
 }
 
-// includeSlots tells the mirror which columns of the object's rows are read. The object must have all its slots.
+// includeSlots adds the columns of the object's slots to its index's Include. Call it after the last slot is added.
 func (o *object) includeSlots() {
 	if o.down.index.Include != nil { // the compiler of a branch has already set them
 		return

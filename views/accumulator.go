@@ -42,8 +42,8 @@ type inputSink interface {
 	addInput(*instance) error
 }
 
-// walk passes the rows that path leads to from a row. Of a one join, it follows only the row that is shown. The rows of
-// a join without inOrder arrive in any order, and are valid only during the call.
+// walk passes to s the rows at the end of path. In a one join, it follows only the row that is shown. The rows of a
+// join without inOrder arrive in any order, and are valid only during the call.
 func (in *instance) walk(path []*join, s inputSink) error {
 	if len(path) == 0 {
 		return s.addInput(in)
@@ -98,8 +98,8 @@ func (s *accumulator) addInput(in *instance) error {
 	return nil
 }
 
-// isBetter reports whether the input of a row replaces the minimum or maximum. Of equal values such as 1.0 and 1.00,
-// that of the first row in the join's order wins. Rows of nested joins have no common order, so the first text wins.
+// isBetter reports whether the input of a row replaces the minimum or maximum. Among equal values such as 1.0 and 1.00,
+// the first in the join's order wins. Rows of nested joins have no common order, so the first text wins.
 func (s *accumulator) isBetter(in *instance, text []byte) bool {
 	a := s.aggregate
 	if c := a.order.Compare(text, s.best); c != 0 {

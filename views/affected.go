@@ -77,9 +77,9 @@ func (w *climber) change(o *object, ev *event.Event) (known bool, err error) {
 	return w.isKnown(o, ev, complete) && !w.gaveUp, nil
 }
 
-// isKnown reports whether the values that the object is joined by are known on both sides. For a row that is not in the
-// mirror, Postgres sends at least the old primary key, unless that did not change. A table with another replica
-// identity sends something else.
+// isKnown reports whether the object's join values are known both before and after the change. For a row that is not in
+// the mirror, Postgres sends at least the old primary key, unless the key did not change. For a table with another
+// replica identity, it sends other columns.
 func (w *climber) isKnown(o *object, ev *event.Event, complete bool) bool {
 	if ev.Op == event.Delete && w.before == nil {
 		return false
@@ -121,7 +121,7 @@ func sameValues(a, b []row.Value) bool {
 	return len(a) == len(b)
 }
 
-// isUnknown reports whether the value may have been anything.
+// isUnknown reports whether the value is unchanged or erased, so that its content is unknown.
 func isUnknown(v row.Value) bool { return v.Kind == row.Unchanged || v.Kind == row.Erased }
 
 func sameSource(a, b []row.Value, source []int) bool {

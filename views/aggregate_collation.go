@@ -22,7 +22,8 @@ func (c *compiler) collateInput(a *aggregate, def *fieldDef) {
 	c.typeInput(a, def, origin)
 }
 
-// typeInput gives a computed text the type of the columns among which it only chooses, as coalesce(row.priority, 'low') does.
+// typeInput gives a computed text the type of its columns if the expression only chooses among them, as
+// coalesce(row.priority, 'low') does.
 func (c *compiler) typeInput(a *aggregate, def *fieldDef, origin expr.Origin) {
 	t, err := origin.ChosenType()
 	if t == nil || comparesAsText(*t, a.isExtreme()) {
@@ -35,7 +36,8 @@ func (c *compiler) typeInput(a *aggregate, def *fieldDef, origin expr.Origin) {
 	a.of = *t
 }
 
-// comparesAsText reports whether a type has the order, or else the equality, of a text with its collation.
+// comparesAsText reports whether a type compares as text does, apart from its collation. With byOrder it checks the
+// order, and otherwise the equality.
 func comparesAsText(t row.Type, byOrder bool) bool {
 	t.Collation = row.Collation{}
 	if byOrder {

@@ -44,12 +44,12 @@ func (a *aggregate) input(in *instance) (row.Value, error) {
 	return f.merge.value(r.all)
 }
 
-// isEvaluated reports whether the value of the field is a value of CEL.
+// isEvaluated reports whether the field's value is a CEL value.
 func (f *field) isEvaluated() bool {
 	return f.kind == exprField || f.kind == mergeField && f.merge.result == evaluated
 }
 
-// inputText returns a value of CEL as Postgres writes it. A double is written as a numeric.
+// inputText formats a CEL value as Postgres would. It formats a double as a numeric.
 func inputText(v ref.Val) ([]byte, error) {
 	switch v := v.(type) {
 	case types.Int:

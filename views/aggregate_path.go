@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// copiesInputs reports whether the aggregate is a value or a list, which show their inputs unchanged. They follow only
-// the row that a one join shows, also in their first join, and are not part of a reduction.
+// copiesInputs reports whether the aggregate is a value or a list, which show their inputs unchanged. In every one
+// join, including their first, they follow only the row that is shown. They are not part of a reduction.
 func (a *aggregate) copiesInputs() bool { return a.op == "value" || a.op == "list" }
 
 // isList reports whether the field is a list of the values at a path.
@@ -71,7 +71,7 @@ type valueList struct {
 	// Only for distinct values:
 	places   map[string]int // index into values by identity
 	identity []byte
-	hasNull  bool // values has no null
+	hasNull  bool // an input was null; nulls are not stored in values
 }
 
 // addInput implements inputSink.

@@ -121,7 +121,7 @@ func (c *compiler) valuePath(a *aggregate, def *fieldDef) bool {
 	return true
 }
 
-// markListed notes in the many joins of a list how it reads them.
+// markListed sets inList on the first many join of a list. Unless the list is distinct, it sets inOrder on all of them.
 func (a *aggregate) markListed() {
 	first := true
 	for _, j := range a.joins {

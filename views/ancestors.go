@@ -14,7 +14,7 @@ import (
 // maxLevels is the largest number of ancestors, including the row that the join finds.
 const maxLevels = 64
 
-// descentNumber marks the number of an object as that of the descent through its tree; see level.isFirst.
+// descentNumber is added to an object's number to identify the descent through its tree; see level.isFirst.
 const descentNumber = 1 << 31
 
 // tree connects the rows of a table that refers to itself.
@@ -61,8 +61,8 @@ func (c *compiler) ancestors(o *object, d *joinDef, on termPairs) {
 	o.tree = &tree{parent: newAccess(o, keys, o, parents), children: newAccess(o, parents, o, keys)}
 }
 
-// compareAsKey makes the pair of parent and that of on compare values as the primary key does, like a foreign key. Each
-// value then finds at most one row, and both use the same index. Each pair begins with the term of the key's column.
+// compareAsKey makes the pairs parent and on compare values as the primary key does, like a foreign key. Each value
+// then finds at most one row, and both pairs use the same index. The first term of each pair is the key's column.
 func (c *compiler) compareAsKey(line int, o *object, parent, on [2]*term) {
 	key, t := parent[0], parent[0].typ
 	if own := comparisonOf(&t, &t).left; key.key().Untyped() == own && on[0].key().Untyped() == own {
@@ -130,7 +130,7 @@ func (l *level) descend(o *object, values []row.Value, top *level) error {
 	if err := l.climber.level(l.depth+1).up(o, values); err != nil {
 		return err
 	}
-	if l.depth-top.depth == maxLevels { // the first row decides whether this one has too many levels
+	if l.depth-top.depth == maxLevels { // the top row can make this row too deep, but affects no row below it
 		return nil
 	}
 	l.object, l.top = o, top

@@ -9,10 +9,10 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Binding identifies the tables and columns that the view reads, by their numbers in Postgres's catalog. The hash knows
-// them by name only: when a table or a column is replaced by another of the same name and type, the hash stays and the
-// binding changes. It also changes with the version of Unicode or the rules of a time zone, if a key form uses them, and
-// with the rules by which the view compares values.
+// Binding identifies the tables and columns that the view reads, by their numbers in Postgres's catalog. The hash
+// covers only their names. If a table or a column is replaced by another of the same name and type, only the binding
+// changes. The binding also changes with the version of Unicode or the rules of a time zone, if a key form uses them,
+// and with the rules by which the view compares values.
 func (v *View) Binding() string { return v.binding }
 
 // Same reports whether both views make the same documents of the same tables and columns.
@@ -41,7 +41,7 @@ func bindingOf(v *View) string {
 		for _, s := range o.declaredSlots() {
 			h.add("column", s.column.Number)
 			if t := s.typ.Element(); t.Class == row.Enum {
-				h.add("enum", t.OID, t.Labels == "") // another one of the same name may have another order
+				h.add("enum", t.OID, t.Labels == "") // another enum of the same name may have another order
 			}
 		}
 		for _, f := range slices.Concat(o.down.index.Forms, o.down.forms) {
@@ -69,7 +69,7 @@ func (v *View) allDependencies() []string {
 	rules := slices.Clone(v.dependencies)
 	for _, b := range v.branches {
 		for _, rule := range b.view.dependencies {
-			if !v.tenants { // a new tenant must not change the rules
+			if !v.tenants { // rules omit the tenant's name, so that a new tenant does not change them
 				rule = b.name + " " + rule
 			}
 			rules = append(rules, rule)

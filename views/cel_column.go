@@ -13,10 +13,10 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// columnPath is an expression that only names a value of Postgres, such as row.price or doc.author.born_on.
+// columnPath is an expression that only names a Postgres value, such as row.price or doc.author.born_on.
 type columnPath struct {
 	joins []*join // of one row each; they lead to the object that has the field
-	field *field  // for a column of the row, a field that the view does not have
+	field *field  // for a column of the row, a field that is not part of the view
 }
 
 // columnPathOf returns the path that an expression of o is, or nil.

@@ -10,14 +10,14 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// keepingForms has the comparisons that hold for a null operand, unlike in SQL, by whether they are negated.
+// keepingForms has the comparisons that are true for a null operand, unlike in SQL. The key is true for negated ones.
 var keepingForms = map[bool]map[string]string{
 	false: {operators.NotEquals: "… != …"},
 	true:  {operators.Equals: "!(… == …)", operators.In: "!(… in …)"},
 }
 
-// refuseNullsKept refuses each comparison of a condition that holds for a null column, unless the condition tests for
-// that null.
+// refuseNullsKept refuses each comparison in a condition that is true for a null column, unless the condition also
+// tests that column for null.
 func (c *compiler) refuseNullsKept(o *object, p *program) {
 	tested := testedForNull(p.program.Tree())
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(ast.NewAST(p.program.Tree(), nil)), ast.KindMatcher(ast.CallKind)) {

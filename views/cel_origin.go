@@ -74,8 +74,8 @@ func (c *compiler) reportFindings(p *program) {
 	}
 }
 
-// identity returns a text that is the same for two expressions over the same columns only if their results are. The
-// mirror stores summaries under it, so it must not change.
+// identity returns a text that identifies an expression. Two expressions over the same columns with equal identities
+// give equal results. The mirror stores summaries under this text, so it must not change.
 func (p *program) identity() string {
 	found := p.program.Findings()
 	return fmt.Sprintf("%s\x00true %q %q", p.def.text, found.Placed, found.Labels)

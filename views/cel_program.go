@@ -18,8 +18,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// costLimit bounds the work of one evaluation, in CEL's units: an expression over a list of 100,000 rows stays
-// far below it, and one that multiplies such lists with each other does not.
+// costLimit bounds the work of one evaluation, in CEL's units. An expression over a list of 100,000 rows stays far
+// below it. An expression over the cross product of such lists exceeds it.
 const costLimit = 100_000_000
 
 // cheapCostLimit bounds the work of an evaluation that delays the mirror's writer.
@@ -167,8 +167,8 @@ func nullHint(message string) string {
 	return ""
 }
 
-// meantInExpr returns a suggestion for an unknown name in an expression of object o, or "", and the kind of the problem.
-// rowName is the variable that has the columns.
+// meantInExpr returns a suggestion, or "", for an unknown name in an expression of o. It also returns the kind of the
+// problem. rowName is the variable that has the columns.
 func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool) (string, diag.Kind) {
 	if m := undeclaredName.FindStringSubmatch(message); m != nil {
 		if m[1] == "doc" && rowName == "row" {

@@ -75,7 +75,7 @@ func (t *celTypes) FindStructFieldNames(name string) ([]string, bool) {
 	return t.Provider.FindStructFieldNames(name)
 }
 
-// FindStructFieldType returns the type of a field and how to read it. Asking for a column makes the view use it.
+// FindStructFieldType returns the type of a field and how to read it. It marks a requested column as used.
 func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, bool) {
 	if o := t.objects[name]; o != nil {
 		f := t.members[o][member]

@@ -99,7 +99,7 @@ func (l *level) up(o *object, values []row.Value) error {
 // readParents continues the climb from the rows of the parent of o that have the values in seek.
 func (l *level) readParents(o *object) error {
 	w, belowRoot := l.climber, o.parent.parent == nil
-	if belowRoot && o.up.kind == byKey && !o.up.converts { // composing shows whether the row with this key exists
+	if belowRoot && o.up.kind == byKey && !o.up.converts { // no read is needed: Compose checks whether the row exists
 		return w.emit(l.seek)
 	}
 	if !l.isFirst(o.number) {

@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// comparison is how = of SQL compares the values of two types. Rows are found by texts, so it has a form for each side.
-// Two values are equal if the forms give them the same text.
+// comparison describes how SQL's = compares the values of two types. Rows are found by their texts, so each side has a
+// form. Two values are equal if the forms give them the same text.
 type comparison struct {
 	left, right keyform.Form
 	refusal     string // why the types cannot be compared, or ""
@@ -41,7 +41,7 @@ func comparisonOf(a, b *row.Type) comparison {
 	return comparison{left: keyform.Form{Equal: equality}, right: keyform.Form{Equal: equality}}
 }
 
-// looseForm returns the form that compares values as a column of type t does, also if they have another length or scale.
+// looseForm returns the form that compares values as a column of type t does, regardless of their length or scale.
 func looseForm(t row.Type) keyform.Form {
 	t.Mod = -1
 	return comparisonOf(&t, &t).left
@@ -72,8 +72,8 @@ func compareNumbers(a, b *row.Type) (c comparison) {
 	return c
 }
 
-// compareStrings follows the operator that Postgres chooses. That of citext needs citext on both sides. That of
-// character(n) also takes varchar, and then ignores its blanks at the end. All other pairs are cast to text.
+// compareStrings follows the operator that Postgres chooses. The citext operator needs citext on both sides. The
+// character(n) operator also accepts varchar, and then ignores its trailing blanks. All other pairs are cast to text.
 func compareStrings(a, b *row.Type) (c comparison) {
 	if sqlvalue.IsCaseless(a) && sqlvalue.IsCaseless(b) {
 		by := keyform.Form{Lower: true, Casing: sqlvalue.Casing(cmp.Or(a.Casing, b.Casing))}
@@ -89,7 +89,7 @@ func compareStrings(a, b *row.Type) (c comparison) {
 	return c
 }
 
-// collationEquality returns the equality of texts with two collations. A nondeterministic one decides.
+// collationEquality returns the equality of texts with two collations. A nondeterministic collation takes precedence.
 func collationEquality(a, b row.Collation) (sqlvalue.Equality, error) {
 	of := func(collation row.Collation) (sqlvalue.Equality, error) {
 		t := textType
@@ -125,8 +125,8 @@ func (c *compiler) equate(line int, child *object, a *term, parent *object, b *t
 	return true
 }
 
-// dependsOnComparisons notes how the terms of a join or of group_by are compared, unless they are plain, or citext
-// with the simple casing and not under a domain.
+// dependsOnComparisons records the comparisons of a join's or group_by's terms as a dependency. It records nothing if
+// each term is plain, or is a citext that has the simple casing and is not the base of a domain.
 func (c *compiler) dependsOnComparisons(what string, terms []term) {
 	if !slices.ContainsFunc(terms, func(t term) bool { return !t.by.Plain() && (!t.by.Lower || t.typ.Base != "" || t.by.Casing != "") }) {
 		return

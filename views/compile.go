@@ -30,7 +30,7 @@ func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Sche
 	var list []*View
 	for _, def := range defs {
 		c := &compiler{ctx: ctx, def: def, catalog: catalog, tables: tables, problems: &problems}
-		if v := c.viewAfterPrecedent(); v.hash != "" { // only a finished view has one
+		if v := c.viewAfterPrecedent(); v.hash != "" { // only a view that compiled has a hash
 			list = append(list, v)
 		}
 	}
@@ -169,7 +169,7 @@ func (c *compiler) tableRoot(v *View, schema *row.Schema) {
 	c.fields(v.root, c.def.fields)
 }
 
-// finish sets what follows from the objects of a view that has no problems.
+// finish sets the fields that are derived from the objects. The view must have no problems.
 func (c *compiler) finish(v *View) {
 	for _, o := range v.objects {
 		o.includeSlots()

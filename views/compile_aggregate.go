@@ -32,8 +32,8 @@ func (c *compiler) aggregateField(o *object, def *fieldDef, siblings []*fieldDef
 	return &field{name: def.name.text, kind: aggregateField, as: def.as, aggregate: a, typ: a.typ}
 }
 
-// aggregateInput finds what an aggregate is of. If named is true, name is the text after the name of its join: a column,
-// a computed field, or a nested join and perhaps a name in that.
+// aggregateInput resolves the input of an aggregate. If named is true, name is the text after the name of its join. It
+// names a column, a computed field, or a nested join that may be followed by another name.
 func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, named bool) bool {
 	j := a.join
 	for named {
@@ -76,7 +76,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	return true
 }
 
-// hidesColumn reports whether the field, which may be nil, can stand for a column of its name at the end of a path.
+// hidesColumn reports whether the field, which may be nil, shadows a column of the same name at the end of a path.
 func (f *field) hidesColumn() bool {
 	return f != nil && f.kind != columnField && (f.kind != joinField || f.join.many || f.join.value >= 0)
 }
@@ -84,7 +84,7 @@ func (f *field) hidesColumn() bool {
 // isBroken reports whether a declared field has a problem of its own. See declareField.
 func (f *field) isBroken() bool { return f == nil || f.kind == exprField && f.program.program == nil }
 
-// noInput reports that w, which begins with head, is nothing of o that can be aggregated.
+// noInput reports that o has no field or column w that can be aggregated. head is the first part of w.
 func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
 	names, columns := c.env.names(o), columnNames(o.schema)
 	switch {

@@ -52,15 +52,15 @@ func eachLeaf(fields []Field, visit func(*Field)) {
 	}
 }
 
-// specOf describes a field for searches that compare as Postgres does. It returns nil if the values are no texts, or if
-// the view chooses another comparison by a type or a normalizer.
+// specOf describes a field for searches that compare as Postgres does. It returns nil if the values are not texts, or
+// if the view chooses another comparison by a type or a normalizer.
 func (v *View) specOf(f *Field) *fieldvalue.Spec {
 	t, as := f.Type.Element(), f.As
 	var own map[string]any
 	if v.search != nil {
 		own = v.search.Mappings
 	}
-	keyword := false // the mapping of a text has a keyword beside it
+	keyword := false // whether a text mapping has a keyword subfield
 	for _, mapping := range mappingsAt(own, f.Path) {
 		beside, _ := mapping["fields"].(map[string]any)
 		exact, _ := beside["keyword"].(map[string]any)
@@ -68,7 +68,7 @@ func (v *View) specOf(f *Field) *fieldvalue.Spec {
 			return nil
 		}
 		typ, _ := mapping["type"].(string)
-		// A mapping with the type that the field has anyway is merged into the derived one.
+		// A mapping that repeats the field's type is merged into the derived mapping.
 		keyword = keyword || exact != nil || typ == "text" && (f.As == "string" || f.As == "" && t.Class == row.String)
 		as = cmp.Or(typ, as)
 	}

@@ -10,8 +10,8 @@ import (
 
 func (s *slot) isDropped() bool { return s.column.Number == droppedNumber }
 
-// checkDropped reports the dropped columns that are more than shown. Null in their place would change rows, joins,
-// order, computed values or access.
+// checkDropped reports the dropped columns that the view uses for more than showing them. A null in their place would
+// change rows, joins, order, computed values or access.
 func (c *compiler) checkDropped(v *View) {
 	for _, o := range v.objects {
 		for i, s := range o.slots {

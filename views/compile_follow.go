@@ -10,14 +10,14 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Precedent is what an earlier compilation of a view passes to the next one, so that it survives migrations.
+// Precedent is the state that one compilation of a view passes to the next, so that the view survives migrations.
 type Precedent struct {
 	// Names keeps the names of renamed tables and columns valid. A dropped column is null if it is only shown.
 	Names Names `json:"names,omitempty"`
 	// Lenient leaves out the tenants that cannot be compiled, except for those in Required.
 	Lenient  bool     `json:"lenient,omitempty"`
 	Required []string `json:"required,omitempty"`
-	// Earlier may be nil. If one of its tenants cannot be compiled, that keeps its tables from Earlier, and must be paused.
+	// Earlier may be nil. A tenant that no longer compiles keeps its tables from Earlier, and must be paused.
 	Earlier *View `json:"-"`
 }
 
@@ -72,7 +72,7 @@ func (c *compiler) viewAfterPrecedent() *View {
 		paused := slices.DeleteFunc(p.tenants(), func(tenant string) bool { return t.unfit[tenant] == "" })
 		v, problems = c.finalAttempt(t, fit, paused)
 		if len(problems) > 0 && len(paused) > 0 && p.Earlier.source == c.def.Source() {
-			v, problems = c.finalAttempt(t, fit, nil) // their earlier tables do not fit those of the others
+			v, problems = c.finalAttempt(t, fit, nil) // the earlier tables of the paused tenants do not fit the others
 		}
 	}
 	*c.problems = append(*c.problems, problems...)
@@ -128,8 +128,8 @@ func (c *compiler) leaveOut(v *View, tenant, why string) bool {
 	return true
 }
 
-// leaveOutOtherTypes removes the tenants from a survey whose fields have other types than the view's. The view keeps
-// its types until its last tenant has changed, so that no migration of one tenant stops another.
+// leaveOutOtherTypes removes from a survey the tenants whose field types differ from the view's. The view keeps its
+// types until its last tenant has changed, so that migrating one tenant does not stop another.
 func (c *compiler) leaveOutOtherTypes(v *View) {
 	if c.survey == nil || len(v.branches) == 0 {
 		return

@@ -49,8 +49,8 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 	return &field{name: def.name.text, kind: joinField, join: j}
 }
 
-// EachJoin visits the joins on plain columns, each as a key of the joined table. at has its place and name. takesAny
-// reports that it shows one of possibly several rows, without a rule for which.
+// EachJoin visits the joins on plain columns, each as a foreign key of the joined table. at has the join's place and
+// name. takesAny reports whether the join shows one of possibly several rows, without a rule that chooses it.
 func (v *View) EachJoin(visit func(on ForeignKey, at Problem, takesAny bool)) {
 	for _, o := range v.objects {
 		if o.parent != nil && o.parent.group == nil && o.tree == nil && !o.down.converts {
@@ -153,7 +153,7 @@ func (c *compiler) pair(child, parent *object, pair pairDef) (a, b term, ok bool
 	return a, b, aOK && bOK && c.equate(pair.joined.line, child, &a, parent, &b)
 }
 
-// swapped reports whether a pair is wrong as it stands, and would be right the other way round.
+// swapped reports whether a pair is invalid as written, but would be valid with its sides swapped.
 func swapped(child, parent *object, pair pairDef) bool {
 	has := func(o *object, w word) bool { return o.column(columnIn(o, w.text)) >= 0 }
 	return !has(child, pair.joined) && has(child, pair.from) && has(parent, pair.joined)

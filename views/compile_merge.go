@@ -60,7 +60,7 @@ func (c *compiler) mergeField(o *object, def *fieldDef, siblings []*fieldDef) *f
 	return f
 }
 
-// shownRow completes a merge that one row wins. The field shows one column of that row, or everything that the join
+// shownRow completes a merge in which one row wins. The field shows one column of that row, or everything that the join
 // shows.
 func (c *compiler) shownRow(m *merge, d *mergeDef) bool {
 	if m.slot >= 0 {

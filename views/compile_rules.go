@@ -108,7 +108,7 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 	}
 }
 
-// ruleEquality reports a condition that grants other documents than the same comparison in SQL.
+// ruleEquality reports a condition that would grant different documents than the same comparison selects in SQL.
 func (c *compiler) ruleEquality(rule string, path word, t *row.Type) {
 	if _, err := sqlvalue.EqualityOf(t); err != nil && t.Class == row.String {
 		c.failf(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)

@@ -10,7 +10,7 @@ import (
 )
 
 // ruleLookups warns of lookups that read the documents of all callers. The API refuses a page that skips too many
-// forbidden documents, which small test data never shows.
+// forbidden documents, and tests with little data never reach that limit.
 func (c *compiler) ruleLookups(rules []Rule) {
 	if c.def.cache == nil || c.made.cache == nil {
 		return

@@ -15,7 +15,7 @@ type orderedRule struct {
 	claims [][]string    // for each of its Alternatives, the claims that the conditions read
 }
 
-// ruleOrder refuses the rules whose callers get more from another rule, and warns of others that never apply.
+// ruleOrder refuses a rule if its callers can get more from another rule. It warns of other rules that never apply.
 func (c *compiler) ruleOrder(rules []Rule) {
 	all := ordered(rules)
 	for i := range all {
@@ -39,7 +39,8 @@ func SafeRules(rules []Rule) int {
 	return safe
 }
 
-// ruleProblem returns the problem of a rule or "", and the index of a rule that can grant its callers more, or len(all).
+// ruleProblem returns the problem of a rule, or "". wider is the index of a rule that can grant its callers more, or
+// len(all) if there is none.
 func ruleProblem(all []orderedRule, at int) (problem string, wider int) {
 	r := all[at]
 	if oneLine(r.When) == "false" {
@@ -78,10 +79,10 @@ func claimsOf(expression string) []string {
 	return userexpr.Paths(program)
 }
 
-// isForAll reports whether the rule decides for every caller that reaches it.
+// isForAll reports whether the rule applies to every caller that reaches it.
 func (r *Rule) isForAll() bool { return r.When == "" || oneLine(r.When) == "true" }
 
-// shadowedRule returns a problem if an earlier rule decides for all callers of r. Otherwise it returns "".
+// shadowedRule returns a problem if the earlier rule first applies to all callers of r. Otherwise it returns "".
 func shadowedRule(r, first orderedRule) string {
 	const either = "; to grant the documents of both, write one rule with rows: {any: [{…}, {…}]}"
 	switch {
@@ -97,8 +98,8 @@ func shadowedRule(r, first orderedRule) string {
 	return ""
 }
 
-// escapableRule returns a problem and the index of a later rule from which a caller of a rule gets more by losing a
-// claim. Without one, it returns "" and the number of rules.
+// escapableRule checks whether a caller of a rule can get more from a later rule by losing a claim. If so, it returns a
+// problem and the index of the later rule. Otherwise it returns "" and len(all).
 func escapableRule(all []orderedRule, at int) (problem string, wider int) {
 	r := all[at]
 	shared := userexpr.Common(slices.Concat(r.claims...), userexpr.Paths(r.when))

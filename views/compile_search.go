@@ -31,8 +31,8 @@ var searchTypes = []string{
 	"version", "wildcard", "xy_point", "xy_shape",
 }
 
-// indexType returns the type that a value of `as` names. Sinks index the numeric of SQL as a double, which is exact in
-// Postgres.
+// indexType returns the search type that a value of `as` names. Sinks index SQL's numeric as a double; the Postgres
+// sink keeps it exact.
 func indexType(as string) string {
 	if as == "numeric" || as == "decimal" {
 		return "double"

@@ -11,7 +11,7 @@ import (
 // branchesMax is the maximum number of branches of a union, and of schemas that a pattern may match.
 const branchesMax = 1000
 
-// branchScope is what the compiler of one branch knows of its union.
+// branchScope has the information about a union that the compiler of one branch needs.
 type branchScope struct {
 	union       *Definition
 	name        string
@@ -69,7 +69,7 @@ func (c *compiler) declaredBranches(v *View) {
 	}
 }
 
-// branch compiles one branch and adds it to the view. It returns what it has to report.
+// branch compiles one branch and adds it to the view. It returns the branch's problems and warnings.
 func (c *compiler) branch(v *View, def *Definition, scope branchScope) (problems diag.List, warnings Problems) {
 	scope.union, scope.firstObject, def.precedent = c.def, len(v.objects), Precedent{}
 	own := &compiler{ctx: c.ctx, def: def, catalog: c.catalog, tables: c.tables, problems: &problems, scope: &scope, survey: c.survey}
@@ -82,7 +82,7 @@ func (c *compiler) branch(v *View, def *Definition, scope branchScope) (problems
 }
 
 // lacksLookup reports whether other branches have the path of a lookup, and this one does not. A field of any branch
-// comes before the columns of the root tables.
+// takes precedence over the columns of the root tables.
 func (c *compiler) lacksLookup(of *Definition, path string) bool {
 	hasField := func(def *Definition) bool { return declares(def.fields, path) }
 	hasColumn := func(def *Definition) bool {

@@ -26,7 +26,7 @@ type settings struct {
 	ctx      context.Context
 	view     *View
 	max      int
-	spare    int // bytes that rows may have besides those that max allows
+	spare    int // extra bytes for rows, beyond what max allows
 	snapshot *mirror.Snapshot
 	reads    *Reads   // where to note what is read; or nil
 	preview  *Preview // reads the rows of joins in place of the mirror's indexes; or nil
@@ -40,13 +40,13 @@ type settings struct {
 // Composer composes documents of one view. It reuses its memory and is not safe for concurrent use.
 type Composer struct {
 	settings
-	failure error     // of the mirror, met inside an expression
+	failure error     // an error of the mirror that occurred inside an expression
 	inner   *Composer // see scratch
 
 	bodies  []byte // of the documents since Reset, one after the other
 	lookups []string
 
-	// Memory for one document. Slices of it stay valid when it grows: what is written is not written again.
+	// Memory for one document. It is only appended to, so its slices stay valid when it grows.
 	arena     []byte      // texts of the rows' values
 	values    []row.Value // of the instances, by slot
 	instances []instance
@@ -211,7 +211,7 @@ func (c *Composer) keepStrings(n int) []string {
 	return c.lookups[from : from+n : from+n]
 }
 
-// checkSize is called with the length of bodies, the document under way included.
+// checkSize checks the size of the current document. length is the length of bodies, including that document.
 func (c *Composer) checkSize(length int) error {
 	if length-c.start > c.max {
 		return fmt.Errorf("%w: more than %d bytes", ErrTooLarge, c.max)
@@ -270,10 +270,10 @@ func (c *Composer) tooManyRows() error {
 	return fmt.Errorf("%w: its rows have more than %d bytes", ErrTooLarge, c.maxRowBytes())
 }
 
-// minRows is how many bytes of rows a document may be made of, whatever its limit.
+// minRows is the number of bytes that the rows of a document may always use, regardless of its limit.
 const minRows = 64 << 10
 
-// spareRows is the memory for the rows of a document with a low limit. A row needs far more than its few bytes in a list.
+// spareRows is extra memory for the rows of a document with a low limit. A row uses far more memory than its JSON.
 const spareRows = 20 << 20
 
 // instanceBytes and valueBytes are the approximate sizes, in bytes, of an instance and of each of its values, without

@@ -24,7 +24,7 @@ func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes i
 	for i, id := range ids {
 		docs[i].ID = id
 		key, err := c.view.Key(id)
-		if err != nil || c.view.ID(key) != id { // the view gives no document this id
+		if err != nil || c.view.ID(key) != id { // no document of the view has this id
 			continue
 		}
 		if err := take(); err != nil {

@@ -17,8 +17,8 @@ import (
 type Conflicts struct {
 	// Open conflicts need a decision by a person. Their texts say what can be done.
 	Open Problems
-	// Replaced conflicts need none: a table or a column was replaced by another one of the same name, or its values
-	// compare in another way. The view must be compiled again, and be built again unless that Renews it.
+	// Replaced conflicts need no decision. A table or a column was replaced by another of the same name, or its values
+	// compare differently. The view must be compiled again, and rebuilt unless the new view Renews it.
 	Replaced Problems
 }
 
@@ -98,7 +98,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 		c.open.Addf(file, line, "column %q of %s %s", s.name, table, unsent(now, s.name))
 		return
 	case at < 0 && named < 0 && onlyKey:
-		return // the conflict of the key has the fix
+		return // the conflict for the key already names the fix
 	case at < 0 && named < 0:
 		c.open.Addf(file, line, "column %q of %s no longer exists%s", s.name, table, suggest.Hint(s.name, columnNames(now)))
 		return
@@ -127,7 +127,7 @@ func keyColumns(s *row.Schema) []string {
 	return names
 }
 
-// sameKeyColumns reports whether the keys are of the same columns. A renamed one is a conflict of its own.
+// sameKeyColumns reports whether two keys have the same columns. A renamed column is a separate conflict.
 func sameKeyColumns(was, now *row.Schema) bool {
 	return slices.EqualFunc(was.Key, now.Key, func(a, b int) bool {
 		at, presence := now.Place(&was.Columns[a])
@@ -183,7 +183,7 @@ func shownAlike(a, b *row.Type) bool {
 		return false
 	}
 	if a.OID == b.OID && a.Name == b.Name && a.Mod == b.Mod && a.Class != row.Array {
-		return true // also if one is from a release, and lacks its Base
+		return true // even if one was stored by an earlier release, without its Base
 	}
 	switch a.Class {
 	case row.Array:

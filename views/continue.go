@@ -7,9 +7,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Continuation reports whether the documents of an earlier compilation can become those of v one by one, while they
-// are read. That needs the same definition, fields, lookups, form of ids and rules of comparison. changed has the
-// tenants whose documents may differ, sorted: the added, the removed, and those with other tables, columns or types.
+// Continuation reports whether the documents of an earlier compilation can be updated to those of v one by one, while
+// readers use them. Both views need the same definition, fields, lookups, form of ids and rules of comparison. changed
+// lists the tenants whose documents may differ, sorted: those added, removed, or with other tables, columns or types.
 func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
 	if earlier.outdated {
 		return nil, false
@@ -30,7 +30,7 @@ func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
 	for _, name := range slices.Concat(v.Tenants(), earlier.Tenants()) {
 		now, was := v.Tenant(name), earlier.Tenant(name)
 		if now != nil && was != nil && !SameRules(now.binding, was.binding) {
-			return nil, false // equal bodies may have other lookups or keys of order, which no comparison finds
+			return nil, false // equal bodies may differ in lookups or sort keys, which are not compared
 		}
 		if now == nil || was == nil || !now.Renews(was) {
 			changed = append(changed, name)
@@ -75,8 +75,8 @@ func showsPath(fields []Field, path string) bool {
 	return slices.ContainsFunc(fields, func(f Field) bool { return f.Path == path || showsPath(f.Children, path) })
 }
 
-// InDoubt reports whether the doubt about a table is open, and concerns rows or columns that the view uses. A column
-// that the mirror lacks is in doubt, too.
+// InDoubt reports whether a doubt about a table is open and concerns rows or columns that the view uses. A column that
+// the mirror lacks is also in doubt.
 func (v *View) InDoubt(oid uint32, d mirror.Doubt) bool {
 	for _, o := range v.byTable[oid] {
 		for i := range o.slots {
@@ -89,7 +89,7 @@ func (v *View) InDoubt(oid uint32, d mirror.Doubt) bool {
 		(len(d.Columns) == 0 || slices.ContainsFunc(d.Columns, func(number int16) bool { return v.UsesColumn(oid, number) }))
 }
 
-// UsesColumn reports whether the view may read the column of a table that has a row.Column.Number.
+// UsesColumn reports whether the view may read a column of a table, given by its row.Column.Number.
 func (v *View) UsesColumn(oid uint32, number int16) bool {
 	return slices.ContainsFunc(v.byTable[oid], func(o *object) bool {
 		return slices.ContainsFunc(o.slots, func(s slot) bool { return s.column.Number == number || s.column.Number == 0 })

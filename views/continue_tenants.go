@@ -25,7 +25,7 @@ func (v *View) Tenant(name string) *View {
 	return v.union.byName[name].view
 }
 
-// TenantOf returns the tenant that an id names. The view need not have it.
+// TenantOf returns the tenant that an id names. The view need not have that tenant.
 func (v *View) TenantOf(id string) string {
 	if !v.tenants {
 		return ""
@@ -33,7 +33,7 @@ func (v *View) TenantOf(id string) string {
 	return Tenancy{}.SchemaOf(id)
 }
 
-// TenantPrefix returns how the ids of a tenant begin. The view need not have it.
+// TenantPrefix returns the prefix of a tenant's ids. The view need not have that tenant.
 func (v *View) TenantPrefix(name string) string {
 	if !v.tenants {
 		return ""

@@ -66,12 +66,12 @@ type schemasDef struct {
 	field word // the field that shows the schema's name, or ""
 }
 
-// Source is Text without the rules and the Tuning. Generations store it, so an edit of these changes nothing in them. A
-// view that can be searched has "access: prepared" in place of the rules; see View.Prepared.
+// Source is Text without the rules and the Tuning. Generations store it, so editing rules or tuning changes no
+// generation. A view that can be searched has "access: prepared" in place of the rules; see View.Prepared.
 func (d *Definition) Source() string { return d.sourceWith() }
 
 // StoredSource is Source with the line "edition: 2027", which is part of the stored form. Stored digests of definitions
-// cover that line, and a node of an earlier release compiles a text without it to another view.
+// cover that line, and without it a node of an earlier release would compile a different view.
 func (d *Definition) StoredSource() string {
 	return d.sourceWith(&yaml.Node{Kind: yaml.ScalarNode, Value: "edition"}, &yaml.Node{Kind: yaml.ScalarNode, Value: "2027"})
 }
@@ -171,8 +171,8 @@ type joinDef struct {
 	parent       []word // ancestors: the columns that refer to the primary key of the parent row, in the key's order
 }
 
-// pairDef is one line of on or to: a column of the table being joined equals one of the table joined from.
-// Each side is a column or a key form. The compiler decides which, because a column of exactly that name wins.
+// pairDef is one line of on or to: a column of the table being joined equals one of the table joined from. Each side is
+// a column or a key form. The compiler decides which, because a column of exactly that name takes precedence.
 type pairDef struct {
 	joined word
 	from   word

@@ -12,7 +12,7 @@ import (
 
 // The reasons of a MissingError.
 const (
-	InvalidID  = "invalid_id"  // a part of the id is no value of its type
+	InvalidID  = "invalid_id"  // a part of the id is not a valid value of its type
 	NoRow      = "no_row"      // the root table has no row with this key
 	EmptyGroup = "empty_group" // no row has the keys of the group, or the where of rows excludes all
 	Excluded   = "excluded"    // by the where of the view
@@ -66,7 +66,7 @@ func (v *View) noRow(key []byte) error {
 // idLayouts has the forms of times in ids.
 var idLayouts = map[row.Class]string{row.Date: time.DateOnly, row.Timestamp: time.DateTime, row.TimestampTZ: time.DateTime + "-07"}
 
-// checkIDPart returns an error if a text is known to be no value of a type.
+// checkIDPart returns an error if a text is known to be invalid for a type.
 func checkIDPart(t *row.Type, text string) error {
 	if layout, isTime := idLayouts[t.Class]; isTime && !strings.HasSuffix(text, "infinity") {
 		if _, err := time.Parse(layout, strings.TrimSuffix(text, " BC")); err != nil {
@@ -94,7 +94,7 @@ func (v *View) filteredOut(in *instance) error {
 	return &MissingError{Excluded, v.where.excludes("it")}
 }
 
-// excludes returns the message that a filter is not true for something.
+// excludes returns the message for a filter that is not true. what names the thing that it excludes.
 func (p *program) excludes(what string) string {
 	return fmt.Sprintf("%s: %s excludes %s: %s", p.place, p.what, what, strings.ReplaceAll(strings.TrimSpace(p.def.text), "\n", " "))
 }

@@ -10,7 +10,7 @@ import (
 type Drift struct {
 	// Documents reports that the other definition may have documents that this one excludes.
 	Documents bool
-	// Compared has the paths in the rows of this definition's rules that the other one lacks or defines differently.
+	// Compared has the paths that this definition's rules compare, and that the other lacks or defines differently.
 	Compared []string
 	// Shown has the paths of the other definition's values that this one does not show, or defines differently. With
 	// Documents, it has all their paths.
@@ -61,8 +61,8 @@ func (d *Definition) Drift(other *Definition) Drift {
 	return drift
 }
 
-// SameValue reports whether a path has the same value in the documents that two definitions both have. Of the members
-// of a joined object at the path, only those count that a text names.
+// SameValue reports whether a path has the same value in every document that both definitions have. If the path is a
+// joined object, only the members that text names are compared.
 func (d *Definition) SameValue(other *Definition, path, text string) (same bool) {
 	own := d.rootsByBranch()
 	for branch, was := range other.rootsByBranch() {

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// fieldComparison decides whether a field has the same values in two definitions. In doubt, it has not. It must
-// not be used after it has found a difference.
+// fieldComparison decides whether a field has the same values in two definitions. If it cannot tell, it reports a
+// difference. It must not be used after it has found a difference.
 type fieldComparison struct {
-	// whole is set if the value may contain joined objects. Otherwise only their members that expressions name count.
+	// whole is set if the value may contain joined objects. Otherwise only members that expressions name are compared.
 	whole       bool
 	expressions string // of the earlier definition
 	seen        map[*fieldDef]bool

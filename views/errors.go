@@ -6,8 +6,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
-// ErrEvaluate is wrapped by the error of Compose when a CEL expression failed on this document, for example
-// because it compares null with a number. The same rows will fail again: it is permanent for the document.
+// ErrEvaluate is wrapped by the error of Compose when a CEL expression failed on this document, for example because it
+// divides by zero. The same rows will fail again: it is permanent for the document.
 var ErrEvaluate = errors.New("expression failed")
 
 // ErrTooLarge is wrapped by the error of Compose when a document, or the rows it is made of, is larger than the

@@ -14,8 +14,8 @@ type field struct {
 	as     string
 	prefix []byte // what stands before the value in JSON: `{"id":` or `,"total":`; nil when the field is hidden
 
-	slot      int        // columnField, and with spellsKey
-	spellsKey bool       // aggregateField that was declared as the key of a group in slot
+	slot      int        // for a columnField, or if spellsKey is set
+	spellsKey bool       // an aggregateField that was declared as the group key in slot
 	join      *join      // joinField
 	aggregate *aggregate // aggregateField
 	program   *program   // exprField
@@ -33,7 +33,7 @@ type join struct {
 	target *object
 	value  int // slot of the target whose value is the result; -1 when it is an object
 	limit  int
-	order  []orderColumn // what order_by says, then the primary key
+	order  []orderColumn // the columns of order_by, then the primary key
 	unique bool          // at most one row matches: nothing to order
 
 	// ownOrder is set if the rows stay in the order in which they are read. Such a join is not reduced.

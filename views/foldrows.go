@@ -13,8 +13,8 @@ const (
 	foldErrorColumn = "error"
 )
 
-// guardFold makes the object refuse the rows that a fold could not keep up to date. A view that uses their column
-// "error" handles such rows itself. The object must have all other slots.
+// guardFold makes the object refuse the rows that a fold could not keep up to date. A view that uses the column "error"
+// handles such rows itself. Call guardFold after all other slots are added.
 func (o *object) guardFold() {
 	_, used := o.slotNames[foldErrorColumn]
 	if at := o.column(foldErrorColumn); at >= 0 && !used && o.group == nil && o.schema.OID >= firstFoldOID && o.schema.Namespace == foldNamespace {

@@ -31,7 +31,7 @@ func (j *join) applies(parent *instance) (bool, error) {
 	return j.when.holds(parent)
 }
 
-// gather reads the rows of a join for an instance, filtered and in order. Of a large join with a reduction it keeps
+// gather reads the rows of a join for an instance, filtered and in order. For a large join with a reduction, it keeps
 // only the first rows and the results of the aggregates.
 func (c *Composer) gather(in *instance, j *join) (joined, error) {
 	if ok, err := j.applies(in); !ok {

@@ -12,7 +12,7 @@ import (
 )
 
 // group has the roots of a view with group_by. A root is a virtual row that has the keys of one group as its columns.
-// Its encoded key is the group's values in the index of the hidden join rows, in which null has a part of its own.
+// Its encoded key has the group's values as the index of the hidden join "rows" encodes them, including nulls.
 type group struct {
 	view   string      // the name, for messages
 	table  *row.Schema // whose rows are grouped
@@ -52,8 +52,9 @@ func (g *group) scan(s *mirror.Snapshot, visit func([]byte, mirror.Record) error
 	return nil
 }
 
-// get reads nothing: every key has a virtual row, and hasRows decides whether it has a document. So the composer reads a
-// group only through rows, which has a summary if it is large, is recorded in Reads, and works in a Preview.
+// get reads nothing: every key has a virtual row, and hasRows decides whether it has a document. So the composer reads
+// a group only through the join g.rows. Such a read uses a summary for a large group, is recorded in Reads, and works
+// in a Preview.
 func (g *group) get(_ *mirror.Snapshot, key []byte) (mirror.Record, bool, error) {
 	return g.record(key), true, nil
 }
@@ -70,7 +71,7 @@ func (g *group) exists(s *mirror.Snapshot, key []byte) (found bool, err error) {
 	return found, nil
 }
 
-// maxCountedGroups is how many groups estimate counts.
+// maxCountedGroups is the most groups that estimate counts.
 const maxCountedGroups = 100_000
 
 // estimate counts the groups. If there are too many, or their index is not built, it returns the number of rows, which

@@ -108,7 +108,7 @@ func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 	return term{}, false
 }
 
-// notGroupable returns why a term that cannot be compared cannot be a key, or the form that can.
+// notGroupable explains why a term that cannot be compared cannot be a key. For JSON it suggests a form instead.
 func notGroupable(of *object, t term, by comparison) string {
 	if t.typ.Class != row.JSON {
 		return by.refusal
@@ -117,7 +117,7 @@ func notGroupable(of *object, t term, by comparison) string {
 	return fmt.Sprintf("name one of its members, as in %q", member.Format(of.schema.Columns[t.column].Name))
 }
 
-// groupFields returns the hidden join rows, without its columns, followed by the fields of the view.
+// groupFields returns the hidden join "rows", without its columns, followed by the fields of the view.
 func (c *compiler) groupFields() []*fieldDef {
 	d := c.def.group
 	defs := []*fieldDef{{
@@ -134,8 +134,8 @@ func (c *compiler) groupFields() []*fieldDef {
 	return defs
 }
 
-// spellKey makes a field that shows a key of a group show it as a row does, if equal texts can have other letters. It
-// takes the first spelling in the order of bytes. A plain citext stays in lower case.
+// spellKey makes a field show a group key as a row spells it, if equal texts can have different letters. It chooses the
+// first spelling in byte order. A plain citext stays in lower case.
 func (c *compiler) spellKey(o *object, f *field) {
 	if o.group == nil || f == nil || f.typ.Class != row.String || isNarrow(&f.typ) {
 		return
@@ -150,7 +150,7 @@ func (c *compiler) spellKey(o *object, f *field) {
 }
 
 // connectRows joins the table to the virtual root on all keys, in their order. Unlike in other joins, null equals null.
-// It uses an index even where the primary key would do, so that the groups can be found in one way.
+// It uses an index even if the primary key would suffice, so that groups are always found in the same way.
 func (g *group) connectRows() {
 	o := g.rows.target
 	o.own = nil

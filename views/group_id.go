@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Parts of a group's id that stand for no text. Escaping produces neither of them.
+// Special parts of a group's id. Escaping a text never produces either of them.
 const (
 	nullPart  = "%N"
 	emptyPart = "%E" // the only key is the empty text; sinks and URLs cannot have an empty id

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// hashFormat must change when this package composes other documents from the same definition.
+// hashFormat must change when this package begins to compose different documents from the same definition.
 const hashFormat = "view 1"
 
 // hashOf returns the hash of a compiled view. It covers what was declared in the order it was declared, since fields
@@ -34,7 +34,7 @@ func (h hasher) view(v *View, def *Definition) string {
 			}
 			h.add("column", s.name, name, size, s.typ.Class)
 			for e := s.typ.Elem; e != nil; e = e.Elem {
-				if e.Class > row.Network { // newer than the hash; older classes differ by name
+				if e.Class > row.Network { // classes added after the hash format; older ones differ by name
 					h.add("element", e.Class)
 				}
 			}
@@ -94,7 +94,7 @@ func shownAs(t *row.Type) string {
 	return t.Name
 }
 
-// hasher writes values so that no two lists of values look the same.
+// hasher writes values so that different lists of values never give the same bytes.
 type hasher struct{ hash.Hash }
 
 func (h hasher) add(values ...any) {

@@ -47,8 +47,7 @@ var (
 	partUnescaper = strings.NewReplacer("%25", "%", "%3A", ":", "%3a", ":")
 )
 
-// joinParts joins several values into one text from which they can be told apart again.
-// One value stays as it is.
+// joinParts joins several values into one text that can be split again. A single value is returned unchanged.
 func joinParts(parts []string) string {
 	if len(parts) == 1 {
 		return parts[0]

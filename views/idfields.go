@@ -25,7 +25,7 @@ type KeySpelling struct {
 	Equal string `json:"equal,omitempty"`
 }
 
-// Of returns the text that an id has for a value. SQL's GROUP BY shows any of the equal values. nil is null.
+// Of returns the text of a value in an id. SQL's GROUP BY may show any of the equal values. nil stands for null.
 func (s KeySpelling) Of(text []byte) []byte {
 	if text == nil || s == (KeySpelling{}) {
 		return text

@@ -30,7 +30,7 @@ type Inexact struct {
 const (
 	// doubleDigits is how many decimal digits a double always keeps.
 	doubleDigits = 15
-	// orderedLengthMax is a length up to which stored keys order texts completely. A Korean syllable counts three times.
+	// orderedLengthMax is a text length up to which stored keys sort exactly. A Korean syllable counts three times.
 	orderedLengthMax = 8
 )
 
@@ -86,7 +86,7 @@ func (v *View) indexedAs(f *Field) string {
 	return as
 }
 
-// isRounded is Field.Rounded. Floats are not, because SQL rounds a literal to their type, too.
+// isRounded computes Field.Rounded. It is false for floats, because SQL also rounds a literal to their type.
 func isRounded(t *row.Type, as string) bool {
 	switch t.Class {
 	case row.Numeric, row.Money:

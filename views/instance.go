@@ -53,7 +53,7 @@ func (in *instance) rows(j *join) (*joined, error) {
 	return r, nil
 }
 
-// fail notes the first error of reading rows, because an expression that needs them would hide the cause. It returns err.
+// fail records the first error from reading rows, because an expression that reads them would hide it. It returns err.
 func (c *Composer) fail(err error) error {
 	if c.failure == nil {
 		c.failure = err

@@ -135,7 +135,7 @@ func (c *compiler) lookupPart(root *object, w word) (lookupPart, bool) {
 	}
 }
 
-// isOneValue reports whether the field, which is no join, is a string, a number or a boolean in every document.
+// isOneValue reports whether the field, which must not be a join, is a string, a number or a boolean in every document.
 func (f *field) isOneValue() bool {
 	switch f.kind {
 	case exprField:

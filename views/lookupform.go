@@ -28,7 +28,7 @@ func (l *Lookup) setTypes(types []*row.Type) {
 	}
 }
 
-// lookupEquality returns the equality of a field in a lookup. It is that of texts if the type has none here.
+// lookupEquality returns the equality of a field in a lookup. It compares texts if the type has no supported equality.
 func lookupEquality(t *row.Type) sqlvalue.Equality {
 	equality, err := sqlvalue.EqualityOf(t)
 	switch {
@@ -40,8 +40,8 @@ func lookupEquality(t *row.Type) sqlvalue.Equality {
 	return equality
 }
 
-// isNarrow reports whether a type is numeric or a plain citext. Names and bindings tell these from other types whose equal
-// values can have different texts.
+// isNarrow reports whether a type is numeric or a plain citext. Lookup names and bindings distinguish these from the
+// other types whose equal values can have different texts.
 func isNarrow(t *row.Type) bool {
 	return t.Class == row.Numeric || sqlvalue.IsCaseless(t) && t.Base == ""
 }

@@ -8,13 +8,13 @@ import "github.com/lanternist/lanternist/row"
 type merge struct {
 	join   *join
 	result resultKind
-	slot   int      // of the join's target: what is merged, or shown of the row that wins; -1 for wholeRow
+	slot   int      // of the join's target: the merged column, or the one shown of the winning row; -1 for wholeRow
 	typ    row.Type // of the value, or of each value of a list
 
 	contest  *contest    // by last_writer and preference
 	counter  *counter    // by counter
 	set      *elementSet // by set
-	function *program    // cel, of a and b: two rows, or two values when it gives evaluated
+	function *program    // cel, over a and b: two rows, or two values if result is evaluated
 }
 
 // resultKind is the kind of result that a merge has.

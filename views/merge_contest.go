@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// contest merges rows by having one of them win: the one that was written last, or comes from the most trusted source.
+// contest merges rows by choosing one: the row that was written last, or that comes from the most trusted source.
 type contest struct {
 	needed []int         // slots; a row that has null in one of them does not take part
 	source int           // slot of what prefer names; only with prefer

@@ -17,7 +17,7 @@ import (
 // was accepted once is accepted again.
 const trials = 600
 
-// trialCost bounds the work of all trials of a function, in CEL's units. One that needs more is tested less often.
+// trialCost bounds the work of all trials of a function, in CEL's units. A costlier function gets fewer trials.
 const trialCost = 10_000_000
 
 // checkMergeLaws tests a merge function with generated values, and reports a problem if the result depends on more than the
@@ -101,7 +101,7 @@ func (t *trial) set(i, n, choice int) {
 }
 
 // simplified replaces values of the rows by simpler ones while the function still breaks a law. It returns the law that
-// is broken last.
+// the final values break.
 func (t *trial) simplified(law string) string {
 	for again := true; again; {
 		again = false
@@ -186,7 +186,7 @@ func (t *trial) operand(i int) ref.Val {
 	return v
 }
 
-// errFails stands for every error that a function has.
+// errFails stands for any error of a merge function.
 var errFails = types.NewErr("an error")
 
 // call calls the function with two operands. It returns errFails after an error, once the trials have cost too much,

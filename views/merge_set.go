@@ -66,8 +66,8 @@ func (s *elementSet) elements(rows []instance) ([]row.Value, error) {
 	return list, nil
 }
 
-// byTag puts the elements into in that have an addition which was not removed. A removal without a tag concerns only
-// its own row.
+// byTag adds to the set in each element with an addition that was not removed. A removal without a tag affects only its
+// own row.
 func (s *elementSet) byTag(in map[string]bool, rows []instance) {
 	gone := map[string]bool{}
 	for i := range rows {
@@ -83,13 +83,13 @@ func (s *elementSet) byTag(in map[string]bool, rows []instance) {
 	}
 }
 
-// isRemoved reports whether a row records a removal: removed is true, or of another type than boolean and not null.
+// isRemoved reports whether a row records a removal: removed is true, or is a non-null value of another type.
 func (s *elementSet) isRemoved(r *instance) bool {
 	v := s.removed.of(r)
 	return v.Kind == row.Text && (s.removed.typ.Class != row.Bool || string(v.Text) == "t")
 }
 
-// byTime puts the elements into in that were last added no earlier than they were last removed.
+// byTime adds to the set in each element that was last added no earlier than it was last removed.
 func (s *elementSet) byTime(in map[string]bool, rows []instance) {
 	removed := s.latest(rows, s.removed)
 	for element, added := range s.latest(rows, s.at) {

@@ -63,8 +63,8 @@ func (s *slot) change(o *object, now *row.Schema, last string) string {
 	return s.comparisonChange(now, at)
 }
 
-// Differences returns where the view's file differs from the newest definitions of its tables although the view
-// continues, each with the edit that ends it. A difference that several tenants have is listed for the first one.
+// Differences lists the differences between the view's file and the newest definitions of its tables that do not stop
+// the view. Each names the edit that removes it. A difference that several tenants have is listed for the first one.
 func (v *View) Differences(latest map[uint32]*row.Schema) Problems {
 	var list diag.List
 	listed := map[string]bool{}

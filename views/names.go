@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Names records what the names in a definition have referred to, by the qualified name that the definition uses for
-// each table. An entry counts only while no table or column has its name. It is stored as JSON.
+// Names records which tables and columns the names in a definition referred to. Its keys are the qualified table names
+// that the definition uses. An entry applies only while no table or column has its name. It is stored as JSON.
 type Names map[string]NamedTable
 
 // NamedTable is the table that a name has referred to.
@@ -33,7 +33,7 @@ type NamedColumn struct {
 // rows.
 const droppedNumber = math.MaxInt16
 
-// anyTenant replaces the schema in the entries for new tenants. They are created as the others are after migrations.
+// anyTenant replaces the schema in the entries for new tenants, whose tables look like the migrated ones of the others.
 const anyTenant = "*."
 
 // History has the definitions of tables. schemas.Registry implements it.
@@ -101,7 +101,7 @@ func (v *View) eachTable(visit func(tenant string, o *object)) {
 	}
 }
 
-// completed returns the entries, and those for new tenants and for tables whose names were corrected.
+// completed returns the entries of n, and adds entries for new tenants and for tables whose names were corrected.
 func (n Names) completed(def *Definition, catalog []*row.Schema) Names {
 	all := Names{}
 	for _, name := range slices.Sorted(maps.Keys(n)) {
@@ -126,8 +126,8 @@ func (d *Definition) isTenant(schema string) bool {
 	return d.schemas != nil && tablename.MatchSchema(d.schemas.like.text, schema)
 }
 
-// apply returns the catalog with the names of the definition, and the entries that have changed it. used has the names
-// that the definition uses; nil stands for all.
+// apply returns the catalog with tables and columns renamed as the definition names them, and the entries that it
+// applied. used has the names that the definition uses; nil stands for all.
 func (n Names) apply(def *Definition, catalog []*row.Schema, used Names) (_ []*row.Schema, applied Names) {
 	if len(n) == 0 {
 		return catalog, nil

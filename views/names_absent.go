@@ -28,7 +28,8 @@ func (v *View) NamesOfAllTenants(h History, latest []*row.Schema) Names {
 		versions := slices.Concat(tables...)
 		for table, columns := range used {
 			t, replaced := traceTable(table, columns, names[anyTenant+table], versions)
-			// The view would have followed the rename of a root, unless that is older than the view.
+			// A root that was renamed and not replaced was renamed before the view existed; else the view would follow
+			// it.
 			name := tenant + "." + table
 			setAside := table == v.def.from.text && t.Last != name && !replaced
 			if _, shared := names[name]; t.OID != 0 && !setAside && !shared && t.differsFrom(name) {

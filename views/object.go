@@ -58,7 +58,7 @@ type slot struct {
 // during compilation.
 func (o *object) slot(column int) int { return o.input(o.addSlot(column)) }
 
-// input notes that more than a shown value depends on a slot, and returns the slot.
+// input records that a slot is used for more than showing its value, and returns the slot.
 func (o *object) input(slot int) int {
 	o.inputs = append(o.inputs, slot)
 	return slot
@@ -82,7 +82,7 @@ func (o *object) addSlot(column int) int {
 	return i
 }
 
-// names notes that the definition names a column in a line.
+// names records the first line in which the definition names a column.
 func (o *object) names(column string, line int) {
 	if o.lines[column] == 0 {
 		o.lines[column] = line
@@ -112,7 +112,7 @@ type layout struct {
 	missing []row.Value // by slot: the value in rows that do not have the column
 	twins   [][2]int32  // a slot, and the earlier one that has the same column under another name
 	gone    error       // a column no longer exists: the documents of such rows cannot be found
-	misfit  error       // why no document can be made of such rows: gone, or a type of another kind
+	misfit  error       // why such rows cannot be composed: gone, or a type of another kind
 }
 
 // ErrMisfit is wrapped by errors of Compose and Affected if the view cannot read the version of the table that a row
@@ -153,8 +153,8 @@ func (o *object) layout(s *row.Schema) *layout {
 	return &made
 }
 
-// isOfOtherEra reports whether a definition has the OID of the object's table, but is of another table. Only registered
-// definitions have an era.
+// isOfOtherEra reports whether a definition has the OID of the object's table, but describes another table. Only
+// registered definitions have an era.
 func (o *object) isOfOtherEra(s *row.Schema) bool {
 	return s.Era != o.schema.Era && s.ID != 0 && o.schema.ID != 0
 }
@@ -194,7 +194,7 @@ func (l *layout) place(i int, s *slot) {
 	}
 }
 
-// notStored returns the error for a row from a time in which a column was unused.
+// notStored returns the error for a row that was stored while a column was unused.
 func notStored(column string, table *row.Schema) error {
 	return fmt.Errorf("%w: with source.columns: used, %s was stored without %s", ErrMisfit, table.QualifiedName(), column)
 }

@@ -37,7 +37,7 @@ func (c *compiler) joinOrder(j *join, d *joinDef) {
 	}
 }
 
-// orderColumn compiles one item of order_by. A column that has the whole text as its name wins.
+// orderColumn compiles one item of order_by. A column whose name is the whole text takes precedence.
 func (c *compiler) orderColumn(o *object, def orderDef) (orderColumn, bool) {
 	w, nulls := def.column, ""
 	if m := nullsSuffix.FindStringSubmatch(w.text); m != nil && m[0] != w.text && o.column(w.text) < 0 {
@@ -61,8 +61,8 @@ func sortingBy(o *object, column string) string {
 // keyOrder returns the part of the join's order that is the primary key. The join must not be unique.
 func (j *join) keyOrder() []orderColumn { return j.order[len(j.order)-len(j.target.keySlots):] }
 
-// keyOrders gives the columns of primary keys the order of their types, where documents can show that order. Elsewhere
-// they keep that of their bytes, which is faster. It is called when all expressions of the view are compiled.
+// keyOrders sorts the columns of primary keys by their types if documents can show that order. Other keys keep byte
+// order, which is faster. It is called after all expressions of the view are compiled.
 func (c *compiler) keyOrders(o *object) {
 	for _, j := range o.joins {
 		if !o.showsKeyOrder(j) {
@@ -76,7 +76,8 @@ func (c *compiler) keyOrders(o *object) {
 				continue
 			}
 			what := fmt.Sprintf("sorting by the key column %q of %s", s.name, j.target.schema.QualifiedName())
-			if _, err := sqlvalue.OrderOf(&s.typ); err != nil { // no refusal: a view cannot choose another key
+			// Only a warning, because a view cannot choose another key.
+			if _, err := sqlvalue.OrderOf(&s.typ); err != nil {
 				c.warnf(j.target.line, "%s: values are ordered by their bytes, because %v", what, err)
 			} else {
 				by.order, _ = c.orderOf(&s.typ, j.target.line, what)

@@ -34,7 +34,7 @@ func leadsToBroken(fields []*fieldDef, path string) bool {
 	return f != nil && (f.broken || f.join != nil && leadsToBroken(f.join.fields, rest))
 }
 
-// excuseUsesOfBroken removes the parts of a definition that name a broken field, so that one mistake gets one message.
+// excuseUsesOfBroken removes the parts of a definition that name a broken field, so that each mistake is reported once.
 func (d *Definition) excuseUsesOfBroken() {
 	roots := [][]*fieldDef{d.fields}
 	for _, b := range d.union {

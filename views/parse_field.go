@@ -186,7 +186,7 @@ func (p *parser) columnField(what string, n *yaml.Node, f *fieldDef) bool {
 			stray = key
 		}
 	})
-	if stray != nil && !unknown { // an unknown key probably names the kind
+	if stray != nil && !unknown { // an unknown key is probably the misspelled kind
 		p.strayKey(what, stray)
 	}
 	return stray == nil && !unknown && f.column.text != ""

@@ -18,8 +18,8 @@ const accessPrepared = "prepared"
 // a view with a text section.
 const preparedField = "_lanternist"
 
-// Prepared reports whether the sinks store what the searches of end users need. That is so if the view can be searched
-// and has an access section, whatever its rules are.
+// Prepared reports whether the sinks store the data that searches of end users need. It is true if the view can be
+// searched and has an access section, regardless of its rules.
 func (v *View) Prepared() bool { return v.prepared }
 
 // searched reports whether a sink answers searches of the view.

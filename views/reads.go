@@ -6,8 +6,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Reads records by which values a Composer has looked up rows, including lookups that found none. A change that touches
-// none of them does not change the documents. Reads is not safe for concurrent use.
+// Reads records the values by which a Composer has looked up rows, including lookups that found none. A change that
+// matches none of these values does not change the documents. Reads is not safe for concurrent use.
 type Reads struct {
 	view   *View
 	sought map[*object]map[string]struct{}
@@ -36,8 +36,8 @@ func (r *Reads) add(o *object, values []byte) {
 	of[string(values)] = struct{}{}
 }
 
-// Touched reports whether a document may differ before and after ev. The reads may be of the document before ev or
-// after it.
+// Touched reports whether a document may differ before and after ev. The reads may have been recorded before or after
+// ev.
 func (r *Reads) Touched(ev *event.Event) bool {
 	if ev.Schema == nil {
 		return false

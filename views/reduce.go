@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Reduced returns the view with only the top-level fields of some paths, and those that they are computed from. It has
-// documents with the same ids, and no sink. So a migration or an edit that leaves it as it is cannot change these values.
-// It returns v itself if the fields cannot be compiled without the others.
+// Reduced returns the view with only the top-level fields of some paths, and the fields that they are computed from.
+// The result has the same document ids, and no sink. A migration or an edit that leaves it unchanged cannot change
+// these values. Reduced returns v itself if the fields cannot be compiled without the others.
 func (v *View) Reduced(paths []string) *View {
-	list, err := Compile([]*Definition{v.def.reduced(paths)}, v.Schemas()) // these have the names of the definition
+	list, err := Compile([]*Definition{v.def.reduced(paths)}, v.Schemas()) // v.Schemas use the definition's names
 	if err != nil {
 		return v
 	}

@@ -71,7 +71,7 @@ func reductionOf(o *object, j *join) *reduction {
 	return r
 }
 
-// addsInOrder reports whether a result depends on the order of addition, up to maxHeldRows rows.
+// addsInOrder reports whether a result depends on the order of addition in a join of up to maxHeldRows rows.
 func (r *reduction) addsInOrder() bool {
 	return slices.ContainsFunc(r.aggregates, func(a *aggregate) bool {
 		return a.op == "sum" && a.isPlain() && a.of.Class == row.Float

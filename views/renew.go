@@ -9,9 +9,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Renews reports whether all documents of an earlier compilation are also those of v. Unlike Same, it allows that an
-// enum has new labels, or a column has a collation on which no document depends. The earlier one cannot continue then,
-// and v takes its place without a build. It also allows other postgres.indexes.
+// Renews reports whether all documents of an earlier compilation are also valid for v. Unlike Same, it allows new
+// labels in an enum, and a changed collation on which no document depends. The earlier view cannot continue in these
+// cases, and v replaces it without a build. Renews also allows different postgres.indexes.
 func (v *View) Renews(earlier *View) bool {
 	return v.binding == earlier.binding && (v.hash == earlier.hash || v.reindexes(earlier)) && v.sameTypes(earlier, keepsLabelOrder)
 }
@@ -23,8 +23,8 @@ func (v *View) UsesLabels() bool {
 	})
 }
 
-// sameTypes compares the types of the columns of two views with the same hash. They can differ in what hash and
-// binding do not show.
+// sameTypes compares the types of the columns of two views with the same hash. The types can differ in properties that
+// hash and binding do not cover.
 func (v *View) sameTypes(other *View, same func(a, b *row.Type) bool) bool {
 	return v == other || slices.EqualFunc(v.objects, other.objects, func(a, b *object) bool {
 		return slices.EqualFunc(a.slots, b.slots, func(a, b slot) bool { return same(&a.typ, &b.typ) })
@@ -34,7 +34,7 @@ func (v *View) sameTypes(other *View, same func(a, b *row.Type) bool) bool {
 // comparesAlike reports whether two types of one class have the same labels, collation and equality.
 func comparesAlike(a, b *row.Type) bool { return comparisonChange(a, b) == "" }
 
-// comparisonChange returns why values of a column are equal or ordered in another way with its present type, or "".
+// comparisonChange returns why a column's new type changes the equality or the order of its values, or "".
 func comparisonChange(was, now *row.Type) string {
 	switch was, now = was.Element(), now.Element(); {
 	case was.Labels != now.Labels:

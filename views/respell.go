@@ -43,7 +43,7 @@ func resizesFreely(t *row.Type) bool {
 	return slices.Contains([]uint32{pgtype.TextOID, pgtype.VarcharOID, pgtype.NumericOID, pgtype.TimestampOID, pgtype.TimestamptzOID}, t.OID)
 }
 
-// hashWithout returns a hash of the view in which some names are all the same, and so are the sizes of most types.
+// hashWithout returns a hash of the view that ignores the given names and the sizes of most types.
 func hashWithout(names map[string]bool, v *View) string {
 	return hasher{masked{sha256.New(), names}}.view(v, v.def)
 }

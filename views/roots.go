@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// roots are the things that a view has documents of: the rows of a table, the groups of its rows, or the roots of the
+// roots are the sources of a view's documents: the rows of a table, the groups of its rows, or the roots of the
 // branches of a union. Each has an encoded key and a record, from which its document is composed. Implementations are
 // safe for concurrent use.
 type roots interface {
@@ -23,7 +23,7 @@ type roots interface {
 	id(key []byte) string
 	// key is the inverse of id.
 	key(id string) ([]byte, error)
-	// stored returns a key with each value in the text that an equal root has; see View.StoredID.
+	// stored returns the key with each value spelled as an equal root spells it; see View.StoredID.
 	stored(key []byte) []byte
 	// tables returns the tables whose changes can add or remove roots, each once. There is at least one.
 	tables() []*row.Schema
@@ -61,7 +61,7 @@ func (v *View) IsRoot(oid uint32) bool { return v.rootOIDs[oid] }
 // grouped table, and for a union the table of the first branch. Use Keys, Exists and Estimate to find documents.
 func (v *View) Root() *row.Schema { return v.roots.tables()[0] }
 
-// ByKey reports whether the id of a document is the primary key of a row of Root. It is not in unions and groups.
+// ByKey reports whether the id of a document is the primary key of a row of Root. It is false for unions and groups.
 func (v *View) ByKey() bool {
 	_, ok := v.roots.(*tableRoots)
 	return ok
@@ -74,7 +74,7 @@ func (v *View) ID(rootKey []byte) string { return v.roots.id(rootKey) }
 // Key returns the encoded root key of a document id; the inverse of ID.
 func (v *View) Key(id string) ([]byte, error) { return v.roots.key(id) }
 
-// setRoots sets what the view has documents of.
+// setRoots sets the roots of the view's documents.
 func (v *View) setRoots(r roots) {
 	v.roots, v.rootOIDs = r, map[uint32]bool{}
 	for _, table := range r.tables() {

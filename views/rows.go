@@ -8,8 +8,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// ByRow reports whether each document is made of one row of a root table alone, because the view has no joins. It is
-// false for a union in which two branches have the same table.
+// ByRow reports whether the view has no joins, so that each document is made of one root row. It is false for a union
+// in which two branches have the same table.
 func (v *View) ByRow() bool { return v.byRow }
 
 // Rows calls emit for every document of a view ByRow that ev may change. It passes the encoded key, and the row that

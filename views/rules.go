@@ -154,7 +154,7 @@ func RuleEquality(t *row.Type) sqlvalue.Equality {
 	}
 	equality, err := sqlvalue.EqualityOf(t)
 	if err != nil {
-		return sqlvalue.Same // it grants the least, and compiling refuses such a rule
+		return sqlvalue.Same // this grants the least, and the compiler refuses such a rule
 	}
 	return equality
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// SharedList returns the path of a list of objects that two conditions of a rule look into, or "". Different elements
-// could meet them, so such a rule grants no documents.
+// SharedList returns the path of a list of objects that two conditions of a rule both read, or "". Each condition could
+// match a different element, so such a rule grants no documents.
 func (v *View) SharedList(rows []RuleRow) string {
 	for i, condition := range rows {
 		for end, c := range condition.Field {

@@ -12,8 +12,8 @@ const (
 	lastNull
 )
 
-// appendSortKey appends bytes that order as compareRows orders the rows. No key is a prefix of another one of the same
-// order. It returns false if a value has no place in the order.
+// appendSortKey appends a key whose byte order matches compareRows. For a given order, no key is a prefix of another.
+// It returns false if a value cannot be sorted.
 func appendSortKey(dst []byte, values []row.Value, order []orderColumn) ([]byte, bool) {
 	for i := range order {
 		by := &order[i]
@@ -32,7 +32,7 @@ func appendSortKey(dst []byte, values []row.Value, order []orderColumn) ([]byte,
 	return dst, true
 }
 
-// appendValueKey appends bytes that sort as the value does in an order, or the other way round.
+// appendValueKey appends bytes that sort as the value does in an order, or in reverse if descending is set.
 func appendValueKey(dst []byte, order sqlvalue.Order, text []byte, descending bool) ([]byte, bool) {
 	from := len(dst)
 	dst, ok := order.AppendKey(dst, text)

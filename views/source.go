@@ -57,8 +57,8 @@ func RepairSource(stored string) string {
 	return stored
 }
 
-// standalone returns a copy of a node that needs nothing else of its document. It returns nil if the copy would have
-// more nodes than a text of sourceMax bytes can have.
+// standalone returns a copy of a node that does not refer to the rest of its document. It returns nil if the copy would
+// have more nodes than a text of sourceMax bytes can have.
 func standalone(n *yaml.Node) *yaml.Node {
 	left := sourceMax
 	var copied func(n *yaml.Node) *yaml.Node

@@ -28,8 +28,8 @@ const (
 // foreign describes keys that views do not have, but that users of SQL will try.
 type foreign struct {
 	keys     []string
-	beside   string   // a key that the mapping can have, which tells its kind; "" for any mapping
-	replaces []string // the keys that the user has left out for it
+	beside   string   // a known key that identifies the kind of mapping; "" for any mapping
+	replaces []string // the keys that the user probably omitted in its favor
 	answer   string
 }
 

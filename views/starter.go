@@ -42,7 +42,7 @@ type StarterOptions struct {
 	Named func(*row.Schema) bool
 	// OneToOne has the keys whose columns are unique. The referencing row becomes an object, and not a list.
 	OneToOne []ForeignKey
-	// Crowded has the keys by which too many rows reference one row. Their lists are written as comments.
+	// Crowded has the foreign keys with too many referencing rows per row. Their lists are written as comments.
 	Crowded []ForeignKey
 }
 
@@ -328,7 +328,7 @@ func (g *guesser) childFields(child *row.Schema, fk ForeignKey) {
 	}
 }
 
-// pointsAway reports whether a column is a foreign key by itself.
+// pointsAway reports whether a column is the only column of a foreign key.
 func (g *guesser) pointsAway(s *row.Schema, column string) bool {
 	return slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk ForeignKey) bool {
 		return len(fk.Columns) == 1 && fk.Columns[0] == column

@@ -81,7 +81,7 @@ func isPart(child, parent *row.Schema) bool {
 func isNamedAfter(child, parent *row.Schema) bool {
 	stem := nameWords(parent.Name)
 	if len(stem) == 2 && strings.TrimSuffix(stem[0], "s") == stem[1] {
-		stem = stem[1:] // Django's order_order is the table order of the application order
+		stem = stem[1:] // in Django's order_order, the first word is the name of the application
 	}
 	return strings.HasPrefix(joinedWords(child.Name), strings.TrimSuffix(strings.Join(stem, ""), "s"))
 }

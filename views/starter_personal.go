@@ -15,7 +15,7 @@ var personalName = regexp.MustCompile(`\b(e ?mail|(tele)?phone|mobile|fax|(first
 // personTable matches the name of a table whose rows are people.
 var personTable = regexp.MustCompile(`(user|customer|client|member|person|people|employee|patient|student|contact|subscriber|guest|buyer)s?$`)
 
-// inputTable matches the name, without separators, of a table in which visitors leave what they have typed into a form.
+// inputTable matches the name, without separators, of a table that stores what visitors have typed into a form.
 var inputTable = regexp.MustCompile(`(submission|[ie]nquir(y|ie)|feedback|complaint|signup|registration|rsvp|lead|applicant|guestbook|` +
 	`jobapplication|(contact|support|callback|quote)(us|form)?(message|request)|(abuse|spam)report|` +
 	`(form|survey|questionnaire)s?(field)?(entr(y|ie)|response|answer|result|data))s?(data|value|field|answer|file|meta|entr(y|ie))?s?$`)
@@ -61,7 +61,7 @@ func (g *guesser) isAboutPeople(root, child *row.Schema, fk ForeignKey) bool {
 	if !part && (slices.ContainsFunc(child.Columns, isPersonal) || isVisitorInput(child) && !isVisitorInput(root)) {
 		return true
 	}
-	// What the root itself references, such as its shop, says nothing about the child.
+	// Ignore the tables that the root itself references, such as its shop.
 	known := g.referenced(root.QualifiedName(), nil)
 	for _, other := range g.outgoing[fk.Table] {
 		if slices.Equal(other.Columns, fk.Columns) || namesEditor(other) {

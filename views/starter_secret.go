@@ -37,7 +37,7 @@ var aboutSecret = regexp.MustCompile(`\b(ids?|uuid|type|method|scopes?|name|pref
 // cardTable matches the name of a table of payment cards, without separators.
 var cardTable = regexp.MustCompile(`(bank|credit|debit|payment)cards?$`)
 
-// contentWords name columns whose meaning is that of their table: "key" of the table "api_keys".
+// contentWords are column names that take their meaning from the table, such as "key" in "api_keys".
 var contentWords = []string{"key", "value", "hash", "sha256", "digest", "code", "data"}
 
 // IsSecret reports whether the name of a column indicates that it holds a credential, such as a password, a token or a
@@ -52,7 +52,7 @@ func IsSecret(s *row.Schema, c row.Column) bool {
 		return name == "secret id" || !aboutSecret.MatchString(name)
 	}
 	switch joinedWords(c.Name) {
-	case "key": // of a row that belongs to a person, it usually opens a link without a login
+	case "key": // in a row that belongs to a person, a key usually opens a link without a login
 		if hasColumn(s, "email", "userid", "ownerid") && !hasColumn(s, "value") {
 			return true
 		}
@@ -73,8 +73,8 @@ func WasSecret(c *row.Column, versions []*row.Schema) bool {
 	})
 }
 
-// canHoldSecret reports whether a column of the class can hold a credential. A number can only be one itself, as in
-// otp.
+// canHoldSecret reports whether a column of the class can hold a credential. An integer can only if its name ends in a
+// credential or a personal number, such as otp.
 func canHoldSecret(class row.Class, words []string) bool {
 	switch class {
 	case row.Bool, row.Enum, row.Float, row.Numeric, row.Money, row.Date, row.Time, row.Timestamp, row.TimestampTZ, row.Interval, row.Range,

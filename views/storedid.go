@@ -8,13 +8,13 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// StoredID returns the id that a document has whose key equals that of id: 7 for 7.0, a uuid in lower case, a
-// character(n) with its padding. It returns id unchanged if the type allows several texts for a value. FindID has the
-// case of a primary key of citext, which each row chooses.
+// StoredID returns the id of the document whose key equals that of id: 7 for 7.0, a uuid in lower case, a character(n)
+// with its padding. It returns id unchanged if the type allows several texts for a value. Use FindID for a citext
+// primary key, whose case can differ from row to row.
 func (v *View) StoredID(id string) string {
 	key, err := v.Key(id)
 	if err != nil {
-		return id // no document has it
+		return id // no document has this id
 	}
 	if stored := v.roots.stored(key); !slices.Equal(stored, key) {
 		return v.ID(stored)
@@ -113,7 +113,7 @@ func (u *union) stored(key []byte) []byte {
 	return slices.Concat(b.prefix, b.view.roots.stored(own))
 }
 
-// sameIDs reports whether equal keys have the same id in two definitions of a root table, as far as scales decide that.
+// sameIDs reports whether equal keys have the same id in two definitions of a root table. It checks only the scales.
 func sameIDs(a, b *row.Schema) bool {
 	return slices.EqualFunc(a.Key, b.Key, func(i, k int) bool {
 		x, y := &a.Columns[i].Type, &b.Columns[k].Type

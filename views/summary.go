@@ -100,8 +100,8 @@ func (c *Composer) rowsByKey(o *object, keys [][]byte) ([]instance, error) {
 	return slices.Clip(c.instances[from:]), nil
 }
 
-// requestSummary tells the mirror how many rows the scan of a join has read. If they are many, the mirror counts the
-// scan, and makes a summary if the join can have one.
+// requestSummary reports the number of rows that the scan of a join has read. If the scan was long, the mirror counts
+// the scan, and makes a summary if the join can have one.
 func (c *Composer) requestSummary(in *instance, j *join, scanned int) {
 	if !c.usesSummaries() || !c.snapshot.IsLongScan(scanned) {
 		return

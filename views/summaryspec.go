@@ -64,8 +64,7 @@ func (v *View) Summaries() (specs []*mirror.SummarySpec) {
 	return specs
 }
 
-// ScannedJoins names the joins that are read whole for each document, although it has only their aggregates or first
-// rows.
+// ScannedJoins lists the joins that are read in full although documents need only their aggregates or first rows.
 func (v *View) ScannedJoins() (notes Problems) {
 	seen := map[Problem]bool{} // tenants have the same joins
 	for _, o := range v.objects {
@@ -111,9 +110,9 @@ func newJoinSummary(v *View, j *join) *joinSummary {
 
 func (a *aggregate) isExtreme() bool { return a.op == "min" || a.op == "max" }
 
-// signatureOf covers everything that the share of a row depends on. That includes all columns that the view uses of the
-// row, because the row fails if one of them does not fit. The labels of an enum are part of it, because a new one can change
-// the sort keys of the others.
+// signatureOf hashes everything that the share of a row depends on. That includes all used columns of the row, because
+// the row fails if one of them does not fit. The labels of an enum are part of it, because a new one can change the
+// sort keys of the others.
 func signatureOf(j *join) string {
 	h := sha256.New()
 	add := func(parts ...any) { _, _ = fmt.Fprintf(h, "%#v\n", parts) } // a hash does not fail
@@ -157,7 +156,7 @@ func newShareEvaluator(v *View, s *joinSummary) *shareEvaluator {
 	return e
 }
 
-// share returns the share of a row. It drops the reason of a failure, because the scan of the group meets it again.
+// share returns the share of a row. It discards the cause of a failure, because the scan of the group reports it.
 func (e *shareEvaluator) share(rec mirror.Record) mirror.Share {
 	j, failed := e.summary.join, mirror.Share{Verdict: mirror.RowFailed}
 	e.composer.ready()

@@ -15,7 +15,7 @@ import (
 func (c *compiler) tenants(v *View) {
 	before := len(*c.problems)
 	reported := map[Problem]bool{}
-	// A mistake in the definition would be reported for each schema.
+	// Report a mistake in the definition once, not once for each schema.
 	isNew := func(p Problem, schema string) bool {
 		p = Problem{File: p.File, Line: p.Line, Text: strings.ReplaceAll(p.Text, schema+".", "")}
 		known := reported[p]

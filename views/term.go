@@ -28,8 +28,8 @@ func columnTerm(o *object, column int) term {
 	return term{column: column, typ: o.schema.Columns[column].Type}
 }
 
-// term finds a column of an object's table, or compiles a form of one. A column of exactly that name wins. It reports a
-// mistake and returns false. It adds no slot.
+// term finds a column of an object's table, or compiles a form of one. A column of exactly that name takes precedence.
+// On a mistake, it reports a problem and returns false. It adds no slot.
 func (c *compiler) term(o *object, w word) (term, bool) {
 	name, form := w.text, keyform.Form{}
 	if o.column(name) < 0 && unsent(o.schema, name) == "" {

@@ -78,7 +78,7 @@ func (p *parser) weights(n *yaml.Node) (list []weightDef) {
 	return list
 }
 
-// whole reads a whole number from 1 to most.
+// whole reads an integer between 1 and most.
 func (p *parser) whole(n *yaml.Node, what string, most int) int {
 	number, err := strconv.Atoi(n.Value)
 	if n.Kind != yaml.ScalarNode || err != nil || number < 1 || number > most {

@@ -48,7 +48,7 @@ func (v *View) Traits(path string) Traits {
 }
 
 // shownField returns the field at a path, and the object that has it. The field is nil if documents do not show it. The
-// object is nil if they do not show that either.
+// object is nil if documents do not show it either.
 func (o *object) shownField(path string) (*object, *field) {
 	name, tail, nested := cutPath(path)
 	i := slices.IndexFunc(o.fields, func(f *field) bool { return f.name == name && f.prefix != nil })

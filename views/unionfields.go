@@ -121,8 +121,8 @@ func shapeText(f *Field) string {
 	return typeText(&f.Type)
 }
 
-// commonType returns a type that has the values of both. It reports false if they differ in more than their size, or
-// than the schema that defines them.
+// commonType returns a type that can hold the values of both types. It reports false if they differ in more than their
+// size or the schema that defines them.
 func commonType(a, b *row.Type) (*row.Type, bool) {
 	if a.Class != b.Class {
 		return nil, false
@@ -168,7 +168,7 @@ func commonType(a, b *row.Type) (*row.Type, bool) {
 	return a, bareName(a) == bareName(b) && (a.Mod == b.Mod || a.Class != row.Vector && a.Class != row.Geometry)
 }
 
-// commonText is commonType for texts of one collation. It accepts every domain beside a text.
+// commonText is commonType for texts of one collation. It accepts any domain together with a plain text.
 func commonText(a, b *row.Type) (*row.Type, bool) {
 	if sqlvalue.IsCaseless(a) && sqlvalue.IsCaseless(b) || sqlvalue.IsPadded(a) && sqlvalue.IsPadded(b) && a.Mod == b.Mod {
 		return a, true
@@ -178,7 +178,7 @@ func commonText(a, b *row.Type) (*row.Type, bool) {
 }
 
 // commonLabels returns the labels of two enums. It keeps the order of a, and puts each other label after the one that
-// precedes it in b. So tenants can get a label one after the other.
+// precedes it in b. So a new label can be added to one tenant at a time.
 func commonLabels(a, b *row.Type) string {
 	labels, at := sqlvalue.Labels(a), 0
 	for _, label := range sqlvalue.Labels(b) {

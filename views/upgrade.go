@@ -8,7 +8,7 @@ import (
 // The functions of this file let the daemon replace what an earlier version has built.
 
 // InPlaceOf returns the view with the hash and the binding of a generation that an earlier version has built from the
-// same text. The result follows that generation until its successor is live. No other view continues it.
+// same text. The result keeps that generation up to date until its successor is live. No other view Continues it.
 func (v *View) InPlaceOf(hash, binding string) *View {
 	other := *v
 	other.hash, other.binding, other.outdated = hash, binding, true
@@ -18,8 +18,8 @@ func (v *View) InPlaceOf(hash, binding string) *View {
 // Outdated reports whether the view is a result of InPlaceOf.
 func (v *View) Outdated() bool { return v.outdated }
 
-// StoredLookups returns Document.Lookups for the values that an earlier version has stored under some names. A lookup
-// with another name has stored texts.
+// StoredLookups converts the lookup values that an earlier version stored under some names to Document.Lookups. If a
+// lookup had another name then, its stored value is plain text, and is converted.
 func (v *View) StoredLookups(names, stored []string) []string {
 	values := slices.Clone(stored)
 	for i, value := range stored {

@@ -34,8 +34,9 @@ func (c *compiler) dependsOnCurrency(o *object) {
 	}
 }
 
-// nextPlace returns a name for the next order, distinct aggregate or expression of the definition. A rule begins with it,
-// because one place can lose a rule that another keeps. It cannot use line numbers, which differ in a stored definition.
+// nextPlace returns a name for the next order, distinct aggregate or expression of the definition. Each rule begins
+// with this name, because one place can lose a rule that another keeps. Line numbers cannot serve as names, because
+// they differ in a stored definition.
 func (c *compiler) nextPlace() string {
 	c.made.places++
 	return "#" + strconv.Itoa(c.made.places)

@@ -75,7 +75,7 @@ func (v *View) Hash() string { return v.hash }
 // Source returns the text of the definition that the view was compiled from. See Definition.Source.
 func (v *View) Source() string { return v.source }
 
-// Filtered reports whether the definition has a where, so that not every row of the root table has a document.
+// Filtered reports whether the definition has a where, which can leave rows of the root table without a document.
 func (v *View) Filtered() bool { return v.filtered }
 
 // Tables lists the OIDs of the tables that the view depends on, each once, in ascending order.
@@ -113,7 +113,7 @@ type Field struct {
 	// Rounded is set in such a view for a number that Elasticsearch rounds to a double, or a time that it cuts to
 	// milliseconds.
 	Rounded bool
-	// Decimal is set for a computed double that SQL would give the type numeric. Its Type is that of a float.
+	// Decimal is set for a computed double that would be a numeric in SQL. Its Type is that of a float.
 	Decimal bool
 
 	isDuration bool // the text is a computed duration, such as "90s"
@@ -121,8 +121,8 @@ type Field struct {
 
 // SearchOptions is a view's search section. The maps are as in the definition, ready for encoding/json.
 type SearchOptions struct {
-	Settings map[string]any // index settings, laid over the defaults
-	Mappings map[string]any // properties by field name, laid over those derived from the column types
+	Settings map[string]any // index settings, which override the defaults
+	Mappings map[string]any // properties by field name, which override those derived from the column types
 	Analysis map[string]any // analyzers, tokenizers, filters and normalizers (index settings, "analysis")
 	Dynamic  string         // "true", "false", "strict" or "runtime"; "" for the sink's default
 }
