@@ -14,8 +14,8 @@ import (
 func AdvanceLog(ctx context.Context, conn *pgx.Conn) (pglogrepl.LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
-	// The server writes a commit to disk at once only if the transaction has logged something. No reader of the log gets
-	// a message that was rolled back. A role that may not send one waits for wal_writer_delay instead.
+	// The server flushes a commit at once only if the transaction has written to the log, so this one emits a message.
+	// The rollback hides that message from readers. A role that may not emit one waits for wal_writer_delay instead.
 	_, err := conn.Exec(ctx, `BEGIN; SET LOCAL synchronous_commit = local; SAVEPOINT s;
 		SELECT pg_logical_emit_message(true, 'lanternist', '')`)
 	if err != nil && !isRefusal(err) {
@@ -31,8 +31,8 @@ func AdvanceLog(ctx context.Context, conn *pgx.Conn) (pglogrepl.LSN, error) {
 // paddingBytes is the most that PadLog writes in one transaction.
 const paddingBytes = 4 << 20
 
-// PadLog writes to the source's log until it ends after a position. It changes no table, and no reader of the log gets
-// what it writes.
+// PadLog writes to the source's log until the log extends past beyond. It changes no table, and readers of the log do
+// not receive the padding.
 func PadLog(ctx context.Context, cfg Config, beyond pglogrepl.LSN) error {
 	conn, err := Connect(ctx, cfg)
 	if err != nil {

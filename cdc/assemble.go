@@ -30,7 +30,7 @@ type assembler struct {
 	place      event.LogPlace // of the current message, if it is a change
 
 	tables        map[uint32]*described // by OID, from the connection's Relation messages
-	lastDescribed uint32                // of the last Relation message since the last change
+	lastDescribed uint32                // the OID in the last Relation message since the last change
 	descriptions  uint64                // the number of Relation messages
 	values        []row.Value           // scratch space
 
@@ -50,8 +50,8 @@ type assembler struct {
 	room openTransaction  // what open points to
 }
 
-// described is a table that the server described. It is resolved when its first change comes, because partitions
-// are described, too, although their changes come as those of the partitioned table.
+// described is a table from a Relation message. It is resolved only at its first change, because the server also
+// describes partitions, whose changes it sends as changes of the partitioned table.
 type described struct {
 	definition []byte
 	order      uint64      // higher for a message that was received later
@@ -59,7 +59,7 @@ type described struct {
 	hidden     hiddenColumns
 
 	labels      labelCheck
-	labelsUntil pglogrepl.LSN // the labels were read again after all commits before it
+	labelsUntil pglogrepl.LSN // the labels include the effects of all commits before this position
 }
 
 // openTransaction is a transaction whose end has not been read.
@@ -75,7 +75,7 @@ type openTransaction struct {
 	waiting   int    // the number of its changes in assembler.changes
 	bytes     int    // the size of these changes
 	estimated bool   // see replaceOriginTime
-	undone    error  // its time is not the delivered one; returned unless an Origin message follows
+	undone    error  // set if its time differs from the delivered one; an Origin message clears it
 }
 
 // connected resets the state of the previous connection. The server sends again what the slot has not confirmed.
@@ -168,9 +168,9 @@ func (a *assembler) resume(tx *openTransaction, end bool) bool {
 	return true
 }
 
-// recognize checks that the last delivered transaction is received again first, if the slot has not confirmed it. A
-// source that was restored from an older copy, and written to past that position, has another transaction there or
-// none. If the source has this transaction, it also has all before it.
+// recognize checks that the server first resends the last delivered transaction, if the slot has not confirmed it. A
+// source that was restored from an older copy and then written to has another transaction at that position, or none. A
+// source that has this transaction also has all earlier ones.
 func (a *assembler) recognize(tx *event.Transaction) error {
 	if !a.expectLast {
 		return nil
@@ -265,8 +265,8 @@ func (a *assembler) logicalMessage(ctx context.Context, m *message, size int, se
 	if m.transactional || a.open != nil {
 		return a.add(ctx, change, size)
 	}
-	// A message outside of a transaction becomes a transaction of its own. Its position is the end of its record,
-	// where the commit of another transaction may begin. So it commits at the byte before.
+	// A message outside of a transaction becomes a transaction of its own. Its position is the end of its record, where
+	// the commit record of another transaction may begin. So its CommitLSN is one byte earlier.
 	if err := a.begin(event.Transaction{CommitLSN: m.lsn - 1, CommitTime: sent}); err != nil {
 		return err
 	}
@@ -276,7 +276,7 @@ func (a *assembler) logicalMessage(ctx context.Context, m *message, size int, se
 	if err := a.commit(m.lsn-1, m.lsn); err != nil {
 		return err
 	}
-	return a.bound(ctx) // only now, because the server would not send the message again to complete a part
+	return a.bound(ctx) // after the commit, because the server would not resend the message to complete a part
 }
 
 func (a *assembler) table(ctx context.Context, oid uint32) (*described, error) {
@@ -290,7 +290,7 @@ func (a *assembler) table(ctx context.Context, oid uint32) (*described, error) {
 	return table, nil
 }
 
-// describe resolves a table. It is called a second time only for an unknown label, or after a doubt.
+// describe resolves a table. It is called again only for an unknown enum label, or for a table in inDoubt.
 func (a *assembler) describe(ctx context.Context, table *described) error {
 	schema, hidden, err := a.resolve(ctx, table.definition, table.schema != nil)
 	if err == nil {

@@ -15,8 +15,8 @@ const (
 	logPageSize = 8192
 )
 
-// backlog measures the age of the oldest log that the server has not sent. Keepalives do not show this: they name the
-// position that the server has read, and continue while it waits for a standby or decodes a large transaction.
+// backlog measures the age of the oldest log that the server has not sent. Keepalives do not show that age. They carry
+// the position that the server has read, and continue while it waits for a standby or decodes a large transaction.
 type backlog struct {
 	marks []backlogMark // oldest first
 }

@@ -28,9 +28,9 @@ func LoadCatalog(ctx context.Context, conn *pgx.Conn, tables []string) ([]*row.S
 	})
 }
 
-// LoadCaptured is like LoadCatalog, but returns only the columns that the publication of cfg sends, or all of a table
-// that it lacks. It leaves out the withheld columns, and the tables of a pattern that cannot be captured. Without
-// Config.CreatePublication a pattern also leaves out the tables that the publication does not have.
+// LoadCaptured is like LoadCatalog, but returns only the columns that the publication of cfg sends. A table that is not
+// published has all its columns. LoadCaptured leaves out the withheld columns, and the tables of a pattern that cannot
+// be captured. Without Config.CreatePublication, a pattern also leaves out unpublished tables.
 func LoadCaptured(ctx context.Context, conn *pgx.Conn, cfg Config, tables []string) ([]*row.Schema, error) {
 	return loadTables(ctx, conn, cfg, tables, func(ctx context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {
 		selected, err := all.selectTables(ctx, conn, cfg, names)
@@ -291,7 +291,7 @@ func columnsQuery(version int) string {
 		published = `CASE WHEN pr.prattrs IS NOT NULL THEN a.attnum = ANY(pr.prattrs::int2[]) AND a.attgenerated <> 'v'
 		                  WHEN a.attgenerated = 's' THEN coalesce(p.pubgencols = 's', false)
 		                  ELSE a.attgenerated = '' END`
-		// NOT NULL … NOT VALID leaves the nulls of existing rows.
+		// A column with NOT NULL … NOT VALID can still have nulls in existing rows.
 		notNull += ` AND (SELECT count(*) = 0 FROM pg_constraint
 		                   WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated AND conkey[1] = a.attnum)`
 	}

@@ -4,14 +4,14 @@ package cdc
 type catalogRows struct {
 	// all is a FROM clause for the rows of all tables. It may use "tables" and "schemas" of digestQuery.
 	all string
-	// sign is a query of those among them that belong to the objects $2, or "". It returns the object and the xmin.
+	// sign is a query of the subset that belongs to the objects $2, or "". It returns each row's object and xmin.
 	sign  string
 	since int // the first version of Postgres with this catalog
 }
 
 var (
-	// identityRows has the rows that change when a published table becomes unwritable. A column can cause that only by
-	// being added, which changes its table's row, or by being dropped together with an index.
+	// identityRows selects the rows that change when a published table becomes unwritable. pg_attribute is not needed:
+	// a column causes that only when it is added, which changes pg_class, or dropped together with an index.
 	identityRows = []catalogRows{
 		{all: `tables`, sign: `SELECT oid, xmin::text FROM pg_class WHERE oid = ANY($2)`},
 		{all: `pg_inherits`, sign: `SELECT inhparent, concat(xmin, ' ', (SELECT c.xmin FROM pg_class c WHERE c.oid = inhrelid))

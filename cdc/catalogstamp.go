@@ -10,15 +10,15 @@ import (
 // catalogStamp detects changes of the catalog at a small part of the cost of reading it. The zero value reports a change.
 type catalogStamp struct {
 	conn     *pgx.Conn // another connection may lead to another server
-	snapshot string    // differs after any transaction of the server has written and ended
+	snapshot string    // changes whenever a writing transaction ends on the server
 	moment   Moment    // of the last call
 	settler  settler
 	digest   string // see digestQuery
 	reads    int    // full reads that the caller has completed since the digest changed
 }
 
-// readsPerChange is how many full reads follow a change. The first can overlap a further change that is undone before
-// the next check, and that the digest therefore never shows.
+// readsPerChange is how many full reads follow a change. The first read may see a further change that is undone before
+// the next check. The digest never shows such a change, so a second read is needed.
 const readsPerChange = 2
 
 // unchanged reports whether the result of the caller's last full read is still valid. parts has the rows of the

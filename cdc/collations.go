@@ -12,9 +12,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// catalogCollations has what a database compares texts by.
+// catalogCollations has the rules by which a database compares text.
 type catalogCollations struct {
-	byOID  map[uint32]row.Collation // one that is missing compares bytes
+	byOID  map[uint32]row.Collation // a collation that is missing here compares bytes
 	casing sqlvalue.Casing          // of the database
 }
 
@@ -73,7 +73,7 @@ func (c collationRow) collation() row.Collation {
 		c.Provider, c.Collate, c.Rules = c.DatabaseProvider, c.DatabaseCollate, c.DatabaseRules
 		c.Locale = cmp.Or(c.DatabaseLocale, c.DatabaseICULocale)
 		if c.Provider == providerICU {
-			c.Collate = "" // it is that of the C library
+			c.Collate = "" // datcollate is the locale of the C library, not of ICU
 		}
 	}
 	language, _, _ := strings.Cut(c.Collate, ".")
@@ -103,12 +103,12 @@ func (c collationRow) databaseCasing() sqlvalue.Casing {
 	}
 }
 
-// set gives a collation to a text, or to the texts of an array, and the database's casing to the types that use it.
+// set assigns a collation to a text type or an array of text, and the database's casing to the types that use it.
 func (c catalogCollations) set(t *row.Type, collation row.Collation) {
 	if t = t.Element(); t.Class == row.String {
 		t.Collation = collation
 	}
-	// lower() of JSON and enums must agree with that of texts, whose collation does not tell C from C.UTF-8.
+	// lower() must treat JSON and enums like text, and the collation of text does not distinguish C from C.UTF-8.
 	asTexts := c.casing == sqlvalue.CasingOf(c.byOID[defaultCollation])
 	if sqlvalue.IsCaseless(t) || asTexts && (t.Class == row.JSON || t.Class == row.Enum) {
 		t.Casing = string(c.casing)

@@ -21,8 +21,8 @@ type columnList struct {
 	Table   string   `json:"table"` // qualified
 	Numbers []int16  `json:"numbers"`
 	Names   []string `json:"names"`
-	// Width is not 0 if the list was inferred from a definition of this width. Then the table had a list only if it
-	// has a column up to this number that the definition lacks.
+	// Width is the width of the definition from which the list was inferred, or 0 if it was not inferred. An inferred
+	// list applies only if the table has a column up to this number that the definition lacks.
 	Width int16 `json:"width,omitempty"`
 }
 
@@ -53,9 +53,9 @@ type publishedTable struct {
 	generated []bool
 }
 
-// loadColumnLists returns the column lists of tables, by OID, and remembers them. A table that the publication does not
-// have keeps its last list, or gets that of an earlier table with its name. A table that the publication has without a
-// list has none, because only a person can have published it so.
+// loadColumnLists returns the column lists of tables, by OID, and remembers them. An unpublished table keeps its last
+// list, or gets the list of an earlier table with its name. A table that is published without a list loses the
+// remembered one, because only a user can have published it that way.
 func loadColumnLists(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) (map[uint32]columnList, error) {
 	version, err := serverVersion(conn.PgConn())
 	if err != nil || version < versionColumnLists {

@@ -59,7 +59,7 @@ func (m *ColumnMemory) SaveWith(ctx context.Context, save func(context.Context, 
 	return m.update(ctx, func(*columnState) { m.save = save })
 }
 
-// Saved returns the state that the function of SaveWith has last made durable, or nil if that is not known.
+// Saved returns the state that was last saved by the function passed to SaveWith, or nil if that is not known.
 func (m *ColumnMemory) Saved() []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -105,7 +105,7 @@ func (m *ColumnMemory) update(ctx context.Context, change func(*columnState)) er
 	}
 	text, err := json.Marshal(m.state)
 	if err == nil && !bytes.Equal(text, m.stored) {
-		m.stored = nil // a write that fails may have an effect
+		m.stored = nil // a failed write may still have changed the stored state
 		err = m.save(ctx, text)
 	}
 	if err != nil {
@@ -136,7 +136,7 @@ func capturedDefinitions(ctx context.Context, conn *pgx.Conn, cfg Config, oids [
 	if err != nil {
 		return nil, err
 	}
-	// These two are read afterwards, so that they cover every column of the definitions.
+	// Lists and exclusions are read after the definitions, so that they cover every column of the definitions.
 	lists, err := loadColumnLists(ctx, conn, cfg, oids)
 	if err != nil {
 		return nil, err

@@ -37,15 +37,15 @@ type Config struct {
 	// SecretKey returns a column of a table's key that must not be captured, or "". Such a table is not added to the
 	// publication. Default: none.
 	SecretKey func(*row.Schema) string `yaml:"-"`
-	// NamedTables is Tables as a person wrote it, if the program changes Tables. A table that has all columns of one with
-	// an excluded column has that column excluded too, unless it is named here. Default: Tables.
+	// NamedTables is Tables as the user wrote it, if the program changes Tables. A table that has all columns of
+	// another counts as a copy. A copy inherits the excluded columns, unless it is named here. Default: Tables.
 	NamedTables []string `yaml:"-"`
 	// Columns remembers which columns are withheld. Default: none, so that only present names and lists count.
 	Columns *ColumnMemory `yaml:"-"`
 	// SystemID is the State.ControlID that the server must have. Connections for queries to another server fail with
 	// ErrSourceChanged. Default: any server.
 	SystemID string `yaml:"-"`
-	// Admit is called with each new connection for queries, which fails with its error. Default: none.
+	// Admit is called with each new connection for queries. An error from it fails the connection. Default: none.
 	Admit func(context.Context, *pgx.Conn) error `yaml:"-"`
 	// ApplicationName is the application_name of all connections. One in URL is appended to it. Default: that of URL, or
 	// lanternist.
@@ -55,7 +55,7 @@ type Config struct {
 	// SlotTimeout.
 	TakeSlot func(context.Context) error `yaml:"-"`
 	// LeaveAtShutdown makes a Reader disconnect after one second instead of three if the server shuts down while a
-	// delivery blocks. It suits deliveries that may be stored on that server. Default false.
+	// delivery blocks. Set it if deliveries may be stored on that same server. Default: false.
 	LeaveAtShutdown bool `yaml:"-"`
 
 	// CreateSlot lets Setup create the slot when it does not exist. Default in DefaultConfig: true.

@@ -100,7 +100,7 @@ func Connect(ctx context.Context, cfg Config) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// checkSystem returns ErrSourceChanged when the server has another system identifier than the one wanted.
+// checkSystem returns ErrSourceChanged if the server's system identifier differs from wanted.
 func checkSystem(ctx context.Context, conn *pgx.Conn, wanted string) error {
 	if wanted == "" {
 		return nil
@@ -131,8 +131,8 @@ func controlID(ctx context.Context, conn *pgx.Conn) (id string, err error) {
 // encodingNone is the encoding of a database whose texts are bytes of no known encoding.
 const encodingNone = "SQL_ASCII"
 
-// connectReplication opens a replication connection to the database. The wire is the reader that the
-// connection's own protocol code reads from: once the connection streams, the caller reads from it directly.
+// connectReplication opens a replication connection to the database. It also returns the wire from which pgconn reads.
+// Once the connection streams, the caller reads from the wire directly.
 func connectReplication(ctx context.Context, cfg Config) (*pgconn.PgConn, *wire, error) {
 	pc, err := normalConfig(cfg)
 	if err != nil {

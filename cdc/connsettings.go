@@ -19,8 +19,8 @@ var versionSettings = []struct {
 	{170000, "transaction_timeout"},
 }
 
-// applySettings sets the settings of a new connection that depend on the server. It refuses a pooler first, whose
-// other clients would get these settings.
+// applySettings applies the server-dependent settings to a new connection. It first refuses a pooler, because the
+// pooler's other clients would get these settings.
 //
 // A database without an encoding (SQL_ASCII) sends its bytes unconverted. If UTF-8 were requested, the first value that
 // is not UTF-8 would cause an error, and no later row would arrive. In documents, the bytes that are not UTF-8 become
@@ -36,8 +36,8 @@ func applySettings(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) 
 	if err := readMoneyShift(ctx, conn); err != nil {
 		return err
 	}
-	// The publication must be changed also if transactions are read-only by default. This is not set while connecting,
-	// so that such a server still counts as read-only among several hosts.
+	// The daemon must be able to change the publication even if transactions are read-only by default. The default is
+	// overridden only after connecting, so that the choice among several hosts still sees the server as read-only.
 	statements := []string{"SET default_transaction_read_only = off", "SET lc_monetary = 'C'"}
 	for _, s := range versionSettings {
 		if version >= s.since {
@@ -58,7 +58,7 @@ func applySettings(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) 
 // moneyShiftKey names the result of readMoneyShift in the custom data of a connection.
 const moneyShiftKey = "money shift"
 
-// readMoneyShift notes the currency of a connection while it still has the lc_monetary of the database.
+// readMoneyShift stores the decimal shift of money in the connection. It must run before lc_monetary is overridden.
 func readMoneyShift(ctx context.Context, conn *pgconn.PgConn) error {
 	results, err := conn.Exec(ctx, "SELECT 2 - scale('0'::money::numeric)").ReadAll()
 	if err == nil {

@@ -30,7 +30,7 @@ func newCopyParser(columns int, emit func([]row.Row) error) *copyParser {
 	return &copyParser{columns: columns, emit: emit, batch: make([]byte, 0, copyBatchBytes+copyBatchBytes/8)}
 }
 
-// Write takes the next piece.
+// Write parses the next piece of the output.
 func (p *copyParser) Write(piece []byte) (int, error) {
 	size := len(piece)
 	for {

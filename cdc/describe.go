@@ -12,11 +12,11 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// describe returns the definition of a table that the stream sent. The columns, their order and their types are the
-// stream's, which may be older than the catalog. The stream does not send what the types mean, not-null, the columns'
-// numbers and the order of the key. The catalog explains the types. The rest comes from a definition with the same
-// columns: the catalog's, or one in known, which has the newest last. Without one, deduce determines it, and uncertain
-// numbers are left out. The definition lacks the excluded columns, which describe also returns.
+// describe returns the definition of a table that the stream sent, without its excluded columns. It also returns which
+// columns those are. The columns, their order and their types come from the stream, which may be older than the
+// catalog. The meaning of the types comes from the catalog. Not-null, the columns' numbers and the order of the key
+// come from a definition with the same columns: the catalog's, or one in known, which has the newest last. If there is
+// no such definition, deduce derives them and leaves out uncertain numbers.
 //
 // If only a known definition has the same columns, its labels are kept too, unless newLabels is true. The rows from before
 // a migration then need no further definition.
@@ -112,7 +112,7 @@ func deduceCollations(ctx context.Context, conn *pgx.Conn, table *row.Schema, ty
 	return nil
 }
 
-// awaitMigration blocks while a transaction of the stream still has its exclusive lock on a table. Postgres sends a
+// awaitMigration blocks while a transaction of the stream still holds its exclusive lock on a table. Postgres sends a
 // commit before other sessions see it, so the catalog could otherwise be older than the stream. Renamed columns would
 // then not be recognized as excluded or personal.
 func awaitMigration(ctx context.Context, conn *pgx.Conn, table, xid uint32) error {
@@ -137,9 +137,9 @@ func sameShape(a, b *row.Schema) bool {
 	return slices.EqualFunc(a.Columns, b.Columns, func(a, b row.Column) bool { return sameColumn(&a, &b) })
 }
 
-// Confusable reports whether the stream describes rows of two definitions of a table in the same way, although a column
-// differs. This happens when a column was dropped, and one of the same name and type was added. The stream does not
-// show which definition it means.
+// Confusable reports whether two definitions of a table look the same in the stream, although a column differs. This
+// happens when a column was dropped, and one of the same name and type was added. The stream then does not show which
+// definition a row belongs to.
 func Confusable(a, b *row.Schema) bool {
 	return sameShape(a, b) && !slices.EqualFunc(a.Columns, b.Columns, func(a, b row.Column) bool { return a.Number == b.Number || a.Number == 0 || b.Number == 0 })
 }
@@ -157,8 +157,8 @@ func adopt(table, from *row.Schema) {
 	}
 }
 
-// deduce numbers the columns of a definition that was valid for a time between the known ones. A column must have the
-// same number in all definitions that have it, and the numbers must ascend. Otherwise they are only guessed.
+// deduce numbers the columns of a definition that was valid between the known ones. Each column must have the same
+// number in all candidates that have it, and the numbers must ascend. Otherwise deduce calls guessNumbers.
 func deduce(table *row.Schema, candidates []*row.Schema) {
 	numbers := make([]int16, len(table.Columns))
 	last := int16(0)
@@ -194,7 +194,7 @@ func deduce(table *row.Schema, candidates []*row.Schema) {
 	}
 }
 
-// guessNumbers gives each column the number of the first candidate's that has its name and type, and fits its position.
+// guessNumbers sets each column's likely number from the first candidate column that fits by name, type and position.
 func guessNumbers(table *row.Schema, candidates []*row.Schema) {
 	highest := math.MaxInt16
 	for i := len(table.Columns) - 1; i >= 0; i, highest = i-1, highest-1 {
@@ -212,8 +212,8 @@ func guessNumbers(table *row.Schema, candidates []*row.Schema) {
 	}
 }
 
-// deducedWidth returns the width of a definition whose last column has a number. Later columns count as dropped, up to
-// the first one that the table still has. That one was added afterwards.
+// deducedWidth returns the width of a definition whose last column has the number last. Higher numbers count as dropped
+// columns, up to the first column that the table still has. That column was added later.
 func deducedWidth(last int16, candidates []*row.Schema) int16 {
 	for _, s := range candidates[min(1, len(candidates)):] {
 		if s.Width == 0 {

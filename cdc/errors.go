@@ -16,7 +16,7 @@ import (
 var (
 	// ErrSlotMissing: the slot does not exist (never created, dropped, or lost in a failover).
 	ErrSlotMissing = errors.New("replication slot does not exist")
-	// ErrSlotAhead: the slot has moved past what is durable here; what lies between can never be read from it.
+	// ErrSlotAhead: the slot is past the last durable position, so the changes in between can never be read from it.
 	ErrSlotAhead = errors.New("replication slot is ahead of the journal")
 	// ErrSlotLost: the server removed WAL that the slot still needed (max_slot_wal_keep_size).
 	ErrSlotLost = errors.New("replication slot lost WAL that it needs")
@@ -26,8 +26,8 @@ var (
 	ErrSlotBusy = errors.New("replication slot is in use")
 	// ErrSourceChanged: the server, its database or its history is not the one that the stream began with.
 	ErrSourceChanged = errors.New("source has changed")
-	// ErrUndone: an ErrSourceChanged that positions alone do not show. The source was restored from an older copy, and
-	// written to since. Its log is long enough, but does not have what was read from it.
+	// ErrUndone: an ErrSourceChanged that positions alone do not show. The source was restored from an older copy and
+	// then written to. Its log is long enough, but lacks transactions that were read from it.
 	ErrUndone = fmt.Errorf("%w: it no longer has transactions that the journal has", ErrSourceChanged)
 	// ErrPublicationChanged: the publication was dropped, and perhaps created again. What was committed in between may
 	// never be sent.

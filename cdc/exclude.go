@@ -17,8 +17,8 @@ import (
 type excludedColumn struct {
 	Table  uint32   `json:"table"`  // OID
 	Number int16    `json:"number"` // pg_attribute.attnum
-	Names  []string `json:"names"`  // all that it was seen with
-	// TableNames has all names that its table was seen with, except as a partition or a copy.
+	Names  []string `json:"names"`  // every name that the column was seen with
+	// TableNames has every name that the column's table was seen with, except as a partition or a copy.
 	TableNames []storedName `json:"table_names,omitempty"`
 	// Copy reports whether the entry matches only because the table is a copy; see copyQuery and changedOriginal.
 	Copy bool `json:"copy,omitempty"`
@@ -48,8 +48,8 @@ func parseExclusions(entries []string) ([]columnname.Name, error) {
 	return names, nil
 }
 
-// matchQuery returns the columns that entries match now. $1 to $4 are the entries' texts and the parts of their aliases,
-// and $5 to $7 the texts, tables and numbers of the columns that they have matched before.
+// matchQuery returns the columns that the entries match now. $1 to $4 are each entry's text and the schema, table and
+// column of its aliases. $5 to $7 are the entry, table and number of each earlier match.
 //
 // An entry matches the column of its name in the table of its name, and in each table in which it has matched before.
 // It also matches those earlier columns, whatever they are called now. A match extends to all tables of the same
@@ -112,11 +112,11 @@ func (a *columnArrays) add(entry string, table uint32, number int16) {
 	a.entries, a.tables, a.numbers = append(a.entries, entry), append(a.tables, table), append(a.numbers, number)
 }
 
-// loadExclusions finds the columns that Config.ExcludeColumns matches now, and adds them to the memory. The result has
-// the copies among the given tables.
+// loadExclusions finds the columns that Config.ExcludeColumns matches now, and adds them to the memory. The result
+// includes the columns of copies among the tables in oids.
 //
-// An entry that was removed from the configuration releases its columns that still exist. Dropped ones stay excluded,
-// because the stream may not have passed their last changes yet.
+// If an entry was removed from the configuration, its existing columns are no longer excluded. Its dropped columns stay
+// excluded, because the stream may not have passed their last changes yet.
 func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) (*exclusions, error) {
 	entries, err := parseExclusions(cfg.ExcludeColumns)
 	if err != nil {
@@ -158,7 +158,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	if err != nil {
 		return nil, err
 	}
-	// This comes second, so that it sees every change that has hidden a copy from findCopies.
+	// This runs after findCopies, so that it sees every change of the catalog that made findCopies miss a copy.
 	older, seen, err := copiesOfChanged(ctx, conn, last, earlier, originals)
 	if err != nil {
 		return nil, err
@@ -170,7 +170,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	}
 	return x, memory.update(ctx, func(state *columnState) {
 		if state.Originals = seen; len(entries) == 0 {
-			state.Originals = nil // no further check keeps it current
+			state.Originals = nil // without entries, no later check would keep it current
 		}
 		for _, m := range matches {
 			state.record(m, configured[m.Entry])
@@ -192,8 +192,8 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	})
 }
 
-// aliases returns an entry with each name that its table was seen with, and each name that its column was seen with.
-// For a pattern, a name that was seen in one of its schemas applies in all: a new tenant begins with the new name.
+// aliases returns variants of an entry, for each name that its table and its column were seen with. For a pattern, a
+// name seen in one schema applies to all its schemas, because a new tenant starts with the new name.
 func (s *columnState) aliases(e columnname.Name) (aliases []columnname.Name) {
 	tables, names := []storedName{{e.Schema, e.Table}}, []string{e.Column}
 	for _, c := range s.Excluded[e.String()] {
@@ -264,8 +264,8 @@ func (s *columnState) record(m match, applies bool) (added bool) {
 	return added
 }
 
-// Excludes returns a function that reports whether entries of Config.ExcludeColumns match a column of a stored
-// definition. ended reports whether the source has lost the table of one, so that its numbers mean nothing.
+// Excludes returns a function that reports whether an entry of Config.ExcludeColumns matches a column of a stored
+// definition. ended reports whether the source no longer has a definition's table; its column numbers are then ignored.
 func (m *ColumnMemory) Excludes(configured []string, ended func(*row.Schema) bool) (func(*row.Schema, *row.Column) bool, error) {
 	entries, err := parseExclusions(configured)
 	x, state := &exclusions{columns: map[uint32][]excludedColumn{}}, &m.cloneExcluded().state
@@ -284,14 +284,14 @@ func (m *ColumnMemory) Excludes(configured []string, ended func(*row.Schema) boo
 	}, err
 }
 
-// tableExclusions is what is excluded of one table.
+// tableExclusions has the exclusions that apply to one table.
 type tableExclusions struct {
 	names   []string // of the entries that have the table's name
 	columns []excludedColumn
 	copies  []match
 }
 
-// of returns what is excluded of a table.
+// of returns the exclusions that apply to a table.
 func (x *exclusions) of(oid uint32, namespace, name string) tableExclusions {
 	t := tableExclusions{columns: x.columns[oid]}
 	for _, e := range x.entries {

@@ -61,11 +61,11 @@ func copiesOfChanged(ctx context.Context, conn *pgx.Conn, last *originalTables, 
 	return slices.DeleteFunc(copies, func(m match) bool { return slices.Contains(entries[m.Table], m.Entry) }), now, err
 }
 
-// compare returns what has happened to the table of an excluded column since o. t is zero if the table was dropped.
+// compare returns how the table of an excluded column has changed since o. t is zero if the table was dropped.
 func (o *originalTables) compare(now *originalTables, oid uint32, t outlinedTable, number int16) (c changedOriginal, changed bool) {
 	c = changedOriginal{number: number, after: t.Columns}
 	was, seen := o.Tables[oid]
-	if !seen { // the entry has begun to match
+	if !seen { // the entry did not match this table at the last check
 		c.before, c.kept, c.uncertain = t.Columns, t.Columns, true
 		return c, oid <= o.Newest && len(c.names()) > 0
 	}
@@ -134,7 +134,8 @@ func (c changedOriginal) copiedTo(table outline, isNew bool) outline {
 	case len(namesakes) > 0 && (table.hasAll(c.kept) || c.uncertain && table.hasMost(c.before)):
 		return namesakes
 	case table.hasAll(c.kept) && table.hasMost(c.before):
-		// The column may have had a third name. It can only have moved left, when others were dropped.
+		// The column may have had a third name between the checks. It can only have moved left, through dropped
+		// columns.
 		left := slices.Clone(table[:min(c.before.place(c.number)+1, len(table))])
 		return slices.DeleteFunc(left, func(column outlineColumn) bool { return c.before.hasName(column.Name) || c.after.hasName(column.Name) })
 	}

@@ -39,10 +39,10 @@ const columnsOfTable = `
 	  FROM pg_attribute b
 	 WHERE b.attrelid = a.attrelid AND b.attnum > 0 AND NOT b.attisdropped`
 
-// captureCopy tells a person how to capture the excluded column of a copy.
+// captureCopy is the hint on how to capture the excluded column of a copy.
 const captureCopy = "to capture the column, name its table in source.tables and restart the daemon"
 
-// findCopies returns the columns of some tables that are copies of the originals, and not originals themselves.
+// findCopies returns the columns of the tables in oids that are copies of the originals, and not originals themselves.
 func findCopies(ctx context.Context, conn *pgx.Conn, originals []match, earlier columnArrays, oids []uint32) ([]match, error) {
 	type column struct {
 		table  uint32
@@ -64,8 +64,9 @@ func findCopies(ctx context.Context, conn *pgx.Conn, originals []match, earlier 
 	return slices.DeleteFunc(copies, func(m match) bool { return isOriginal[column{m.Table, m.Number}] }), err
 }
 
-// inheritCopies moves the copies of a removed entry to the configured entry that matches the same column, so that
-// correcting an entry after a rename releases no copy. It changes the stored copies, and returns those found now.
+// inheritCopies moves the copies of a removed entry to the configured entry that matches the same column. They thus
+// stay excluded when an entry is corrected after a rename. It updates the stored copies, and returns found, updated
+// too.
 func (s *columnState) inheritCopies(found, matches []match, configured map[string]bool) (copies []match) {
 	entryOf := func(m match) string {
 		for _, o := range matches {
@@ -100,7 +101,7 @@ func (s *columnState) inheritCopies(found, matches []match, configured map[strin
 	return copies
 }
 
-// namedTables returns the names and patterns that a person has written.
+// namedTables returns the table names and patterns as the user wrote them.
 func (c Config) namedTables() ([]tableName, error) {
 	if c.NamedTables != nil {
 		return parseTables(c.NamedTables)
@@ -113,7 +114,7 @@ func describeCopy(m match) string {
 	return fmt.Sprintf("%s is excluded like %s, because its table looks like a copy of that one", m.column(), m.Entry)
 }
 
-// keylessCopies returns, by table, why copies cannot be captured whose key has an excluded column.
+// keylessCopies returns, by OID, an explanation for each copy that cannot be captured because a key column is excluded.
 func keylessCopies(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) (map[uint32]string, error) {
 	x, err := loadExclusions(ctx, conn, cfg, oids)
 	if err != nil || len(x.copies) == 0 {

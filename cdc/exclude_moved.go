@@ -9,8 +9,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// MoveColumns makes Config.Columns, which is of another database, apply to the source. Tables and columns are matched
-// by their names. former returns the last definition of a table of that database. A call may be repeated.
+// MoveColumns adapts Config.Columns, which was recorded for another database, to the source. It matches tables and
+// columns by name. former returns the last definition of a table in the other database. A call may be repeated.
 func MoveColumns(ctx context.Context, cfg Config, former func(oid uint32) (*row.Schema, bool)) error {
 	entries, err := parseExclusions(cfg.ExcludeColumns)
 	if err != nil {
@@ -45,7 +45,7 @@ func MoveColumns(ctx context.Context, cfg Config, former func(oid uint32) (*row.
 }
 
 // moved returns the columns of an entry among the tables of another database. It returns none if a required entry
-// matches nothing there, so that CheckExclusions asks a person.
+// matches nothing there, so that CheckExclusions reports the entry to the user.
 func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTable, former func(uint32) (*row.Schema, bool)) []excludedColumn {
 	var found, missing []excludedColumn
 	for _, c := range s.Excluded[e.String()] {
@@ -53,7 +53,7 @@ func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTab
 			c.TableNames = []storedName{{was.Namespace, was.Name}}
 		}
 		before := len(found)
-		if e.Optional { // otherwise a person is asked
+		if e.Optional { // for a required entry, CheckExclusions reports the problem
 			c.TableNames = slices.Concat(c.TableNames, c.renamedTables(s.Originals.outline(c.Table), tables))
 		}
 		for _, name := range c.TableNames {
@@ -65,7 +65,7 @@ func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTab
 				}
 			}
 		}
-		if len(found) == before && len(c.TableNames) > 0 { // its names stay aliases
+		if len(found) == before && len(c.TableNames) > 0 { // keep the column, so that its names remain aliases
 			c.Table, c.Number = 0, 0
 			missing = append(missing, c)
 		}
@@ -76,8 +76,8 @@ func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTab
 	return append(found, missing...)
 }
 
-// renamedTables returns the restored tables that may be that of c, if none has one of its names. They have most of its
-// columns, and c itself or as many columns.
+// renamedTables returns the restored tables that may be c's table, if no table has one of its known names. Such a table
+// has most of the columns of was, and either has c or has as many columns as was.
 func (c excludedColumn) renamedTables(was outline, tables map[storedName]outlinedTable) (names []storedName) {
 	if slices.ContainsFunc(c.TableNames, func(name storedName) bool { return tables[name].OID != 0 }) {
 		return nil
@@ -90,8 +90,8 @@ func (c excludedColumn) renamedTables(was outline, tables map[storedName]outline
 	return names
 }
 
-// successors returns the columns of a restored table that may be c. If none up to its place in was has one of its
-// names, it may have been renamed unseen, and those with unknown names count.
+// successors returns the columns of a restored table that may be c. If no column up to c's position in was has one of
+// c's names, c may have been renamed unnoticed. Columns up to that position with unknown names are then included.
 func (c excludedColumn) successors(was, now outline) (found outline) {
 	place := was.place(c.Number)
 	isNamed := func(column outlineColumn) bool { return slices.Contains(c.Names, column.Name) }

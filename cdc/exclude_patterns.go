@@ -90,7 +90,7 @@ func outlineOf(s *row.Schema) string {
 func (r *recentExclusions) get(settings []string, s *row.Schema) *exclusions {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s == nil || len(r.tables) < 2 { // with one table, the periodic check asks here too, and must see other tables change
+	if s == nil || len(r.tables) < 2 { // for one table, the periodic check calls get too, and must see others change
 		return nil
 	}
 	if time.Since(r.loaded) > exclusionsAgeMax || !slices.Equal(r.settings, settings) || r.tables[s.OID].outline != outlineOf(s) {

@@ -13,8 +13,8 @@ type hiddenColumns []bool
 // sent, or nil if it was dropped. known has its registered definitions, the newest last.
 //
 // The message has the names that the columns had at the time of the change, and no numbers. While the stream is behind,
-// an excluded column can therefore have a name that was never seen. So a column in its place is hidden unless it is
-// known to be another one.
+// an excluded column can therefore have a name that was never seen. So hide treats a column at its position as
+// excluded, unless that is known to be a different column.
 func (t tableExclusions) hide(rel relation, now *row.Schema, known []*row.Schema) hiddenColumns {
 	if len(t.names)+len(t.columns) == 0 {
 		return nil
@@ -42,7 +42,7 @@ func (t tableExclusions) hide(rel relation, now *row.Schema, known []*row.Schema
 	return hidden
 }
 
-// columnNumbers returns the number of each column of a message, or 0, by the last definition that has its name.
+// columnNumbers returns the number of each column of a message in the last definition that has its name, or 0.
 func columnNumbers(rel relation, definitions []*row.Schema) []int16 {
 	numbers := make([]int16, len(rel.columns))
 	for i, c := range rel.columns {
@@ -70,7 +70,8 @@ func (h hiddenColumns) find(e excludedColumn, rel relation, numbers []int16, now
 	if found {
 		return
 	}
-	// It has an unknown name or that of another column, or the table did not have it. Columns are sent by their numbers.
+	// e has an unknown name or another column's name, or did not exist yet. Columns are sent in the order of their
+	// numbers.
 	for i, number := range numbers[:min(len(numbers), int(e.Number))] {
 		if number > e.Number {
 			h[i] = h[i] || !found && exists(e.Number) // if it still exists, it is sent before this column
@@ -82,7 +83,7 @@ func (h hiddenColumns) find(e excludedColumn, rel relation, numbers []int16, now
 	}
 }
 
-// relation returns a message without the hidden columns. The rest of a replica identity does not identify a row.
+// relation returns rel without the hidden columns. If one is in the replica identity, the rest is not marked as a key.
 func (h hiddenColumns) relation(rel relation) relation {
 	if h == nil {
 		return rel

@@ -10,9 +10,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// hideSuccessors also hides the columns of a message that look like a new column, but may be a dropped excluded one
-// under its name. It reports whether there are any. That doubt holds only for the transaction xid, and ingest then
-// compares the table. The other arguments are those of hide.
+// hideSuccessors hides the columns of a message that look like a newly added column, but may be an excluded column that
+// had this name before it was dropped. It reports whether it found any. The result is valid only for the transaction
+// xid, and ingest then compares the table. The other arguments are those of hide.
 func (t tableExclusions) hideSuccessors(ctx context.Context, conn *pgx.Conn, h hiddenColumns, xid uint32, rel relation, now *row.Schema, known []*row.Schema) (doubt bool, _ error) {
 	if now == nil || len(t.columns) == 0 {
 		return false, nil
@@ -24,7 +24,7 @@ func (t tableExclusions) hideSuccessors(ctx context.Context, conn *pgx.Conn, h h
 		if at < 0 || h[at] || rel.columns[at].isKey || slices.ContainsFunc(rel.columns, isNamed) {
 			continue
 		}
-		// The doubt needs a drop and an addition that are both not older than the transaction.
+		// The column is in doubt only if neither the drop nor the addition is older than the transaction.
 		err := conn.QueryRow(ctx, `SELECT count(*) = 2 FROM pg_attribute
 			WHERE attrelid = $1 AND (attnum = $2 AND attisdropped OR attnum = $3) AND age(xmin) BETWEEN 0 AND age($4::xid)`,
 			rel.oid, e.Number, numbers[at], xid).Scan(&h[at])

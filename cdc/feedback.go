@@ -72,9 +72,9 @@ func (f *feedback) reportable() pglogrepl.LSN {
 	return min(f.position(), pglogrepl.LSN(f.permitted.Load()))
 }
 
-// withhold makes the reader report only confirmed to a server whose slot is behind, until it has sent again what lies
-// between. Otherwise the slot of a server that was restored from an older copy would move past changes that were never
-// read.
+// withhold handles a slot that is behind the acknowledged position. The reader reports only confirmed until the server
+// has resent the log in between. Otherwise, on a server that was restored from an older copy, the slot would move past
+// changes that were never read.
 func (f *feedback) withhold(confirmed pglogrepl.LSN) {
 	if uint64(confirmed) >= f.acknowledged.Load() {
 		confirmed = 0
@@ -130,7 +130,7 @@ func (f *feedback) answered() {
 	}
 }
 
-// status answers a keepalive that asks for a status.
+// status schedules the reply to a keepalive that asks for a status.
 func (f *feedback) status() {
 	f.replyNow.Store(true)
 	signal(f.changed)

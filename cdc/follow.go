@@ -20,7 +20,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// errStreamEnded means that the server ended the stream in order, as it does when it shuts down.
+// errStreamEnded means that the server ended the stream cleanly, as it does when it shuts down.
 var errStreamEnded = errors.New("the server ended the stream")
 
 // errDone ends a connection's goroutines after decoding has ended.
@@ -116,8 +116,8 @@ func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Co
 	if m.server, err = serverStart(ctx, catalog); err != nil {
 		return 0, err
 	}
-	// The stream starts at the last transaction, not after it. Receiving it again shows that the source still has what
-	// was read from it.
+	// The stream starts at the last transaction, not after it. Receiving that transaction again proves that the source
+	// still has the changes that were already read.
 	if err := startReplication(ctx, conn, r.cfg, at.CommitLSN, r.streamed != nil); err != nil {
 		return 0, err
 	}

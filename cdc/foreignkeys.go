@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// ForeignKey says that Columns of Table point at ReferencedColumns of References, in this order.
+// ForeignKey describes a constraint by which Columns of Table reference ReferencedColumns of References, in this order.
 type ForeignKey struct {
 	Name              string
 	Table             string // "public.order_items"

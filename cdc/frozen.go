@@ -10,8 +10,9 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
-// leaveFrozen breaks all connections to the stream's server if the monitor gets no answer, and the URL leads to another
-// primary. A proxy or a DNS name does that without a second host in the URL. It returns when ctx ends.
+// leaveFrozen breaks all connections to the stream's server if the monitor gets no answer and the URL now leads to
+// another primary. Behind a proxy or a DNS name, this can happen with a single host in the URL. It returns when ctx
+// ends.
 func (m *monitor) leaveFrozen(ctx context.Context, stream *pgconn.PgConn) {
 	for delay.For(ctx, pgconnect.FrozenAfter/4) == nil {
 		if asked := m.asked.Load(); asked != nil && time.Since(*asked) > pgconnect.FrozenAfter && m.isReplaced(ctx) {

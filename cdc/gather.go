@@ -9,8 +9,9 @@ import (
 // gatherSuspension is how long nothing is gathered after a caller has asked for a position.
 const gatherSuspension = time.Second
 
-// gatherer spaces the deliveries of steady traffic, so that several transactions share the fixed cost of one. The first
-// transaction after a quiet interval is not delayed, and none is while a caller waits for a position.
+// gatherer spaces out deliveries under steady traffic, so that several transactions share the fixed cost of one
+// delivery. It delays neither the first transaction after a quiet interval, nor any while a caller waits for a
+// position.
 type gatherer struct {
 	interval time.Duration
 	asked    atomic.Pointer[time.Time] // the last call of hurry

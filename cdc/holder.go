@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// SlotUse is a slot with the amount of log that the server keeps for it, and the transaction that requires this.
+// SlotUse is a slot, the amount of log that the server retains for it, and the transaction that holds that log.
 type SlotUse struct {
 	Slot
 	// Retained is how many bytes of log the server keeps for the slot: from RestartLSN to its end.

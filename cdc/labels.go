@@ -61,8 +61,8 @@ func (l *labelCheck) hasUnknown(r row.Row) bool {
 	return false
 }
 
-// renewLabels resolves a table again if a row has an unknown label. A label that was renamed since stays unknown, so
-// the transactions that the catalog has already shown cause no further query.
+// renewLabels resolves a table again if a row has an unknown label. A label that was renamed since then stays unknown.
+// So transactions that committed before the last read of the catalog cause no further query.
 func (a *assembler) renewLabels(ctx context.Context, table *described, r row.Row) error {
 	tx := a.open
 	if len(table.labels.columns) == 0 || tx == nil || tx.skip || tx.CommitLSN < table.labelsUntil || !table.labels.hasUnknown(r) {
@@ -76,8 +76,8 @@ func (a *assembler) renewLabels(ctx context.Context, table *described, r row.Row
 	return a.describe(ctx, table)
 }
 
-// awaitCommit blocks until other sessions see a transaction of the stream, which may have changed a label itself. It
-// returns the end of the log.
+// awaitCommit blocks until a transaction of the stream is visible to other sessions, because that transaction may
+// itself have changed a label. It returns the end of the log.
 func awaitCommit(ctx context.Context, conn *pgx.Conn, xid uint32) (pglogrepl.LSN, error) {
 	waits := backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond})
 	for {

@@ -20,15 +20,15 @@ const lockWatchEvery = 500 * time.Millisecond
 // errYielded is the error of work that a lockWatch has ended. It is temporary.
 var errYielded = errors.New("interrupted to release the lock on a table that another session, such as a migration, waits for; try again after it")
 
-// blocksQuery reports whether session $1 holds a lock for which a statement waits that makes writers wait in turn.
+// blocksQuery reports whether session $1 blocks a statement whose lock request in turn blocks writers.
 const blocksQuery = `
 	WITH locks AS (SELECT pid, relation, mode, granted FROM pg_locks WHERE locktype = 'relation')
 	SELECT EXISTS (SELECT FROM locks w
 	        WHERE CASE WHEN NOT w.granted AND w.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
 	                   THEN $1 = ANY(pg_blocking_pids(w.pid)) AND w.relation IN (SELECT relation FROM locks WHERE granted AND pid = $1) END)`
 
-// lockWatch ends work whose locks keep a migration waiting, because the application's statements queue behind that
-// migration. It has one connection while work that has outlasted lockWatchEvery is running. The zero value is ready, and
+// lockWatch ends work whose locks block a migration, because the application's statements queue behind that migration.
+// It holds one connection while any work has run for longer than lockWatchEvery. The zero value is ready for use. It is
 // safe for concurrent use.
 type lockWatch struct {
 	mu    sync.Mutex
@@ -49,7 +49,7 @@ func (w *lockWatch) run(ctx context.Context, conn *pgx.Conn, work func() error) 
 	return err
 }
 
-// watch reports whether it has broken the connection before ctx ended.
+// watch breaks the worker's connection if it blocks a migration before ctx ends, and reports whether it did.
 func (w *lockWatch) watch(ctx context.Context, worker *pgx.Conn) bool {
 	if delay.For(ctx, lockWatchEvery) != nil {
 		return false
@@ -61,7 +61,8 @@ func (w *lockWatch) watch(ctx context.Context, worker *pgx.Conn) bool {
 			return false
 		}
 	}
-	// A server process that waits for its client ignores the request, and one that computes ignores the socket.
+	// Cancel and close: a server process that waits for its client ignores the cancel, and a busy one ignores the
+	// socket.
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	_ = worker.PgConn().CancelRequest(limited) // without it, the statement ends with its next output

@@ -9,10 +9,10 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// loadMissing sets Missing for columns of partitioned tables. When a column is added, Postgres stores its value in
-// older rows with each partition, not with the partitioned table. A value counts if ALTER TABLE on the partitioned
-// table gave it to the partition. Both entries in the catalog then have the same transaction. Any other value came with
-// an attached partition, and does not apply to other partitions.
+// loadMissing sets Missing for columns of partitioned tables. When a column is added, Postgres stores its value for
+// older rows with each partition, not with the partitioned table. A value is used only if it came from ALTER TABLE on
+// the partitioned table, in which case both catalog rows have the same xmin. Any other value came with an attached
+// partition, and does not apply to other partitions.
 func loadMissing(ctx context.Context, conn *pgx.Conn, definitions map[uint32]*row.Schema) error {
 	var roots []uint32
 	for oid, s := range definitions {

@@ -15,12 +15,13 @@ import (
 )
 
 const (
-	// The monitor queries the server after an acknowledgement, within these limits of the time between two queries.
+	// The monitor queries the server after an acknowledgement. These are the least and the most time between two
+	// queries.
 	monitorGapMin = 100 * time.Millisecond
 	monitorGapMax = time.Second
 
-	// A slot that cannot be confirmed on the stream is advanced when that frees advanceBytes, within these limits of
-	// the time between two advances.
+	// If a position cannot be confirmed on the stream, the monitor advances the slot with SQL once that frees
+	// advanceBytes. The gaps are the least and the most time between two advances.
 	advanceBytes  = 16 << 20
 	advanceGapMin = 10 * time.Second
 	advanceGapMax = 5 * time.Minute
@@ -34,12 +35,12 @@ const (
 // errAdvance ends a stream so that its slot can be advanced.
 var errAdvance = errors.New("stream closed to advance the slot")
 
-// errOtherServer ends a stream whose server no longer gets the new connections, as when it shuts down after the promotion
-// of its standby.
+// errOtherServer ends a stream because new connections reach another server, as when the stream's server shuts down
+// after its standby was promoted.
 var errOtherServer = errors.New("the URL now leads to another server than that of the stream")
 
-// monitor queries the server beside one stream. It decides how acknowledged positions reach the slot, and finds out
-// whether the server holds changes back.
+// monitor queries the server on a separate connection while one stream runs. It decides how acknowledged positions
+// reach the slot, and detects whether the server holds changes back.
 //
 // A connection counts as a synchronous standby if synchronous_standby_names matches it and its last status had a flush
 // position. So a position is confirmed on the stream only after a later query has shown that the setting does not
@@ -98,7 +99,7 @@ func (m *monitor) run(ctx context.Context) error {
 	}
 }
 
-// check queries the server once. It returns errAdvance or errStreamAgain if the stream is to be closed for that now.
+// check queries the server once. It returns errAdvance or errStreamAgain if the stream must be closed now.
 func (m *monitor) check(ctx context.Context) error {
 	position := m.feedback.position() // before the query: see monitor
 	o, err := m.observe(ctx)
@@ -186,8 +187,8 @@ func (m *monitor) recordBacklog(o observation) {
 	m.behind.Store(&now)
 }
 
-// advanceDue reports whether advancing the slot to position is worth a new stream. For that stream the server reads its
-// log again from the oldest open transaction. The gain must equal that amount, so the total work stays linear.
+// advanceDue reports whether advancing the slot to position is worth a new stream. For that stream the server rereads
+// its log from the oldest open transaction. The advance must free at least as much log, so the total work stays linear.
 func advanceDue(o observation, position pglogrepl.LSN, sinceLast time.Duration) bool {
 	if position <= o.confirmed || sinceLast < advanceGapMin {
 		return false

@@ -2,8 +2,8 @@ package cdc
 
 import "time"
 
-// replaceOriginTime dates the open transaction, which has a replication origin, by when the server sent it. Postgres
-// reports only the origin's time for it. That is another clock, the time of an earlier transaction, or 2000-01-01.
+// replaceOriginTime sets the commit time of an open transaction that has a replication origin to the time it was sent.
+// Postgres reports only the origin's time, which may be from another clock, from an earlier transaction, or 2000-01-01.
 //
 // The new time is never before the commit, so no timer fires early. It differs each time that the transaction is sent.
 func (a *assembler) replaceOriginTime(sent time.Time) {
@@ -17,8 +17,8 @@ func (a *assembler) replaceOriginTime(sent time.Time) {
 	}
 }
 
-// boundEstimates is called before tx is closed. Its time is a closer bound for the estimated ones before it, if the
-// reader is behind.
+// boundEstimates lowers the estimated commit times of the preceding transactions to the commit time of tx. That is a
+// closer bound if the reader is behind. It is called before tx is closed.
 func (a *assembler) boundEstimates(tx *openTransaction) {
 	if tx.estimated && !tx.resumed {
 		a.estimates++

@@ -21,7 +21,7 @@ const (
 	Note     Severity = "note"     // nothing is wrong; What describes what would happen in a certain case
 )
 
-// Problem is one thing that is not as the configuration needs it.
+// Problem describes one way in which the source does not meet the needs of the configuration.
 type Problem struct {
 	Code     string // stable, for programs: "wal-level", "table-missing", …
 	What     string // one sentence for a person
@@ -168,5 +168,5 @@ type preflight struct {
 	used    []tableName      // tables that must not be left out
 	found   catalogRelations // the tables of the configuration that exist, without omitted
 	omitted []omission
-	owned   map[uint32]bool // the OIDs of those that belong to the user
+	owned   map[uint32]bool // by OID, whether the user owns the table
 }

@@ -23,7 +23,7 @@ func (p *preflight) keysCaptured(context.Context) error {
 	return nil
 }
 
-// keysPublic checks that no table with a Config.SecretKey would be added to the publication.
+// keysPublic checks that no table would be added to the publication whose key has a secret; see Config.SecretKey.
 func (p *preflight) keysPublic(ctx context.Context) error {
 	for _, s := range p.Tables {
 		if why := p.cfg.secretKeyProblem(s); why != "" {

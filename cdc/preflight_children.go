@@ -29,7 +29,7 @@ func (p *preflight) unloggedPartitions(ctx context.Context) error {
 	return nil
 }
 
-// inheritingTables warns of the tables whose heirs are not captured.
+// inheritingTables warns of captured tables whose inheriting tables are not captured.
 func (p *preflight) inheritingTables() {
 	captured := oidsOf(p.found)
 	for _, s := range p.Tables {

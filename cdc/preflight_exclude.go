@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// CheckExclusions checks the entries of Config.ExcludeColumns against the catalog. It changes nothing, also not
+// CheckExclusions checks the entries of Config.ExcludeColumns against the catalog. It changes neither the source nor
 // Config.Columns.
 //
 // An entry blocks if it matches no column, because it may be misspelled, or if it matches a column of a captured table's
@@ -74,7 +74,7 @@ type exclusionCheck struct {
 	conn      *pgx.Conn
 	entries   []columnname.Name
 	matched   map[string]bool             // the entries that have matched before this check
-	excluded  map[string][]excludedColumn // what they have matched before, or match now
+	excluded  map[string][]excludedColumn // by entry, the columns matched before or now
 	copies    []match
 	captures  func(*row.Schema) bool
 	relations catalogRelations
@@ -135,7 +135,7 @@ func (c *exclusionCheck) entry(ctx context.Context, e columnname.Name) error {
 		c.partial(e, tables)
 	case matched:
 		return c.moved(ctx, e)
-	case strings.Contains(e.Table+e.Column, "*"): // a name that really has a * was found above
+	case strings.Contains(e.Table+e.Column, "*"): // a name with a literal * was found above
 		c.block("exclude-pattern", fmt.Sprintf("source.exclude_columns: %s matches no column: only the schema can be a pattern", e),
 			"-- name each table and column, as in tenant_*.users.password")
 	case e.Optional:

@@ -65,8 +65,7 @@ func (p *preflight) publicationSettings(found *publication) {
 	}
 }
 
-// publicationTables reports a publication that does not exist or does not have all tables, unless Setup may change
-// that.
+// publicationTables reports a publication that does not exist or lacks tables, unless Setup is allowed to fix it.
 func (p *preflight) publicationTables(found *publication, sql string) {
 	what := fmt.Sprintf("publication %s does not exist", p.cfg.Publication)
 	code := "publication-missing"

@@ -26,7 +26,7 @@ func (p *preflight) existingSlot(slot *Slot) {
 	}
 }
 
-// largeRetention is the size of the log, in bytes, from which an unused slot that retains it causes a warning.
+// largeRetention is how many bytes of log an unused slot must retain to cause a warning.
 const largeRetention = 1 << 30
 
 // retention reports what happens to the slot, and to the server's disk, while no daemon runs.
@@ -70,8 +70,8 @@ func (p *preflight) unlimited(slot *SlotUse, unused bool) {
 	}
 }
 
-// slotByHand returns the statements that create the slot, as comments. A slot cannot be read past a change that is older
-// than its publication, so that comes first. Setup adds the tables.
+// slotByHand returns the statements that create the slot, as SQL comments. They create the publication first, because a
+// slot cannot be read past a change that is older than its publication. Setup adds the tables.
 func (p *preflight) slotByHand() (sql string) {
 	if p.publishing.existing == nil {
 		sql = fmt.Sprintf("--   %s; COMMENT ON PUBLICATION %s IS %s;\n",

@@ -90,7 +90,7 @@ func (p *publishing) script(name string) string {
 		}
 		return b.String()
 	}
-	// Each table has its own statement, because one table that was added meanwhile would cancel a common one.
+	// Each table has its own statement, because a combined one would fail if any table was added in the meantime.
 	var additions string
 	for _, r := range p.tables {
 		if sql := publicationSQL(name, p.existing, catalogRelations{r}); sql != "" {

@@ -34,8 +34,8 @@ type fallenBack struct {
 	received pglogrepl.LSN
 }
 
-// over reports whether the reader should stream again. The slot has then released the log of all transactions that were
-// open at the fallback, and a new connection repeats little.
+// over reports whether the fallback has ended, so that the reader should stream again. By then the slot has released
+// the log of all transactions that were open at the fallback, and a new connection rereads little.
 func (f fallenBack) over(o observation, now time.Time) bool {
 	return !f.time.IsZero() && now.Sub(f.time) >= fallBackMin && o.restart > f.received && o.flushed < o.confirmed+advanceBytes
 }
@@ -66,8 +66,9 @@ func limitBlocks(ctx context.Context, conn *pgconn.PgConn) error {
 	return nil
 }
 
-// streamError returns the error for one that the server has sent in the stream. A server that streams also decodes
-// changes that are rolled back later, and may fail where protocol 1 would not. If that fails too, the error comes again.
+// streamError turns an error that the server sent in the stream into a fallBack, if protocol 1 might avoid it. A server
+// that streams also decodes changes that are rolled back later, and may fail on those. Any other failure recurs with
+// protocol 1.
 func (r *Reader) streamError(err *pgconn.PgError) error {
 	if r.streamed == nil || strings.HasPrefix(err.Code, "57") { // a shutdown, or a connection that was ended
 		return err

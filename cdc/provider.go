@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// provider is a managed Postgres service. Its users are no superusers: settings and rights are changed in the service's
-// own way.
+// provider is a managed Postgres service. Its users are not superusers, so each service has its own way to change
+// settings and rights.
 type provider string
 
 // The services that are recognized. docs/operation/managed-postgres.md describes each.
@@ -78,7 +78,7 @@ func recognizeProvider(ctx context.Context, conn *pgx.Conn) (provider, error) {
 	return providerOfHost(conn.Config().Host), nil
 }
 
-// set returns how a setting of the server is changed.
+// set returns the statement or the instruction that changes a setting of the server.
 func (p provider) set(name, value string, restart bool) string {
 	then := ""
 	if restart {
@@ -104,7 +104,7 @@ func (p provider) set(name, value string, restart bool) string {
 	return fmt.Sprintf("ALTER SYSTEM SET %s = %s; SELECT pg_reload_conf();", name, sqlValue(value))
 }
 
-// limitRetention returns how max_slot_wal_keep_size is set, followed by a remark, or what to do where it is read-only.
+// limitRetention returns the fix that sets max_slot_wal_keep_size, with remark, or advice if the setting is read-only.
 func (p provider) limitRetention(value, remark string) string {
 	if p == azure {
 		return fmt.Sprintf("-- %s: max_slot_wal_keep_size is read-only; set an alert on the metric Storage Used", p)
@@ -121,7 +121,7 @@ func sqlValue(value string) string {
 	return quoteLiteral(value)
 }
 
-// logical returns how logical decoding is turned on.
+// logical returns the statement or the instruction that turns on logical decoding.
 func (p provider) logical() string {
 	switch p {
 	case amazonRDS, aurora:
@@ -134,7 +134,7 @@ func (p provider) logical() string {
 	return p.set("wal_level", "logical", true)
 }
 
-// permitReplication returns how a role gets the right to replicate.
+// permitReplication returns the statement or the instruction that lets a role replicate.
 func (p provider) permitReplication(role string) string {
 	switch p {
 	case amazonRDS, aurora:

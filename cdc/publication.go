@@ -141,7 +141,7 @@ func (all catalogRelations) present(names []tableName) (found catalogRelations) 
 	for _, name := range names {
 		these, err := all.find([]tableName{name})
 		if err != nil {
-			continue // a dropped table has left every publication by itself
+			continue // Postgres removes a dropped table from every publication
 		}
 		for _, r := range these {
 			if !slices.Contains(found, r) {
@@ -170,8 +170,8 @@ func namedTables(ctx context.Context, conn *pgx.Conn, p *publication, remove, ke
 	return named, nil
 }
 
-// refusal returns the reason why the publication may not be changed to have the tables as well, or "" if it may. p is
-// nil if there is no publication.
+// refusal returns the reason why the tables may not be added to the publication, or "" if they may. p is nil if there
+// is no publication.
 func refusal(ctx context.Context, conn *pgx.Conn, cfg Config, p *publication, adding []uint32) (string, error) {
 	if !cfg.CreatePublication {
 		return "source.create is false", nil

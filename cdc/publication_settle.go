@@ -26,11 +26,11 @@ func hasStaleCache(version int) bool {
 // settleWait is the interval between checks whether the awaited transactions have ended.
 const settleWait = 100 * time.Millisecond
 
-// SettlePublication makes sure that the source sends every change of tables that were added to the publication, for all
-// transactions that begin after it has returned. Servers of newer releases do this by themselves. On others it first
-// waits for the transactions that are open now, for no longer than Config.CreateTimeout. Then it removes the tables and
-// adds them again in one step. Every transaction that is open at that time began when the publication had the tables.
-// SettlePublication returns a PublicationError if it may not change the publication, and the owner has not done so.
+// SettlePublication makes sure that the source sends every change of newly published tables, for all transactions that
+// begin after it returns. Newer releases of Postgres need no help. On older ones it first waits for the open
+// transactions, for at most Config.CreateTimeout. Then it drops the tables from the publication and adds them again in
+// one transaction. Every transaction that is open by then began while the tables were published. It returns a
+// PublicationError if it may not change the publication, and the owner has not done so.
 func SettlePublication(ctx context.Context, cfg Config, tables []string) error {
 	cfg = cfg.withDefaults()
 	names, err := parseTables(tables)
@@ -138,7 +138,7 @@ func settledByOwner(ctx context.Context, conn *pgx.Conn, p *publication, tables 
 // awaitTransactions waits for the end of all transactions that are open now and have written something.
 func awaitTransactions(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 	var until, oldest uint64
-	// A new transaction ID is above all that were assigned before; the end of a snapshot is not.
+	// A new transaction ID is higher than all assigned ones. The xmax of a snapshot need not be.
 	if err := conn.QueryRow(ctx, `SELECT pg_current_xact_id()::text::bigint`).Scan(&until); err != nil {
 		return fmt.Errorf("read transactions: %w", err)
 	}

@@ -2,9 +2,9 @@ package cdc
 
 import "sync"
 
-// queue hands received bytes from the goroutine that reads the network to the one that decodes, so that the
-// network is drained while a delivery is being made durable. It is bounded: a full queue makes the reader, and
-// so in the end the server, wait.
+// queue passes received bytes from the goroutine that reads the network to the one that decodes. Reading thus continues
+// while a delivery is being made durable. The queue is bounded: when it is full, reading blocks, and eventually so does
+// the server.
 type queue struct {
 	limit int
 

@@ -24,8 +24,8 @@ const (
 	sparse = 4
 )
 
-// Ranges splits a table into ranges of about target rows each, or fewer if they are wide, which together are all of
-// it. A table without a key, or with few rows, is one range. The bounds are guesses: a range may have more rows, or none.
+// Ranges splits a whole table into ranges of about target rows each, or fewer if the rows are wide. A table without a
+// key, or with few rows, is one range. The bounds are estimates: a range may have more rows, or none.
 func (p *Planner) Ranges(ctx context.Context, schema *row.Schema, target int) (ranges []Range, err error) {
 	err = p.in(ctx, func(conn *pgx.Conn) error {
 		table, err := findTable(ctx, conn, schema)

@@ -39,7 +39,7 @@ type Reader struct {
 	assembler  *assembler
 	streamed   *streamed              // of the current connection; nil with protocol 1
 	registered map[uint32]*row.Schema // by table, the last definition that the registrar returned
-	source     Source                 // the source of the stream, set by Expect or else by the first that answered
+	source     Source                 // set by Expect, or else to the first server that answers
 }
 
 // Stats has the state and the counters of a Reader.
@@ -90,12 +90,12 @@ func (r *Reader) Expect(s Source) { r.source = s }
 
 // Acknowledge reports to the server that everything committed before lsn is durable here, and never has to be sent
 // again. lsn is the EndLSN of a transaction, or the WALEnd of a Delivery if everything delivered before it is durable.
-// The position itself must be durable too (see Start). It is reported soon after, by another goroutine. Positions lower
-// than before are ignored.
+// The position itself must be durable too (see Start). Another goroutine sends the report soon after. A position lower
+// than an earlier one is ignored.
 func (r *Reader) Acknowledge(lsn pglogrepl.LSN) { r.feedback.acknowledge(lsn) }
 
-// RequestKeepalive asks the server where its log ends now; the answer is the WALEnd of a Delivery soon after.
-// Requests made while an answer is awaited become one more request after that answer was delivered.
+// RequestKeepalive asks the server where its log ends now. The answer arrives as the WALEnd of a Delivery soon after.
+// Calls made while an answer is pending are merged into one request, which is sent after that answer was delivered.
 func (r *Reader) RequestKeepalive() {
 	r.gatherer.hurry()
 	r.feedback.request()

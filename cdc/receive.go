@@ -29,8 +29,8 @@ const (
 	frameSizeMax = 1 << 30
 )
 
-// receiver reads frames off a connection straight into memory that rows can keep pointing at: chunks that are
-// never used again.
+// receiver reads frames from a connection directly into chunks of memory. It never reuses a chunk, so rows can keep
+// pointing into it.
 type receiver struct {
 	read       func([]byte) (int, error)
 	chunk      []byte

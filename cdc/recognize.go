@@ -7,7 +7,7 @@ import (
 )
 
 // recognize returns an error if the server is not the one that the stream belongs to, or has another history. Positions
-// of another server have another meaning, and changes that are skipped because of their position would be lost.
+// of different servers are not comparable, so skipping changes by position would lose them.
 func (r *Reader) recognize(now *State) error {
 	at := r.assembler.position
 	known := max(at.CommitLSN, at.EndLSN, pglogrepl.LSN(r.feedback.acknowledged.Load()))

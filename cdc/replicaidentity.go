@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// identityProblem is why the changes of a table cannot be followed by its key.
+// identityProblem describes why the changes of a table cannot be followed by its key.
 type identityProblem struct {
 	code string // table-key or replica-identity
 	what string
@@ -28,11 +28,11 @@ type tableIdentity struct {
 	setting    string // pg_class.relreplident
 	key        string // the columns of the primary key, quoted; "" without one
 	constraint string // the name of the primary key
-	deferrable bool   // the primary key
+	deferrable bool   // the primary key is deferrable
 	index      string // the columns of the replica identity index, quoted; "" without one
 	covers     bool   // that index has the primary key's columns
 	unique     string // without a primary key: the columns of a unique index that could be one, quoted; or ""
-	nullable   bool   // one of those columns
+	nullable   bool   // a column of unique is nullable
 	keySent    bool   // the publication sends all columns of the key
 	idSent     bool   // the publication sends all columns of the replica identity that it has to send
 }

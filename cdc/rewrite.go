@@ -16,7 +16,7 @@ import (
 
 // Rewrite describes the rows of a table that may have changed without an event.
 type Rewrite struct {
-	Why     string  // "" if there are none
+	Why     string  // the reason; "" if no rows may have changed
 	Columns []int16 // ascending numbers of the only columns that may differ; if empty, rows may be missing or gone
 	Scope   *Scope  // the only rows that may differ; nil for all
 }
@@ -30,13 +30,13 @@ func FindRewrite(ctx context.Context, conn *pgx.Conn, was, now *Shape) (Rewrite,
 	})
 }
 
-// probe queries the source about rows. Both functions are called only if the catalog is not sufficient.
+// probe queries the rows of the source. Its functions are called only if the catalog cannot answer the question.
 type probe struct {
 	attached func(partition uint32) (bool, error) // whether a new partition had rows when it was attached
 	kept     func(table uint32) (bool, error)     // whether a table with a new file certainly has the rows of the old file
 }
 
-// scopeBounds is the most bounds that a Scope gets. Each row is tested against all, and they are read as one range.
+// scopeBounds is the maximum number of bounds in a Scope. Each row is tested against all, and one range reads them all.
 const scopeBounds = 64
 
 func (s *Shape) rewritten(was *Shape, ask probe) (Rewrite, error) {
@@ -98,8 +98,8 @@ func (s *Shape) writtenColumns(was *Shape, types bool) (numbers []int16) {
 	return slices.Compact(numbers)
 }
 
-// Rewritten returns the ascending numbers of the captured columns that were altered since the table had the shape was, if
-// it also has a new file. ALTER TYPE does both when it computes values again.
+// Rewritten returns the ascending numbers of the captured columns that were altered since the table had the shape was.
+// It returns none unless the table also has a new file. An ALTER TYPE that recomputes values causes both.
 func (s *Shape) Rewritten(was *Shape) (numbers []int16) {
 	moved := s.File != was.File
 	for partition, file := range s.Partitions {
@@ -214,8 +214,8 @@ func (s *Shape) changedColumn(was *Shape, moved bool) string {
 	return ""
 }
 
-// printAlike reports whether two types are known to give the same text for the same stored bytes. Those of one class
-// need not: cidr and inet, integer and oid, and xml and text do not.
+// printAlike reports whether two types are known to give the same text for the same stored bytes. Types of one class
+// can differ in this, as do cidr and inet, integer and oid, and xml and text.
 func printAlike(a, b *row.Type) bool {
 	x, y := a.Element().BaseName(), b.Element().BaseName()
 	return a.Class == b.Class && (x == y || a.Class == row.String && x != "xml" && y != "xml")
@@ -224,8 +224,8 @@ func printAlike(a, b *row.Type) bool {
 // searchedRows is how many rows hasRowFrom reads at most. A rewritten table begins with its oldest rows.
 const searchedRows = 10_000
 
-// hasRowFrom reports whether a table has a row that was written before the transaction horizon. A TRUNCATE, and an
-// ALTER TABLE that computes rows again, leave none. It returns false if it cannot find out.
+// hasRowFrom reports whether a table has a row that was written before the transaction horizon. No such row remains
+// after a TRUNCATE, or an ALTER TABLE that recomputes rows. It returns false if it cannot read the table.
 func hasRowFrom(ctx context.Context, conn *pgx.Conn, table uint32, horizon uint64) (bool, error) {
 	name, err := readableName(ctx, conn, table)
 	if err != nil || name == "" || horizon == 0 {
@@ -237,7 +237,7 @@ func hasRowFrom(ctx context.Context, conn *pgx.Conn, table uint32, horizon uint6
 		WHERE age(t.xmin) > age($1::text::xid8::xid))`, name, searchedRows), strconv.FormatUint(horizon, 10)).Scan(&has)
 	})
 	if isRefusal(err) {
-		return false, nil // such as for row-level security
+		return false, nil // refused, for example because of row-level security
 	}
 	if err != nil {
 		return false, fmt.Errorf("look for older rows of %s: %w", name, err)
@@ -272,7 +272,7 @@ func Attached(ctx context.Context, conn *pgx.Conn, partition uint32) (bool, erro
 		AND age(t.xmin) >= age(i.xmin) AND NOT (t.xmin = i.xmin AND t.cmin::text::bigint >= i.cmin::text::bigint))`, partition).Scan(&brought)
 	})
 	if isRefusal(err) {
-		return true, nil // the same
+		return true, nil // a partition that cannot be read may have had rows
 	}
 	if err != nil {
 		return false, fmt.Errorf("look for older rows of %s: %w", table, err)

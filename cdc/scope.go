@@ -14,12 +14,12 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Scope is the part of a table that some range or list partitions hold. It exists only for types whose texts compare
-// as the source compares their values, so Contains and CopyScope agree on every row.
+// Scope is the part of a table that some range or list partitions hold. It exists only for types whose text sorts in
+// the same order as their values in the source. So Contains and CopyScope agree on every row.
 type Scope struct {
 	KeyPart int       `json:"key_part"` // the place of the partition column among the columns of the key
 	Class   row.Class `json:"class"`
-	// Ranges have an included and an excluded end. An empty text is an open end.
+	// Ranges each include their lower end and exclude their upper end. An empty string is an open end.
 	Ranges [][2]string `json:"ranges,omitempty"`
 	Values []string    `json:"values,omitempty"`
 }

@@ -121,7 +121,7 @@ func (c Config) secretKeyProblem(s *row.Schema) string {
 	return s.QualifiedName() + "." + c.SecretKey(s) + " looks like a secret, and as a key it would be in every event"
 }
 
-// secretKeys returns the problems of the tables that have a Config.SecretKey, and that a publication lacks. p may be nil.
+// secretKeys returns, by OID, the problems of unpublished tables whose key has a secret column. p may be nil.
 func secretKeys(ctx context.Context, conn *pgx.Conn, cfg Config, p *publication, oids []uint32) (map[uint32]string, error) {
 	if oids = slices.DeleteFunc(oids, func(oid uint32) bool { return p != nil && slices.Contains(p.tables, oid) }); cfg.SecretKey == nil || len(oids) == 0 {
 		return nil, nil

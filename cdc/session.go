@@ -29,8 +29,8 @@ var ErrRewritten = errors.New("table was rewritten after the snapshot")
 // altered between the two. The caller has to read its definition again.
 var ErrRedefined = errors.New("table has different columns in the snapshot")
 
-// lockTimeout limits the wait for a table that another transaction has locked exclusively. The snapshot is not held for
-// longer because of that lock.
+// lockTimeout limits the wait for a table that another transaction has locked exclusively, and thus how long such a
+// lock can keep the snapshot open.
 const lockTimeout = 10 * time.Second
 
 // Session is a view of the database at one point of its log. It includes exactly the transactions whose CommitLSN is
@@ -38,12 +38,12 @@ const lockTimeout = 10 * time.Second
 // versions while it is open. Renew it every few minutes; do not hold it for hours.
 //
 // Its methods may be called concurrently; each running Copy has its own connection. A table is locked only while a call
-// reads it, and only against DROP, TRUNCATE and ALTER. It is not locked between calls, because statements that wait for
-// such a lock block all that come after them. For the same reason, a call ends with a temporary error when such a statement
-// waits for it.
+// reads it, and only against DROP, TRUNCATE and ALTER. It is not locked between calls, because a statement that waits
+// for the lock blocks all later statements. For the same reason, a call fails with a temporary error as soon as a
+// statement waits for its lock.
 type Session struct {
 	cfg      Config
-	keeper   *pgconn.PgConn // holds slot and snapshot; ends both when it is closed, or used again
+	keeper   *pgconn.PgConn // holds the slot and the snapshot until it is closed or runs another command
 	point    pglogrepl.LSN
 	snapshot string
 	locks    lockWatch
@@ -93,8 +93,8 @@ func (s *Session) Close() error {
 	return nil
 }
 
-// Abort is like Close, but also ends each running Copy with an error. This includes a Copy whose rows are not being
-// taken, for which the server would otherwise keep the snapshot.
+// Abort is like Close, but also ends each running Copy with an error. This includes a Copy that is blocked in its
+// callback, for which the server would otherwise keep the snapshot.
 func (s *Session) Abort() error {
 	s.mu.Lock()
 	for conn := range s.used {
@@ -256,9 +256,9 @@ func defined(ctx context.Context, conn *pgx.Conn, schema *row.Schema) error {
 	return nil
 }
 
-// intact returns ErrRewritten if a table has other files than in the snapshot, which does not show the rows in new
-// files. The table was just copied and is still locked. The query reads the snapshot's catalog, and
-// pg_relation_filenode the current one.
+// intact returns ErrRewritten if the table has got new files since the snapshot, because the snapshot does not see
+// their rows. The table was just copied and is still locked. The query reads pg_class as of the snapshot, while
+// pg_relation_filenode reads the current catalog.
 func intact(ctx context.Context, conn *pgx.Conn, schema *row.Schema) error {
 	var changed bool
 	err := conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM unnest($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid))) o

@@ -27,7 +27,7 @@ type Source struct {
 	ServerVersion    int           // 150004 for 15.4
 	WALSenderTimeout time.Duration // 0: none
 	Slot             string
-	ConfirmedFlush   pglogrepl.LSN // of the slot; of a new one its consistent point
+	ConfirmedFlush   pglogrepl.LSN // the slot's confirmed position; for a new slot, its consistent point
 	Created          bool          // the slot was made just now: nothing before ConfirmedFlush will ever be received
 }
 
@@ -91,8 +91,8 @@ type newSlot struct {
 }
 
 // createSlot creates a slot on a replication connection. The server first waits for every transaction that is open at
-// that moment, for no longer than Config.CreateTimeout. After that the slot is not created, and the error names these
-// transactions.
+// that moment. If that takes longer than Config.CreateTimeout, createSlot cancels the command and returns an error that
+// names these transactions.
 func createSlot(ctx context.Context, cfg Config, conn *pgconn.PgConn, name string, options pglogrepl.CreateReplicationSlotOptions) (newSlot, error) {
 	return createSlotBy(ctx, cfg, conn, name, func() (pglogrepl.CreateReplicationSlotResult, error) {
 		// The command is cancelled by a request, not by ctx: breaking the connection would leave the server
@@ -146,7 +146,7 @@ func createSlotBy(ctx context.Context, cfg Config, conn *pgconn.PgConn, name str
 // endWithClient makes the server end the next command if this process dies. It would otherwise hold an unfinished slot
 // for as long as it waits for open transactions.
 func endWithClient(ctx context.Context, conn *pgconn.PgConn) error {
-	// Only SQL starts the server's timer, and no replication command does. Hence the second statement.
+	// Only an SQL statement starts the server's timer, not a replication command. The empty SELECT starts it.
 	_, err := conn.Exec(ctx, "SET client_connection_check_interval = '1s'; SELECT").ReadAll()
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && (refusal.Code == "22023" || refusal.Code == "42704") {
 		return nil // the server's platform or version lacks the setting
@@ -188,7 +188,7 @@ func blockingTransactions(ctx context.Context, cfg Config, pid uint32) ([]string
 		return nil, err
 	}
 	defer closeConn(conn.PgConn())
-	// Without the age of a transaction, which would differ at each call.
+	// The text has the start of a transaction instead of its age, which would differ at each call.
 	rows, err := conn.Query(ctx, `
 		SELECT coalesce('pid ' || a.pid || ' (' || concat_ws(', ', a.usename, nullif(a.application_name, ''), a.state,
 		                'transaction open since ' || to_char(a.xact_start, 'YYYY-MM-DD HH24:MI:SS "UTC"')) || ')',

@@ -22,28 +22,28 @@ type Shape struct {
 	Attributes string `json:"attributes"`
 	// Written has the transaction that last wrote the definition of each column, by its number.
 	Written map[int16]uint32 `json:"written,omitempty"`
-	// Published identifies the table's entry in the publication. It is 0 if the publication does not have the
-	// table. A table that was taken out and added again has another one. Options lists what the publication sends.
+	// Published identifies the table's entry in the publication, or is 0 if the table is not published. It changes when
+	// the table is removed and added again. Options lists what the publication sends.
 	Published uint32 `json:"published"`
 	Options   string `json:"options"`
 	// OptionsWritten is the transaction that last wrote the publication's options, name or owner.
 	OptionsWritten uint32 `json:"options_written,omitempty"`
 	// Filtered reports that the publication has a row filter for the table.
 	Filtered bool `json:"filtered,omitempty"`
-	// Partitions are those that hold rows, with the file of each.
+	// Partitions maps each partition that stores rows to its file.
 	Partitions map[uint32]uint32 `json:"partitions,omitempty"`
 	// Attachments has the transaction that attached each partition, at all levels.
 	Attachments map[uint32]uint32 `json:"attachments,omitempty"`
-	// PartitionColumn is the number of the only column that the table is partitioned by. It is 0 for expressions, and for
-	// columns that are compared in another way than their type's.
+	// PartitionColumn is the number of the only column that the table is partitioned by. It is 0 for an expression, and
+	// for a column that the partitioning does not compare in the default way of its type.
 	PartitionColumn int16 `json:"partition_column,omitempty"`
-	// Bounds has the SQL of each partition's bound. A partition of a partition has that of the top one.
+	// Bounds has the SQL of each partition's bound. A subpartition has the bound of its top-level partition.
 	Bounds map[uint32]string `json:"bounds,omitempty"`
 	// Unlogged is the SQL name of a partition whose changes are not in the log, or "".
 	Unlogged string `json:"unlogged,omitempty"`
 	// Labels has the labels of the enums among the columns' types, by OID.
 	Labels map[uint32]string `json:"labels,omitempty"`
-	// LabelsWritten has the transaction that last wrote each label. It shows a rename that was taken back.
+	// LabelsWritten has the transaction that last wrote each label. It reveals a rename that was undone.
 	LabelsWritten map[uint32]uint32 `json:"labels_written,omitempty"`
 	// Composites has the numbers of the attributes of the composite types that columns use, by pg_type.typrelid. A
 	// dropped attribute has a negative one.
@@ -51,7 +51,7 @@ type Shape struct {
 	// Uncovered reports that the replica identity is an index without all columns of the primary key. What the stream
 	// sends of a deleted row then does not identify the row.
 	Uncovered bool `json:"uncovered,omitempty"`
-	// Owed has the numbers of the columns of a partitioned table for which a partition stores a value for older rows.
+	// Owed has the numbers of the columns for which a partition stores a missing value (attmissingval) for older rows.
 	Owed []int16 `json:"owed,omitempty"`
 	// PartitionOf is the partitioned table that the table was attached to, or "". It is not stored.
 	PartitionOf string `json:"-"`

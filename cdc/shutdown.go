@@ -22,8 +22,8 @@ const (
 // errShutdown ends a stream that would delay the shutdown of its server.
 var errShutdown = errors.New("stream closed, so that the source can shut down")
 
-// watch runs the monitor, and ends the stream with its error. It closes the connection if a delivery keeps decoding
-// from ending: a server does not shut down until its whole log is confirmed, or the reader has gone.
+// watch runs the monitor, and ends the stream with its error. If a blocked delivery keeps decoding from ending, watch
+// closes the connection. A server does not shut down until its whole log is confirmed or the reader has disconnected.
 func (m *monitor) watch(running context.Context, end context.CancelCauseFunc, conn *pgconn.PgConn, q *queue, decoded <-chan struct{}) {
 	err, patience := m.run(running), shutdownStall
 	if isShuttingDown(err) {
@@ -68,10 +68,10 @@ func (m *monitor) drain(ctx context.Context, q *queue) error {
 	}
 }
 
-// statusRequests detects the last phase of a shutdown, when all sessions have ended. Only then does a server ask for
-// a status again as soon as it has got one. At other times it waits for half of wal_sender_timeout.
+// statusRequests detects the last phase of a shutdown, when all sessions have ended. Only in that phase does a server
+// request another status right after receiving one. At other times it waits for half of wal_sender_timeout.
 type statusRequests struct {
-	within   time.Duration // less than that half
+	within   time.Duration // less than half of wal_sender_timeout
 	last     time.Time     // of the last request, by the server's clock
 	repeated chan struct{} // has a token after two requests within that time
 }

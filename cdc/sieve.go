@@ -11,12 +11,12 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Sieve finds, before its commit, the updates of a table in a spooled transaction that the receiver does not need. They
-// are delivered without rows. It is called between deliveries, when all earlier commits have been delivered.
+// Sieve finds the updates of one table that the receiver does not need, while their transaction is spooled and still
+// open. These updates are delivered without rows. A Sieve is called between deliveries, after all earlier commits.
 type Sieve interface {
-	// Sift gets the next changes, and sets After to nil in such updates.
+	// Sift examines the next changes, and sets After to nil in the updates that are not needed.
 	Sift(ctx context.Context, changes []Change) error
-	// Holds reports whether the results are still right after the commit, when the table's definition is known.
+	// Holds reports whether the results of Sift are still valid after the commit, when the table's definition is known.
 	Holds(ctx context.Context, table *row.Schema) (bool, error)
 }
 
@@ -84,7 +84,7 @@ func (s *streamed) newSiftedTable(ctx context.Context, definition []byte) (*sift
 	return t, nil
 }
 
-// hold adds a record to the spool of the block, at once or with the next sift.
+// hold adds a record to the spool of the block. A record that is to be sifted is buffered until the next sift.
 func (s *streamed) hold(ctx context.Context, header, kind, body []byte) error {
 	t, err := s.siftedTableOf(ctx, kind[0], body)
 	if err == nil && (t != s.unsifted.table || len(s.unsifted.records) >= siftBytes) {

@@ -13,7 +13,8 @@ import (
 // Sign summarizes the rows of the catalog on which the Shape of a table depends. A SignReader finds out whether they
 // have changed, at a small part of the cost of reading the Shape. A Sign is immutable.
 type Sign struct {
-	// Partitioned reports that the table can have partitions. One that came and went leaves the sign as it was.
+	// Partitioned reports that the table can have partitions. Attaching and then detaching one does not change the
+	// sign.
 	Partitioned bool
 
 	objects []uint32 // OIDs of the table, its schema, its enums and composites, and its partitioned partitions
@@ -27,7 +28,7 @@ type Signs struct {
 	objects     map[uint32]int64 // sums of the hashes of their rows
 }
 
-// Unchanged reports whether the catalog still had one of the signs that were queried.
+// Unchanged reports whether sign, which must be among those queried, still matched the catalog.
 func (s *Signs) Unchanged(sign *Sign) bool { return s.sumOf(sign) == sign.sum }
 
 func (s *Signs) sumOf(sign *Sign) int64 {

@@ -11,7 +11,7 @@ import (
 // Moment describes which transactions a query of the catalog has seen.
 type Moment struct {
 	// Inserted and Flushed are the end of the log. Postgres logs a commit before it makes it visible, so the query may
-	// have missed a commit before them. That commit had not returned to its client when the query began.
+	// have missed a commit before these positions. Such a commit had not returned to its client when the query began.
 	Inserted, Flushed pglogrepl.LSN
 	// Settled is a position before which the query has seen every commit, or 0. An open transaction that has written
 	// keeps it from advancing.
@@ -19,11 +19,11 @@ type Moment struct {
 
 	snapshot string // as pg_current_snapshot prints it
 	oldest   uint64 // the oldest transaction that had not ended
-	newer    int32  // how many transactions had got an id from oldest on, when Flushed was known
+	newer    int32  // the number of transaction IDs from oldest on that were assigned when Flushed was read
 }
 
-// momentColumns selects the targets of a Moment from the snapshot s. age reads the next transaction id, and must come
-// after the positions.
+// momentColumns selects the fields of a Moment from the snapshot s. The call of age reads the next transaction ID, so
+// it must come after the positions.
 const momentColumns = `
 	CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END::text,
 	CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END::text,

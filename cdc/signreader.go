@@ -35,7 +35,7 @@ func OpenSignReader(ctx context.Context, cfg Config) (*SignReader, error) {
 // Close ends the connection.
 func (r *SignReader) Close() { closeConn(r.conn.PgConn()) }
 
-// Read reads the present state of signs with one query. They may repeat.
+// Read reads the present state of signs with one query. signs may have duplicates.
 func (r *SignReader) Read(ctx context.Context, signs []*Sign) (*Signs, error) {
 	now, err := querySigns(ctx, r.conn, r.publication, signs)
 	if err != nil {

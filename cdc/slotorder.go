@@ -19,7 +19,7 @@ const (
 )
 
 // slotOrder checks that the slot has no changes from before the publication was created. The server decodes each change
-// with the catalog of its time, and before version 18 it never gets past one for which the publication is missing.
+// with the catalog as it was at that change. Before version 18, it cannot get past a change without the publication.
 func (p *preflight) slotOrder(ctx context.Context, slot *Slot) error {
 	readable := slot.usable(p.Source.Database) == nil && p.mayRepl
 	if !readable || slot.ActivePID != 0 || p.slots.free() == 0 || p.version >= 180000 {

@@ -16,7 +16,7 @@ import (
 const (
 	// spoolChunk is how many bytes a spool collects in memory before it writes them.
 	spoolChunk = 256 << 10
-	// spoolReserve is how much of the disk spools leave free, beyond the space that their changes need after the commit.
+	// spoolReserve is how much disk space must stay free, beyond what the spooled changes need after the commit.
 	spoolReserve = 256 << 20
 	// spoolGrowth estimates that space, as a multiple of the spools. The journal has each row before and after its change.
 	spoolGrowth = 3

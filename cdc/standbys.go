@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// standbyName matches one name in synchronous_standby_names. It also matches FIRST, ANY and the number of standbys,
-// which at worst makes a reader of such a name careful without need.
+// standbyName matches one name in synchronous_standby_names. It also matches FIRST, ANY and the number of standbys. At
+// worst, a reader with such an application_name takes unnecessary precautions.
 var standbyName = regexp.MustCompile(`"(?:[^"]|"")*"|[^\s,()"]+`)
 
 // matchesStandbyNames reports whether a value of synchronous_standby_names includes a connection with this

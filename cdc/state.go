@@ -14,17 +14,17 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// State is the state of the source by which its identity is compared. Reading it changes nothing.
+// State has the facts that identify the source. Reading it changes nothing.
 type State struct {
 	SystemID      string // of the cluster, decimal, 64 bits
-	ControlID     string // the same as SQL returns it; "" when it does not
+	ControlID     string // SystemID as pg_control_system returns it; "" if that is not available
 	Timeline      int32
 	Database      string
 	DatabaseOID   uint32 // changes if the database is dropped and created again
 	ServerVersion int    // 150004 for 15.4
 	Flush         pglogrepl.LSN
 	SegmentSize   uint64         // of the files of the server's log
-	History       []Switch       // of the earlier timelines, oldest first; what the server still knows of them
+	History       []Switch       // the earlier timelines that the server still knows, oldest first
 	Slot          *Slot          // nil if the server has no slot with this name
 	Publication   *PublicationID // nil if the database has no publication with this name
 }

@@ -19,8 +19,8 @@ type standbyStatus struct {
 
 // send sends the status. It does nothing when ctx is done.
 //
-// Only a flush position moves the slot, but a connection that has one can become a synchronous standby at any time. So
-// a second message in the same write withdraws it.
+// Only a flush position moves the slot, but a connection that has reported one can become a synchronous standby at any
+// time. So a second message in the same write resets the flush position to zero.
 func (s standbyStatus) send(ctx context.Context, conn *pgconn.PgConn, timeout time.Duration) error {
 	if err := conn.Conn().SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("send status: %w", err)

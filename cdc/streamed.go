@@ -23,8 +23,8 @@ const recordHeader = 8 + 4 + 4
 // streamed holds the transactions that a server sends before their commit, in blocks between other transactions. At the
 // commit, the assembler gets the messages that protocol 1 would have sent. Nothing else sees them before.
 //
-// Keepalives and acknowledgements need no special treatment. They are about commits, and a slot keeps all log of a
-// transaction that commits later. So the next connection gets such a transaction from its beginning.
+// Keepalives and acknowledgements need no special treatment. They refer to commits, and a slot retains the whole log of
+// a transaction that commits later. So the next connection receives such a transaction from its beginning.
 type streamed struct {
 	to    *assembler
 	space spoolSpace
@@ -106,7 +106,8 @@ func (s *streamed) inBlock(ctx context.Context, b []byte, at pglogrepl.LSN) erro
 	case kindType:
 		return nil
 	case kindMessage:
-		// It has the XID of the whole transaction. So it would outlive the rollback of its subtransaction.
+		// A logical message has the XID of the top-level transaction, so a rollback of its subtransaction cannot remove
+		// it.
 		return fallBack{fmt.Errorf("transaction %d has a logical message", tx.xid)}
 	case kindRelation:
 		definition := d
@@ -172,8 +173,8 @@ func (s *streamed) commit(ctx context.Context, m *message, sent int64) error {
 	if err := s.to.open.undone; err != nil {
 		return err
 	}
-	// The server describes each table again for each streamed transaction. After the commit, it may rely on that in other
-	// transactions, unless it has described the table to them since.
+	// The server describes each table again for each streamed transaction. After the commit, it may rely on these
+	// descriptions in other transactions, unless it has sent a newer one since.
 	shared, own := s.to.tables, map[uint32]*described{}
 	s.to.tables = own
 	err := s.replay(ctx, tx)
@@ -189,8 +190,8 @@ func (s *streamed) commit(ctx context.Context, m *message, sent int64) error {
 	return s.to.commit(m.lsn, m.endLSN)
 }
 
-// checkRollbacks asks the server whether it has reported all rollbacks in a transaction. It omits that of a
-// subtransaction whose changes it has streamed from its own files, as it does after a new connection.
+// checkRollbacks asks the server whether it has reported all rollbacks in a transaction. The server omits the rollback
+// of a subtransaction whose changes it streamed from its own files, as it does after a new connection.
 func (s *streamed) checkRollbacks(ctx context.Context, tx *streamedTransaction) error {
 	var kept []uint32
 	for xid, aborted := range tx.aborted {
@@ -213,7 +214,7 @@ func (s *streamed) checkRollbacks(ctx context.Context, tx *streamedTransaction) 
 
 // anyAborted reports whether one of these subtransactions was rolled back, or is too old for the server to know.
 func anyAborted(ctx context.Context, conn *pgx.Conn, xids []uint32) (aborted bool, err error) {
-	// The stream has the low 32 bits of an XID. The whole one is the nearest to the server's present one.
+	// The stream has the low 32 bits of an XID. The full XID is the one nearest to the server's current XID.
 	err = conn.QueryRow(ctx, `SELECT EXISTS (
 		SELECT FROM unnest($1::bigint[]) xid, CAST(pg_snapshot_xmax(pg_current_snapshot())::text AS bigint) present
 		 WHERE coalesce(pg_xact_status((present + (xid - present)::bit(32)::int)::text::xid8), 'aborted') = 'aborted')`, xids).Scan(&aborted)

@@ -30,10 +30,10 @@ type Change struct {
 	Partition uint32
 }
 
-// Transaction is a committed transaction, or one bounded part of one that is larger than a Delivery. A logical
-// message that was sent outside of its transaction is a Transaction of its own with XID 0; its CommitTime is the
-// server's clock when it was sent. A transaction with a replication origin has that time too, or a later commit's.
-// A transaction without changes of captured tables is not delivered.
+// Transaction is a committed transaction, or one bounded part of one that is larger than a Delivery. A logical message
+// that was sent outside of its transaction is a Transaction of its own with XID 0; its CommitTime is the server's clock
+// when it was sent. With a replication origin, CommitTime is also that clock, or the time of a later commit. A
+// transaction without changes of captured tables is not delivered.
 type Transaction struct {
 	event.Transaction          // EndLSN is 0 unless Last
 	First             uint32   // ordinal of Changes[0] in the transaction

@@ -20,9 +20,9 @@ type Unwritable struct {
 	Remove  string // the SQL that takes it out of the publication; "" if the publication does not list it by name
 }
 
-// KeepWritable takes tables out of the publication of cfg if the server refuses updates and deletes of them. These
-// tables have lost their replica identity since they were published, or got a partition without one. It returns them,
-// and those that it may not or cannot take out.
+// KeepWritable removes tables from the publication of cfg if the server refuses their updates and deletes. Such a table
+// has lost its replica identity since it was published, or has got a partition without one. KeepWritable returns all
+// such tables, including those that it may not or cannot remove.
 func KeepWritable(ctx context.Context, conn *pgx.Conn, cfg Config) ([]Unwritable, error) {
 	cfg = cfg.withDefaults()
 	p, err := readPublication(ctx, conn, cfg.Publication)
