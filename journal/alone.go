@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// replicated is a Log that several servers keep. A server that was cut off from the others may still take itself for
-// the leader. Its answer to Bounds then lacks what has been appended since.
+// replicated is a Log that is stored on several servers. A server that is cut off from the others may still act as the
+// leader. Its answer to Bounds then lacks the entries that were appended since.
 type replicated interface {
 	// Last returns the sequence of the last entry that was appended before the call; 0 when there is none.
 	Last(ctx context.Context) (uint64, error)
 }
 
-// Alone returns nil when no other process has appended to the journal before the call. ErrFenced means that one has:
-// what is computed from this journal is outdated, and must not be written where it could overwrite newer data. Alone
-// waits for an append of this process that is in progress.
+// Alone returns nil if no other process has appended to the journal before the call, and ErrFenced if one has. Results
+// computed from this journal are then outdated, and must not overwrite newer data. Alone waits for an append of this
+// process that is in progress.
 func (j *Journal) Alone(ctx context.Context) error {
 	last, err := j.last(ctx)
 	if err != nil {

@@ -63,7 +63,8 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
 	if err := j.engine.Append(ctx, sequence, entry); err != nil {
-		// If ctx has ended, the engine knows whether it has begun to write. If it has, it refuses further appends.
+		// After ctx has ended, only the engine knows whether the write began. If it did, the engine refuses further
+		// appends.
 		if !errors.Is(err, ErrTooLarge) && ctx.Err() == nil {
 			j.broken = err
 		}
@@ -86,7 +87,7 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 		return batch.Last(), nil
 	}
 	if err := j.trimSometimes(ctx); err != nil {
-		// The batch is durable; what could not be trimmed now is tried again with a later one.
+		// The batch is durable, so Append succeeds. A later append tries the trim again.
 		j.log.Error("journal not trimmed", "error", err)
 	}
 	return batch.Last(), nil
@@ -99,7 +100,7 @@ func (j *Journal) passContext(ctx context.Context, last *header, parts []Part) e
 	}
 	var b *Batch
 	err := j.whenReachable(ctx, func() (err error) {
-		b, err = j.Read(ctx, last.sequence) // from memory, but for the first batch after a start
+		b, err = j.Read(ctx, last.sequence) // from memory, except for the first batch after a start
 		return err
 	})
 	if err != nil {
@@ -111,8 +112,8 @@ func (j *Journal) passContext(ctx context.Context, last *header, parts []Part) e
 	return nil
 }
 
-// encode checks the parts against the end of the journal and writes them as an entry, in memory of its own,
-// which the decoded batch shares.
+// encode checks the parts against the end of the journal, and encodes them as a newly allocated entry. The returned
+// batch shares the entry's memory.
 func (j *Journal) encode(last *header, parts []Part) (*Batch, []byte, error) {
 	h, err := nextHeader(last, parts)
 	if err != nil {
@@ -172,7 +173,7 @@ func nextHeader(last *header, parts []Part) (header, error) {
 	return h, nil
 }
 
-// follow moves the end that h describes to the end of p, if p may follow.
+// follow checks that p may come after the end that h describes, and moves that end to the end of p.
 func (h *header) follow(p *Part) error {
 	switch {
 	case p.CommitLSN < h.lastCommitLSN, p.CommitLSN == h.lastCommitLSN && h.complete:

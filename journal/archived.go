@@ -10,7 +10,7 @@ import (
 // Archive holds entries that the engine may no longer have. It returns them exactly as they were appended. It is safe
 // for concurrent use.
 type Archive interface {
-	// Range returns what is archived. It does no I/O; an error says why it is not known yet.
+	// Range returns the range of archived entries. It does no I/O, and returns an error if the range is not known yet.
 	Range() (ArchiveRange, error)
 	// Read returns the entry of a sequence, which must not be changed. Outside of the range it returns ErrNotFound. If
 	// an entry of the range cannot be read, the error is a CorruptError that names the file.
@@ -20,18 +20,17 @@ type Archive interface {
 	Search(ctx context.Context, holds func(*Entry) bool) (uint64, error)
 }
 
-// ArchiveRange is what an archive has: every entry from the first to the last, if they can be read.
+// ArchiveRange is the range of an archive. It has every entry from First to Last, although some may be unreadable.
 type ArchiveRange struct {
 	First, Last uint64 // sequences, inclusive; 0 when nothing is archived
-	Beginning   bool   // the first is the first that the journal ever had
+	Beginning   bool   // First is the first entry that the journal ever had
 }
 
-// ErrArchiveAway means that something is not in the journal any more, and that the archive, which may have it, cannot
-// be read now. Trying again later may help.
+// ErrArchiveAway means that a batch is no longer in the journal, and that the archive, which may have it, cannot be
+// read now. A later attempt may succeed.
 var ErrArchiveAway = errors.New("archive cannot be read")
 
-// Attach makes the journal read from the archive what it no longer has itself. It must be called before the journal has
-// readers.
+// Attach makes the journal read trimmed batches from the archive. It must be called before the journal has readers.
 func (j *Journal) Attach(archive Archive) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -154,8 +153,8 @@ func (j *Journal) Reaching(ctx context.Context, from uint64, position uint64) (u
 	return j.search(ctx, max(from, first), head+1, func(h *header) bool { return h.end() >= position })
 }
 
-// Await returns a channel that is closed when all batches that were ever appended have that many bytes together
-// (Head.Position), or when the journal is closed. Call forget when the channel is not needed any more.
+// Await returns a channel that is closed when Head.Position has reached position, or when the journal is closed. Call
+// forget when the channel is no longer needed.
 func (j *Journal) Await(position uint64) (reached <-chan struct{}, forget func()) {
 	w := &awaited{position, make(chan struct{})}
 	j.mu.Lock()

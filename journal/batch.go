@@ -21,17 +21,17 @@ type Part struct {
 	Events []event.Event
 }
 
-// Batch is one entry of the journal. Its rows share the entry's memory; nothing of it may be changed.
+// Batch is one entry of the journal. Its rows share the entry's memory. It must not be modified.
 type Batch struct {
 	Sequence uint64
 	Time     time.Time // when it was appended, microseconds; never before that of an earlier batch
 	Parts    []Part
 
 	header header
-	memory int64 // that the entry and its decoded form take, in bytes
+	memory int64 // the size of the entry and its decoded form, in bytes
 }
 
-// Last returns the offset of the batch's last event; of index 0 when it has no events.
+// Last returns the offset of the batch's last event, or the offset with index 0 if it has no events.
 func (b *Batch) Last() event.Offset { return b.header.last() }
 
 // Len returns the number of events.

@@ -7,24 +7,23 @@ import (
 	"time"
 )
 
-// Config says what a journal keeps.
+// Config sets the retention, the first sequence and the cache of a journal.
 type Config struct {
 	Retention Retention
-	// MinSequence is the sequence that a new journal begins with: one above every sequence that any sink has
-	// seen. A journal that is there already and ends before MinSequence-1 is an older copy, and is refused
-	// with ErrBehind. Default 1.
+	// MinSequence is the first sequence of a new journal: one above every sequence that any sink has seen. An existing
+	// journal that ends before MinSequence-1 is an older copy, and is refused with ErrBehind. Default 1.
 	MinSequence uint64
-	// CacheBytes bounds the memory of recent batches, from which readers that have caught up read, in bytes.
-	// The last batch stays, whatever its size. Default 16 MiB.
+	// CacheBytes limits the memory for recent batches, which serve the readers that have caught up. The last batch is
+	// always kept, whatever its size. Default 16 MiB.
 	CacheBytes int64
 }
 
-// Retention bounds the journal. What an active reader needs outlives both bounds; see Journal.Retain.
+// Retention limits the journal. Batches that an active reader needs are kept beyond both limits; see Journal.Retain.
 type Retention struct {
 	// Age is how long a batch is kept at least. 0 keeps batches whatever their age. Default 0.
 	Age time.Duration
-	// Size is how many bytes of batches are kept at most, at least 1 MiB. 0 sets no bound. Default 0.
-	// With both bounds batches go when they are over either. The engine's files take up to two segments more.
+	// Size is how many bytes of batches are kept at most, at least 1 MiB. 0 sets no bound. Default 0. If both bounds
+	// are set, a batch is trimmed when either is exceeded. The engine's files take up to two segments more.
 	Size int64
 }
 

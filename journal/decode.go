@@ -61,8 +61,8 @@ type decoder struct {
 	commit  int64         // time of the part before
 	schema  *row.Schema   // of the event before
 	clears  bool          // that schema has withheld columns
-	opened  int64         // bytes that opened and cleared rows take beside the entry
-	alone   bool          // it reads what AppendEvent has written, which may be an existing row
+	opened  int64         // the size of the rows that were opened or cleared, beyond the entry
+	alone   bool          // the input comes from AppendEvent, and may be an event.Existing
 }
 
 // part reads one part and its events.
@@ -229,7 +229,7 @@ func check(op event.Op, flags byte, schema bool) error {
 	return nil
 }
 
-// definition finds a table definition; events of one batch mostly have the one of the event before.
+// definition returns the table definition with an ID. It caches the last one, which the next event usually shares.
 func (d *decoder) definition(id uint32) (*row.Schema, error) {
 	if id == 0 {
 		return nil, nil

@@ -14,15 +14,15 @@ import (
 
 // DumpOptions select what Dump shows of a log.
 type DumpOptions struct {
-	From, To uint64       // sequences, inclusive; 0 is the first or the last there is
+	From, To uint64       // sequences, inclusive; 0 means the first or the last in the log
 	Events   bool         // show the events, not only the batches
 	JSON     bool         // one JSON object a line: batches, and events in their envelopes
 	Source   event.Source // named in the envelopes
 }
 
-// Dump writes what a log holds, for people (a table) or programs (JSON lines), without changing anything. The log
-// need not belong to an open journal. schemas is needed for events only. A batch that cannot be read is shown as
-// such, and the rest is shown too; what was wrong is returned at the end.
+// Dump writes the content of a log as a table or as JSON lines. It changes nothing, and the log need not belong to an
+// open journal. schemas is needed only for events. Dump marks an unreadable batch in the output and continues. It
+// returns the errors of all such batches at the end.
 func Dump(ctx context.Context, w io.Writer, log Log, schemas Schemas, opts DumpOptions) error {
 	first, last, err := log.Bounds(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func Dump(ctx context.Context, w io.Writer, log Log, schemas Schemas, opts DumpO
 // dumper writes batch after batch.
 type dumper struct {
 	w       io.Writer
-	err     error // the first of writing
+	err     error // the first write error
 	log     Log
 	schemas Schemas
 	opts    DumpOptions
@@ -104,7 +104,7 @@ func (d *dumper) batch(ctx context.Context, sequence uint64) error {
 	return nil
 }
 
-// table writes a batch for people.
+// table writes a batch as lines of a table.
 func (d *dumper) table(b *Batch) {
 	h := &b.header
 	lsn := h.firstCommitLSN.String()
@@ -153,7 +153,7 @@ type batchLine struct {
 	Previous      string    `json:"previous_checksum"`
 }
 
-// json writes a batch for programs.
+// json writes a batch as JSON lines.
 func (d *dumper) json(b *Batch) {
 	h := &b.header
 	d.object(batchLine{
@@ -171,7 +171,7 @@ func (d *dumper) json(b *Batch) {
 	}
 }
 
-// damaged writes that a batch cannot be read.
+// damaged writes a line for a batch that cannot be read.
 func (d *dumper) damaged(sequence uint64, err error) {
 	if !d.opts.JSON {
 		d.printf("%-10d unreadable: %v\n", sequence, err)

@@ -70,13 +70,13 @@ func (e *Entry) Events() int { return int(e.header.events) }
 // Time returns when the entry was appended.
 func (e *Entry) Time() time.Time { return e.header.time() }
 
-// CommitLSN returns the commit LSN of the last transaction up to the entry's end.
+// CommitLSN returns the commit LSN of the last transaction in this entry or an earlier one.
 func (e *Entry) CommitLSN() pglogrepl.LSN { return e.header.lastCommitLSN }
 
-// EndLSN returns the end of the last transaction up to the entry's end that is complete.
+// EndLSN returns the end of the last complete transaction in this entry or an earlier one.
 func (e *Entry) EndLSN() pglogrepl.LSN { return e.header.endLSN }
 
-// Last returns the offset of the entry's last event, of index 0 when it has none.
+// Last returns the offset of the entry's last event, or the offset with index 0 if it has no events.
 func (e *Entry) Last() event.Offset { return e.header.last() }
 
 // CommitTime returns the highest commit time up to the entry's end, by the source's clock.
@@ -106,7 +106,7 @@ func ParseID(s string) (id ID, err error) {
 	return id, nil
 }
 
-// fromHex returns the value of a lowercase hexadecimal digit; over 15 when it is none.
+// fromHex returns the value of a lowercase hexadecimal digit, or a value over 15 for any other byte.
 func fromHex(c byte) byte {
 	switch {
 	case c >= '0' && c <= '9':

@@ -14,22 +14,23 @@ var (
 	ErrFenced = errors.New("journal has another writer")
 	// ErrTooLarge means that a batch is over the engine's bound, or has more than event.MaxBatchEvents events.
 	ErrTooLarge = errors.New("batch is too large")
-	// ErrOutOfOrder means that an event was to be appended that is not after the last one, or that skips the
-	// rest of a transaction.
+	// ErrOutOfOrder means that an event passed to Append does not come after the last one, or skips the rest of a
+	// transaction.
 	ErrOutOfOrder = errors.New("events out of order")
-	// ErrBroken means that an append before had an unknown outcome: the journal must be opened again.
+	// ErrBroken means that an earlier append had an unknown outcome: the journal must be opened again.
 	ErrBroken = errors.New("journal must be opened again")
 	// ErrFull means that the context ended while Append waited for room.
 	ErrFull = errors.New("journal is full")
 	// ErrBehind means that the journal ends before an offset that a reader or sink has seen: it is an older copy.
 	ErrBehind = errors.New("journal is behind")
-	// ErrReplaced means that the log has another journal than the one that is followed.
+	// ErrReplaced means that the log now holds a different journal from the one being followed.
 	ErrReplaced = errors.New("journal was replaced")
 	// ErrUnknownSchema means that a batch refers to a table definition that is not registered.
 	ErrUnknownSchema = errors.New("unknown schema")
 	// ErrMalformed means that bytes are not a batch of this format.
 	ErrMalformed = errors.New("malformed batch")
-	// ErrNewer means that a batch is whole, and of a later format than this program reads: a newer Lanternist wrote it.
+	// ErrNewer means that a batch is intact, but has a later format than this program reads: a newer Lanternist wrote
+	// it.
 	ErrNewer = errors.New("written by a newer Lanternist")
 	// ErrTrimmed matches every TrimmedError.
 	ErrTrimmed = errors.New("trimmed from the journal")
@@ -41,10 +42,10 @@ var (
 	ErrClosed = errors.New("journal is closed")
 )
 
-// TrimmedError means that what was asked for is older than what is retained.
+// TrimmedError means that the requested batch is older than the first one retained.
 type TrimmedError struct {
 	First uint64 // sequence of the first batch that can be read
-	// What the archive has when it ends before the journal begins, inclusive; 0 otherwise.
+	// The inclusive range of the archive if there is a gap between it and the journal; 0 otherwise.
 	ArchiveFirst, ArchiveLast uint64
 }
 

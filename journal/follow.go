@@ -8,9 +8,9 @@ import (
 	"github.com/lanternist/lanternist/event"
 )
 
-// OpenFollowing opens a journal that another process appends to and trims. Its head moves only by Follow, and its
-// beginning by Look. It changes nothing in the engine, and returns ErrNotFound if that is empty. The journal closes the
-// engine.
+// OpenFollowing opens a journal that another process appends to and trims. Only Follow moves its head, and only Look
+// moves its beginning. It changes nothing in the engine, and returns ErrNotFound if the engine is empty. The journal
+// closes the engine.
 func OpenFollowing(ctx context.Context, engine Log, schemas Schemas, log *slog.Logger) (*Journal, error) {
 	return open(ctx, engine, schemas, Config{}, true, log)
 }
@@ -69,8 +69,8 @@ func (j *Journal) readOwn(ctx context.Context, sequence uint64) (header, []byte,
 	return header{}, nil, err
 }
 
-// accept makes a batch the head. It reports false if Forget was called since forgets was read: the batch may then have
-// erased data.
+// accept makes a batch the head. It refuses, and returns false, if Forget was called since forgets was read. The batch
+// may then contain data that has been erased.
 func (j *Journal) accept(b *Batch, forgets uint64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -46,7 +46,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ID is a journal's identity, made when the journal is.
+// ID is the identity of a journal. It is generated when the journal is created.
 type ID [16]byte
 
 // String prints the identity as a UUID.
@@ -77,7 +77,7 @@ type header struct {
 	complete         bool
 }
 
-// last returns the offset of the entry's last event, of index 0 when there is none.
+// last returns the offset of the entry's last event, or the offset with index 0 if it has no events.
 func (h *header) last() event.Offset {
 	return event.NewOffset(h.sequence, max(int(h.events), 1)-1)
 }

@@ -27,7 +27,7 @@ type Journal struct {
 	appending sync.Mutex // one Append at a time; held while it waits for room
 	trimming  sync.Mutex // one trim at a time
 	broken    error      // of the append whose outcome is unknown; guarded by appending
-	trimAt    uint64     // position at which Append looks at the bounds again; guarded by appending
+	trimAt    uint64     // position at which Append next checks the bounds; guarded by appending
 
 	mu          sync.RWMutex
 	head        header                   // of the last batch
@@ -36,27 +36,27 @@ type Journal struct {
 	recent      ring                     // of the last batches
 	links       links                    // to batches read lately
 	skipped     map[uint64][]byte        // entries of Skip that were read ahead, by sequence
-	readers     map[string]event.Offset  // what active readers still need: everything after
-	grown       broadcast.Signal         // when head moves
-	freed       broadcast.Signal         // when readers change
+	readers     map[string]event.Offset  // by active reader, the offset after which it needs every event
+	grown       broadcast.Signal         // notified when head moves
+	freed       broadcast.Signal         // notified when readers change
 	awaited     []*awaited               // positions that callers of Await wait for
 	blocked     string                   // the reader that Append waits for
 	pressed     map[string]chan struct{} // by reader: closed when Append waits for it
-	archive     Archive                  // what is not in the journal any more; nil when there is none
+	archive     Archive                  // has trimmed batches; may be nil
 	closed      bool
 
 	forgets   uint64       // how often Forget was called
-	forgotten event.Offset // where the journal ended then
+	forgotten event.Offset // the end of the journal at the last call of Forget
 }
 
-// Head is the end of the journal: the last batch's last event, and how far the last transaction got.
+// Head describes the end of the journal: its last event, and how much of the last transaction is stored.
 type Head struct {
 	Offset    event.Offset  // of the last event
 	Time      time.Time     // when the last batch was appended
 	XID       uint32        // of the last transaction
 	CommitLSN pglogrepl.LSN // of the last transaction; 0 in a new journal
-	Ordinal   uint32        // one more than that of its last event: how many of its changes are in the journal
-	Complete  bool          // it is in the journal to its end
+	Ordinal   uint32        // the last event's ordinal plus one: how many changes of that transaction are stored
+	Complete  bool          // the last transaction is stored to its end
 	EndLSN    pglogrepl.LSN // of the last transaction that is complete; 0 in a new journal
 	Position  uint64        // bytes of all batches ever appended
 }
@@ -154,10 +154,10 @@ func (h *header) head() Head {
 type Stats struct {
 	First, Last uint64                  // sequences retained in the journal itself
 	Bytes       int64                   // of the batches retained
-	Stored      int64                   // that the engine takes, in bytes; -1 when it cannot say
+	Stored      int64                   // the space that the engine takes, in bytes; -1 if unknown
 	Oldest      time.Time               // when the first batch retained was appended
 	Cached      int64                   // bytes of batches in memory
-	Readers     map[string]event.Offset // active readers, and the offset up to which they need nothing
+	Readers     map[string]event.Offset // by active reader, the offset after which it needs every event
 	Blocked     string                  // the reader that Append waits for because the journal is full, or ""
 }
 

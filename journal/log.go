@@ -14,8 +14,8 @@ type Log interface {
 	// process has written, ErrTooLarge that the entry is over MaxEntry. After any other error it is unknown whether the
 	// entry is stored, and the log refuses further appends until it is opened again.
 	Append(ctx context.Context, sequence uint64, entry []byte) error
-	// Read returns the entry of a sequence, in memory of the caller's own. The error is ErrNotFound when there is none,
-	// and ErrCorrupt when the entry is there but cannot be read.
+	// Read returns the entry of a sequence, in memory that belongs to the caller. The error is ErrNotFound if there is
+	// no such entry, and ErrCorrupt if it exists but cannot be read.
 	Read(ctx context.Context, sequence uint64) ([]byte, error)
 	// Bounds returns the sequences of the first and last entry; both are 0 when there is none.
 	Bounds(ctx context.Context) (first, last uint64, err error)
@@ -26,8 +26,8 @@ type Log interface {
 	// MaxEntry returns the size of the largest entry that Append takes, in bytes.
 	MaxEntry() int
 	// MaxInline returns the size of the largest entry that is stored directly, in bytes. Larger ones, up to MaxEntry,
-	// are stored elsewhere, and Read returns them all the same. They cost more, so events are only joined to entries up
-	// to MaxInline.
+	// are stored elsewhere, and Read returns them in the same way. They cost more, so events are combined into one
+	// entry only up to MaxInline.
 	MaxInline() int
 	// Close releases the log. Calls after it fail.
 	Close() error

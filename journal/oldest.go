@@ -17,7 +17,7 @@ type Oldest struct {
 	CommitTime time.Time // by the source's clock
 }
 
-// String names the three ways in which a reader can ask for it.
+// String returns the event's offset, position and commit time, by each of which a reader can request it.
 func (o Oldest) String() string {
 	return fmt.Sprintf("offset %d, position %s, committed at %s", uint64(o.Offset), o.CommitLSN, o.CommitTime.UTC().Format(time.RFC3339Nano))
 }
@@ -44,7 +44,7 @@ func (j *Journal) Retains(from event.Offset) error {
 	j.mu.RLock()
 	first := j.first
 	j.mu.RUnlock()
-	// Nothing was ever before the first batch of all.
+	// If the journal still has its very first batch, nothing was trimmed.
 	if from.Sequence() >= first.sequence || first.previousSequence == 0 {
 		return nil
 	}

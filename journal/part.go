@@ -44,8 +44,7 @@ const (
 	minEvent = 4 // bytes of the smallest event
 )
 
-// EncodedSize returns a bound on the size of the batch that the parts become, in bytes: never less than the size
-// and little more.
+// EncodedSize returns an upper bound on the size of the parts as a batch, in bytes. The bound is close to the size.
 func EncodedSize(parts []Part) int {
 	size := headerSize
 	for i := range parts {

@@ -65,7 +65,7 @@ func (j *Journal) Next(ctx context.Context, after event.Offset) (*Batch, error) 
 	}
 }
 
-// following returns the batch with the first event after an offset; there is one.
+// following returns the batch with the first event after an offset. Such a batch must exist.
 func (j *Journal) following(ctx context.Context, after event.Offset) (*Batch, error) {
 	sequence, crc, linked, err := j.locate(ctx, after)
 	if err != nil {
@@ -86,8 +86,8 @@ func (j *Journal) following(ctx context.Context, after event.Offset) (*Batch, er
 	return b, nil
 }
 
-// locate finds the batch with the first event after an offset. When the batch before it is known to be where
-// the reader comes from, it returns that batch's checksum too.
+// locate finds the batch with the first event after an offset. If the offset is known to end the previous batch, linked
+// is true and crc is the checksum of that previous batch.
 func (j *Journal) locate(ctx context.Context, after event.Offset) (sequence uint64, crc uint32, linked bool, err error) {
 	at := after.Sequence()
 	j.mu.RLock()
@@ -99,9 +99,9 @@ func (j *Journal) locate(ctx context.Context, after event.Offset) (sequence uint
 	case linked:
 		return at + 1, crc, true, nil
 	case at < first.sequence && first.previousSequence == 0:
-		return first.sequence, 0, false, nil // nothing was ever before the first batch
+		return first.sequence, 0, false, nil // the journal still has its very first batch
 	case at+1 == first.sequence && after >= gone:
-		return first.sequence, 0, false, nil // the reader has all that was trimmed
+		return first.sequence, 0, false, nil // the reader has read all trimmed events
 	case at < first.sequence:
 		if begin, err := j.beginning(after); err != nil || begin != 0 {
 			return begin, 0, false, err
@@ -147,7 +147,7 @@ func (j *Journal) beginning(after event.Offset) (uint64, error) {
 	return 0, fmt.Errorf("next after %s: %w", after, j.trimmed())
 }
 
-// readEntry reads an entry, from the engine or from the archive, and checks that it is the one it should be.
+// readEntry reads an entry from the engine or the archive, and checks it with checkEntry.
 func (j *Journal) readEntry(ctx context.Context, sequence uint64) (header, []byte, error) {
 	if j.isArchived(sequence) {
 		return j.readArchived(ctx, sequence)
@@ -166,7 +166,7 @@ func (j *Journal) readEntry(ctx context.Context, sequence uint64) (header, []byt
 	return header{}, nil, err
 }
 
-// checkEntry checks that an entry is the one it should be.
+// checkEntry checks that an entry is undamaged, has the given sequence and belongs to this journal.
 func (j *Journal) checkEntry(sequence uint64, entry []byte) (header, error) {
 	h, err := readHeader(entry)
 	if err != nil {
@@ -186,8 +186,8 @@ func damage(err error) bool {
 	return errors.Is(err, ErrCorrupt) || errors.Is(err, ErrMalformed) || errors.Is(err, ErrNotFound)
 }
 
-// explain returns the exact error for a batch that should be there. It is a TrimmedError if the batch has been trimmed
-// meanwhile. Otherwise it is a CorruptError, with all unreadable batches that follow.
+// explain returns the exact error for a batch that should exist but could not be read. It is a TrimmedError if the
+// batch has been trimmed meanwhile. Otherwise it is a CorruptError that includes the unreadable batches after it.
 func (j *Journal) explain(ctx context.Context, sequence uint64, cause error) error {
 	if _, told := errors.AsType[*CorruptError](cause); told || !damage(cause) {
 		return cause

@@ -44,7 +44,7 @@ type links struct{ crcs map[event.Offset]uint32 }
 // put remembers a batch.
 func (l *links) put(h *header) {
 	if l.crcs == nil || len(l.crcs) >= maxLinks {
-		// A reader that loses its link reads one more header.
+		// Clearing is cheap: a reader whose link is lost only reads one more header.
 		l.crcs = make(map[event.Offset]uint32, maxLinks)
 	}
 	l.crcs[h.last()] = h.crc

@@ -13,11 +13,11 @@ import (
 
 // Sealer encrypts parts of events, so that they cannot be read without its keys. It is safe for concurrent use.
 //
-// A row that Seal has changed begins with SealedMark, where other rows have the number of their columns. A message has
-// no rows; such a Before stands for its content. The Sealer defines what follows the mark.
+// A row that Seal has changed begins with SealedMark, where other rows have their number of columns. A message has no
+// rows, so its sealed content is stored in Before. The Sealer defines what follows the mark.
 type Sealer interface {
-	// Seal returns parts as they are to be stored: the same when there is nothing to seal, else a copy, which may share
-	// memory. What Open needs is durable when it returns.
+	// Seal returns the parts in their stored form. That is parts itself if there is nothing to seal, or else a copy,
+	// which may share memory. Everything that Open needs is durable when Seal returns.
 	Seal(parts []Part) ([]Part, error)
 	// Open restores an event that is sealed. Values whose key was erased are row.Erased, which is no error. The event's
 	// new rows may share memory with the sealed ones, which Open does not change.
@@ -39,7 +39,7 @@ func WithSealer(schemas Schemas, sealer Sealer) Schemas {
 	return sealing{schemas, sealer}
 }
 
-// sealing are schemas that come with a Sealer.
+// sealing is a Schemas with a Sealer.
 type sealing struct {
 	Schemas
 	Sealer
@@ -63,7 +63,7 @@ func isSealed(r row.Row) bool {
 	return len(r) >= len(SealedMark) && string(r[:len(SealedMark)]) == SealedMark
 }
 
-// open opens an event that is sealed, and counts the memory that it takes then.
+// open opens a sealed event, and adds its new size to d.opened.
 func (d *decoder) open(e *event.Event) error {
 	s, ok := d.schemas.(sealing)
 	if !ok {
@@ -84,8 +84,8 @@ func (j *Journal) Forget() {
 	j.forgets, j.forgotten = j.forgets+1, j.head.head().Offset
 }
 
-// Forgotten returns how often Forget was called, and the journal's end at the last call. A reader that has kept an
-// event up to this end from before the call may have erased data, and must read the event again; see ReadAgain.
+// Forgotten returns how often Forget was called, and the journal's end at the last call. Events up to that end that
+// were read before the call may contain erased data. A reader that holds some must read them again; see ReadAgain.
 func (j *Journal) Forgotten() (times uint64, end event.Offset) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

@@ -41,9 +41,9 @@ func (j *Journal) SeekTime(ctx context.Context, t time.Time) (event.Offset, erro
 	return offset, nil
 }
 
-// seek returns the offset just before the first part for which reached is true, in the first batch for which contains
-// is true. contains must be true for all later batches, too. begins gets a batch for which contains is true, and
-// reports whether contains must be false for the batch before.
+// seek finds the first batch for which contains is true, and returns the offset just before its first part for which
+// reached is true. contains must stay true for all later batches. begins is called with that batch, and reports whether
+// contains is certainly false for the previous one.
 func (j *Journal) seek(ctx context.Context, contains func(*header) bool, reached func(*Part) bool, begins func(*header) bool) (event.Offset, error) {
 	j.mu.RLock()
 	first, head := j.first, j.head
@@ -65,7 +65,8 @@ func (j *Journal) seek(ctx context.Context, contains func(*header) bool, reached
 		return 0, err
 	}
 	if sequence == from && b.header.previousSequence != 0 && !begins(&b.header) {
-		// The batch before might have held some of it, but is gone. The first batch of all never has events.
+		// The trimmed batch before this one may have had matching parts. The journal's very first batch never has
+		// events.
 		if away != nil {
 			return 0, away
 		}

@@ -12,9 +12,10 @@ import (
 // skipAtOnce is how many batches Skip holds in memory.
 const skipAtOnce = 4096
 
-// Skip appends batches without events until the last one has a sequence. A journal that has lost its end then uses no
-// offset twice. The batches complete the last transaction, or else are one of their own, which takes one byte of the
-// source's log. Skip must be called before the journal has readers. After an error the journal must be opened again.
+// Skip appends batches without events until the last one has the sequence to. A journal that has lost its end thus uses
+// no offset twice. The batches complete the last transaction. If that is already complete, they form a new one, which
+// takes one byte of the source's log. Skip must be called before the journal has readers. After an error the journal
+// must be opened again.
 func Skip(ctx context.Context, j *Journal, to uint64) error {
 	j.appending.Lock()
 	defer j.appending.Unlock()
@@ -84,7 +85,7 @@ func (j *Journal) keepSkipped(sequence uint64, page [][]byte) {
 	}
 	for _, entry := range page {
 		if h, err := j.checkEntry(sequence, entry); err != nil || !h.isSkipped() || sequence > j.head.sequence {
-			return // the read of a damaged entry reports it
+			return // a later read of a damaged entry reports the damage
 		}
 		j.skipped[sequence] = entry
 		sequence++

@@ -66,11 +66,11 @@ func (j *Journal) NearlyFull() bool {
 	return j.follows || j.blocked != "" || size > 0 && j.head.end()-j.first.position >= size-size/4
 }
 
-// Retention returns what the journal keeps at least and at most.
+// Retention returns the bounds of the journal.
 func (j *Journal) Retention() Retention { return j.cfg.Retention }
 
-// slowest returns the sequence before which no reader needs anything, and the reader that is there. Without readers it
-// is the sequence of the last batch. The caller holds mu.
+// slowest returns the sequence of the first batch that any reader needs, and the name of that reader. Without readers
+// it returns the sequence of the last batch. The caller holds mu.
 func (j *Journal) slowest() (sequence uint64, name string) {
 	sequence = j.head.sequence
 	for reader, from := range j.readers {
@@ -83,7 +83,7 @@ func (j *Journal) slowest() (sequence uint64, name string) {
 
 // Trim removes the batches that are over the bounds and that no active reader needs. Append does it every trimStep
 // bytes. Call Trim, too, when nothing has been appended for long, so that the age bound also applies to a quiet source.
-// While the journal cannot be reached, Trim logs that and removes nothing: the next call does.
+// If the journal cannot be reached, Trim logs a warning and leaves the batches to the next call.
 func (j *Journal) Trim(ctx context.Context) error {
 	err := j.trim(ctx, 0)
 	if errors.Is(err, ErrUnreachable) {
@@ -136,10 +136,10 @@ func (j *Journal) trim(ctx context.Context, room uint64) error {
 	switch last, err := j.readHeader(ctx, before-1); {
 	case err == nil:
 		gone = last.last()
-	case !errors.Is(err, ErrCorrupt): // what is damaged goes, too
+	case !errors.Is(err, ErrCorrupt): // damaged batches are trimmed too
 		return err
 	}
-	// Readers see the new bound first, so that a late one gets a TrimmedError and does not find a batch missing.
+	// Publish the new bound first, so that a late reader gets a TrimmedError instead of a missing batch.
 	j.mu.Lock()
 	j.first, j.lastTrimmed = kept, gone
 	j.mu.Unlock()
@@ -175,8 +175,8 @@ func (j *Journal) bound(ctx context.Context, first, head header, room uint64) (u
 	return before, nil
 }
 
-// makeRoom trims the journal until that many bytes fit under the size bound. With patience it waits while an active
-// reader still needs the oldest batches. The caller holds appending.
+// makeRoom trims the journal until that many bytes fit under the size bound. If patience is true, it waits while an
+// active reader still needs the oldest batches. The caller holds appending.
 func (j *Journal) makeRoom(ctx context.Context, bytes uint64, patience bool) error {
 	size := uint64(j.cfg.Retention.Size)
 	if size == 0 {
