@@ -9,16 +9,16 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// This file applies the stream's changes to a table that is being loaded. A change with commit LSN p finds some rows
-// missing, because no snapshot has brought them yet. Other rows come from a snapshot with consistent point S. If p < S,
-// such a row already has the change and is left alone.
+// This file applies the stream's changes to a table that is being loaded. A change with commit LSN p may find its row
+// missing, because no snapshot has loaded it yet. Or the row comes from a snapshot with consistent point S. If p < S,
+// the row already has the change and is left alone.
 
 func (s *stage) loadingInsert(p *plan, k []byte, old stored, found bool, rec stored) error {
 	s.t.load.noteChange(k)
 	return s.takeKey(p, k, old, found, rec, formerKeys{from: rec.lsn})
 }
 
-// loadingDelete deletes the row before, which had key k.
+// loadingDelete deletes the row that had key k. before is that row as the event has it.
 func (s *stage) loadingDelete(p *plan, k []byte, before row.Row, old stored, found bool, lsn pglogrepl.LSN) error {
 	s.t.load.noteChange(k)
 	if found && s.newer(old, lsn) {
@@ -48,12 +48,12 @@ func (s *stage) loadingUpdate(p *plan, oldKey, newKey []byte, before row.Row, ol
 	return s.replace(p, newKey, old, found, rec, line)
 }
 
-// lineageFor returns the lineage that a row which was updated to rec had under its old key k.
+// lineageFor returns the lineage that a row had under its old key k, before it was updated to rec.
 func (s *stage) lineageFor(k []byte, old stored, found bool, rec stored) (formerKeys, error) {
 	switch {
 	case !rec.row.HasUnchanged():
 		return formerKeys{}, nil
-	case !found: // the row is older than the stream, or came after the key was last freed
+	case !found: // the row is older than the stream, or got the key after its last tombstone
 		from, err := s.tombstone(k)
 		return formerKeys{from: from}, err
 	default:
@@ -61,8 +61,8 @@ func (s *stage) lineageFor(k []byte, old stored, found bool, rec stored) (former
 	}
 }
 
-// loadingMove applies an update that changes the key, or that may be of another row than old. before is the row before
-// the update.
+// loadingMove applies an update that changes the key, or that may belong to a row other than old. before is the row
+// before the update.
 func (s *stage) loadingMove(p *plan, oldKey, newKey []byte, before row.Row, old stored, found bool, rec stored) error {
 	s.t.load.noteChange(oldKey)
 	line := formerKeys{from: rec.lsn}
@@ -112,8 +112,8 @@ func (s *stage) clearMarks() error {
 	return nil
 }
 
-// clearUntil stages the removal of the rows written at lsn or before, one by one: others were loaded from a
-// snapshot that was taken after the TRUNCATE. Those that the batch itself has written are all older.
+// clearUntil stages the removal of the rows written at lsn or before, one by one. The other rows were loaded from a
+// snapshot taken after the TRUNCATE, and stay. All rows that the batch itself has written are older.
 func (s *stage) clearUntil(lsn pglogrepl.LSN) error {
 	for k, i := range s.at {
 		if r := s.rows[i]; r.live && r.lsn <= lsn {

@@ -54,7 +54,7 @@ func (b *Batch) Apply(ev *event.Event) error {
 		return b.refuse()
 	}
 	if ev.Op == event.Message || ev.Op == event.Gap {
-		return nil // the reader of a gap of all tables has already dropped them
+		return nil // for a gap of all tables, the caller has already dropped them
 	}
 	if err := b.follow(ev); err != nil {
 		b.failed = fmt.Errorf("apply %s to %s in transaction %s, change %d: %w",
@@ -141,7 +141,7 @@ func (b *Batch) insert(s *stage, p *plan, ev *event.Event) error {
 	}
 	rec := stored{lsn: ev.Transaction.CommitLSN, schema: p.schema.ID, row: ev.After}
 	if s.load == nil && !s.doubted && len(s.t.indexes) == 0 && !tracksKeys(ev.Schema) && !s.t.isSummarized(key) {
-		return s.put(p, key, stored{}, false, rec) // nothing to clean up, should there be a row
+		return s.put(p, key, stored{}, false, rec) // an existing row would leave nothing to clean up
 	}
 	old, found, err := s.get(key)
 	if err != nil {
@@ -190,7 +190,7 @@ func (b *Batch) update(s *stage, p *plan, ev *event.Event) error {
 		return s.loadingUpdate(p, oldKey, newKey, ev.Before, old, found, rec)
 	}
 	if !found && s.doubted && rec.row.HasUnchanged() {
-		return nil // the comparison brings the row
+		return nil // the comparison with the source will supply the row
 	}
 	if hasUnknown(p.schema, rec.row) || !found && rec.row.HasUnchanged() {
 		return fmt.Errorf("%w: row %s; the table must be loaded again", ErrUnknownValue, printKey(newKey))
@@ -247,7 +247,7 @@ func (b *Batch) delete(s *stage, p *plan, ev *event.Event) error {
 func (b *Batch) updateKeys(schema *row.Schema, ev *event.Event) (oldKey, newKey []byte, err error) {
 	var ok bool
 	if b.newKey, ok = schema.AppendKey(b.newKey[:0], ev.After); !ok && ev.Before != nil {
-		// A key value stored out of line comes as unchanged, but then the old key comes too.
+		// Postgres sends a key value that is stored out of line as unchanged, but then it also sends the old key.
 		ev.After = fillKey(b.arena.take(len(ev.After)+len(ev.Before)), ev.After, ev.Before, schema.Key)
 		b.arena.keep(ev.After)
 		b.newKey, ok = schema.AppendKey(b.newKey[:0], ev.After)
@@ -264,9 +264,9 @@ func (b *Batch) updateKeys(schema *row.Schema, ev *event.Event) (oldKey, newKey 
 	return b.oldKey, b.newKey, nil
 }
 
-// complete fills in what the event lacks from old, if found and not newer than the change. With REPLICA IDENTITY FULL,
-// Before is already a whole row. Partitioned tables are an exception, because their partitions may have other replica
-// identities.
+// complete fills in the values that the event lacks from old, if old was found and is not newer than the change. With
+// REPLICA IDENTITY FULL, Before is already a whole row. Partitioned tables are an exception, because their partitions
+// may have other replica identities.
 func (b *Batch) complete(s *stage, ev *event.Event, old stored, found bool) error {
 	if ev.Schema.Identity == 'f' && !ev.Schema.Partitioned && ev.Before != nil && !ev.Before.HasUnchanged() {
 		ev.BeforeComplete = true
@@ -275,7 +275,7 @@ func (b *Batch) complete(s *stage, ev *event.Event, old stored, found bool) erro
 		}
 	}
 	if s.load == nil && !ev.Derived {
-		ev.BeforeComplete = false // readers know the stored row, which may be stale or missing
+		ev.BeforeComplete = false // readers have seen the stored row, which may be stale or missing
 	}
 	if !found || s.newer(old, ev.Transaction.CommitLSN) {
 		return nil
@@ -319,7 +319,7 @@ func (b *Batch) commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error
 		if err := s.seal(); err != nil {
 			return err
 		}
-		if s.hasFailed() { // readers of the batch's other rows must not take the table for complete
+		if s.hasFailed() { // a reader that sees this batch must not see the table as complete
 			s.t.complete.Store(false)
 		}
 	}

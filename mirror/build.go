@@ -110,7 +110,7 @@ func (m *Mirror) redeclare(wanted []Index) (missing []*index, err error) {
 	return missing, m.declare(kv, next)
 }
 
-// declareAgain declares a second index with the columns of ix, in place of one that an interrupted call has left.
+// declareAgain declares a second index with the columns of ix. It drops any such index left by an interrupted call.
 func (m *Mirror) declareAgain(ix Index) ([]*index, error) {
 	if err := ix.check(); err != nil {
 		return nil, err
@@ -146,7 +146,7 @@ func (d *declarations) without(kv keyvalue.Batch, drop func(*index) bool) (*decl
 	return next, nil
 }
 
-// add declares an index that is to be filled, and then to replace old, unless that is nil. d is not yet shared.
+// add declares an index that is to be filled. Once filled, it replaces old, which may be nil. d is not yet shared.
 func (d *declarations) add(ix Index, old *index) *index {
 	fresh := &index{Index: ix, ID: d.Next, Rules: ix.rules(), filling: true}
 	if old != nil {

@@ -23,14 +23,14 @@ const (
 	bulkBytesMin = 256 << 10
 	// loadBytes is about how many bytes are loaded row by row each time the table is locked.
 	loadBytes = 512 << 10
-	// severalFactor is how many times fewer rows are collected if a row can have many entries in one index. These take
-	// many times the memory of their row.
+	// severalFactor divides bulkBytes if a row can have many entries in one index. These entries take many times the
+	// memory of their row.
 	severalFactor = 16
 )
 
 // Bulk loads many rows with the same result as Load, but faster. It sorts the rows and writes them as files, which the
-// database ingests, so that they pass neither its log nor its memory. Rows that are already in the mirror, or that the
-// stream has changed or removed, are loaded as Load does.
+// database ingests, bypassing its log and its memtables. Rows that are already in the mirror, or that the stream has
+// changed or removed, are loaded as Load does.
 //
 // A Bulk is not safe for concurrent use. Several may load different rows of a table at once; they and the stream block
 // each other only for moments.
@@ -43,12 +43,12 @@ type Bulk struct {
 	sorter  *sorter
 	rows    *records // the sorter's buffer
 	entries *records // of one index
-	known   []bool   // by sorted row: it is loaded as Load does, not in a file
+	known   []bool   // by sorted row: true if it is loaded as by Load, not through a file
 	fresh   int      // how many are not known
 	key     []byte
 	spent   BulkSpent
 
-	// as of the beginning of a flush
+	// The state of the table at the beginning of a flush.
 	load    *loading
 	watch   *watch
 	indexes []*index
@@ -112,8 +112,8 @@ func (b *Bulk) Add(ctx context.Context, rows []row.Row) error {
 	return nil
 }
 
-// makeRoom loads the rows in memory if they have come in the order of their keys. Otherwise their file would overlap the
-// next one, and the database would merge all of them several times. So they wait on disk for Flush.
+// makeRoom empties the buffer. If the rows arrived in key order, it loads them. Otherwise it writes them to disk until
+// Flush, because their file would overlap the next one, and the database would merge the files several times.
 func (b *Bulk) makeRoom(ctx context.Context) error {
 	if b.sorter.file == nil && b.rows.isSorted() {
 		return b.Flush(ctx)
@@ -178,9 +178,9 @@ func (b *Bulk) flush(ctx context.Context) error {
 	return err
 }
 
-// begin marks the rows that the mirror may know: those whose key has a row or a tombstone. If the stream has changed the
-// row of a snapshot, its key has one of the two, and so has a former key of a row with unchanged values. From then on,
-// b.watch collects the keys that the stream changes.
+// begin marks the rows that the mirror may already know: those whose key has a row or a tombstone. That covers every
+// row that the stream has changed, and every former key of a row with unchanged values. From then on, b.watch collects
+// the keys that the stream changes.
 func (b *Bulk) begin() error {
 	began := time.Now()
 	b.t.mu.Lock()
@@ -240,7 +240,7 @@ func (b *Bulk) marks(it keyvalue.Iterator, s space) error {
 			}
 		}
 		if c > 0 {
-			i-- // it is behind the found key and needs its own seek
+			i-- // this row is after the found key and needs its own seek
 		}
 	}
 	return it.Error()
@@ -328,7 +328,7 @@ func (b *Bulk) ingest(ctx context.Context, files []string) ([]string, error) {
 		return files, err
 	}
 	if b.point <= t.state.TruncatedAt {
-		return files, nil // all that the snapshot has was truncated
+		return files, nil // a later TRUNCATE has removed all rows of the snapshot
 	}
 	changed := b.changed()
 	if len(changed) > 0 || !slices.EqualFunc(b.indexes, t.indexes, func(a, b *index) bool { return a.ID == b.ID }) {

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/keyvalue"
 )
 
-// l0Crowded is the number of overlapping files at the top of the database (sublevels of L0) from which on a load waits.
+// l0Crowded is the number of overlapping files at the top of the database (sublevels of L0) at which a load waits.
 const l0Crowded = 12
 
 // loadingDir, in the mirror's folder, holds files that have not become part of the database yet.
@@ -40,7 +40,7 @@ func (m *Mirror) newFilePath(extension string) string {
 func (m *Mirror) removeFiles(files []string) {
 	for _, path := range files {
 		if err := m.cfg.fs.Remove(path); err != nil {
-			m.log.Warn("file of a load not removed", "path", path, "err", err) // the next Open does
+			m.log.Warn("file of a load not removed", "path", path, "err", err) // the next Open removes it
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (b *Bulk) collect(ix *index, columns []origin) {
 	b.entries.sort()
 }
 
-// writeFile writes the chosen ones of sorted records.
+// writeFile writes the chosen records, which must be sorted, to a new file.
 func (m *Mirror) writeFile(r *records, chosen func(i int) bool) (path string, err error) {
 	path = m.newFilePath(".sst")
 	file, err := m.cfg.fs.Create(path, vfs.WriteCategoryUnspecified)

@@ -27,7 +27,7 @@ type CheckpointTable struct {
 	Name string
 	// Complete is true if all rows of the table are there. Rows of an incomplete table are only of use to its load.
 	Complete bool
-	// LoadedAt is the newest consistent point that the table was loaded from: what it was before then is not known.
+	// LoadedAt is the newest consistent point that the table was loaded from. Its earlier state is not known.
 	LoadedAt pglogrepl.LSN
 	Rows     int64 // about how many
 }
@@ -39,7 +39,7 @@ type CheckpointTable struct {
 // Checkpoint links the files and copies what was written since a flush just before.
 func (m *Mirror) Checkpoint(ctx context.Context, dir string) (*Checkpoint, error) {
 	for {
-		// What is in memory goes to disk first, so that little is left to copy while others wait.
+		// Flush first, so that little is left to copy while commits wait.
 		if err := m.db.Flush(); err != nil {
 			return nil, fmt.Errorf("checkpoint mirror: flush: %w", err)
 		}
@@ -58,7 +58,7 @@ func (m *Mirror) Checkpoint(ctx context.Context, dir string) (*Checkpoint, error
 	}
 }
 
-// tryCheckpoint returns nil, and what to wait for, when the mirror is inside a transaction.
+// tryCheckpoint takes a checkpoint. Inside a transaction, it returns nil and a channel to wait on.
 func (m *Mirror) tryCheckpoint(dir string) (*Checkpoint, <-chan struct{}, error) {
 	m.writer.Lock() // no load begins or ends
 	defer m.writer.Unlock()

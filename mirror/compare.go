@@ -13,14 +13,14 @@ import (
 )
 
 // Comparison finds the changes that turn the rows of one table into those of another. Both are complete, and have the
-// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, unless views cannot
-// read the stored row by the new definition. A Comparison is not safe for concurrent use.
+// same key. Columns are matched by name if the OIDs differ. Rows with equal texts count as equal, unless views cannot
+// read the stored row with the new definition. A Comparison is not safe for concurrent use.
 type Comparison struct {
 	Old, New *Mirror
 	// OldTable is nil if there are no old rows.
 	OldTable, NewTable *row.Schema
-	// Since is a position after NewTable was read. Differences have that definition, but rows that were written or loaded
-	// since keep their own, which may be newer.
+	// Since is a position after NewTable was read. Differences use the definition NewTable. Rows that were written or
+	// loaded from Since on keep their own definition, which may be newer.
 	Since pglogrepl.LSN
 	// Within reports whether a key is compared. If it is nil, all are.
 	Within func(key []byte) bool
@@ -35,8 +35,8 @@ type Pass struct {
 	old, new keyvalue.Iterator
 }
 
-// Begin begins a pass over the keys after one, or over all if that is nil. Both mirrors must be at the same position
-// during the call. The caller must call Keys.
+// Begin begins a pass over the keys that follow after, or over all keys if after is nil. Both mirrors must be at the
+// same position during the call. The caller must call Keys.
 func (c *Comparison) Begin(after []byte) (*Pass, error) {
 	old, err := c.Old.rowsAfter(c.oldOID(), after)
 	if err != nil {
@@ -68,8 +68,8 @@ func (m *Mirror) rowsAfter(oid uint32, after []byte) (keyvalue.Iterator, error) 
 // passRows limits the rows of a pass, because its iterators keep old files on the disk.
 const passRows = 1 << 18
 
-// Keys returns the first keys whose rows differ, in order, and ends the pass. It stops at most keys, or when their rows
-// have maxBytes. last is the last key that was read, or nil at the end of both tables.
+// Keys returns the first keys whose rows differ, in order, and ends the pass. It stops when it has found most keys, or
+// when their rows reach maxBytes. last is the last key that was read, or nil at the end of both tables.
 func (p *Pass) Keys(most, maxBytes int) (keys [][]byte, last []byte, err error) {
 	defer func() { err = errors.Join(err, p.old.Close(), p.new.Close()) }()
 	p.old.First()
@@ -185,8 +185,8 @@ func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
 	return mp.convert(make([]byte, 0, mp.convertRoom(rec.row)), rec.row), nil
 }
 
-// isUnreadable reports whether rows of one version of a table do not fit another. A column then has another class,
-// was not captured, or has no known number.
+// isUnreadable reports whether rows of one version of a table cannot be read with another. That is the case if a column
+// has another class, was not captured, or has no known number.
 func isUnreadable(from, to *row.Schema) bool {
 	return slices.ContainsFunc(to.Columns, func(c row.Column) bool {
 		at, presence := from.Place(&c)
@@ -201,8 +201,8 @@ func isUnreadable(from, to *row.Schema) bool {
 	})
 }
 
-// mappingByName returns where the columns of another table are in rows of from. named is the version of from's table
-// whose names count.
+// mappingByName returns the positions of to's columns in rows of from, which belongs to another table. It looks the
+// names up in named, a version of from's table.
 func mappingByName(from, named, to *row.Schema) mapping {
 	mp := make(mapping, len(to.Columns))
 	for i := range to.Columns {

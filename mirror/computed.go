@@ -16,8 +16,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// overflow stands in place of the values in the only entry of a row that exceeds the limits of keyform.Keys. No text
-// has this encoding. Every lookup in the index reads these rows.
+// overflow replaces the values in the only entry of a row that exceeds the limits of keyform.Keys. No text has this
+// encoding. Every lookup in the index reads these rows.
 const overflow = "\x01\x00"
 
 // check returns an error if the index cannot be built.
@@ -71,7 +71,8 @@ func (d *declarations) format() byte {
 }
 
 // retireOutdated marks the indexes that were built under other rules as not ready, so that EnsureIndexes builds them
-// again. It stores this before any batch skips them, because the former rules may come back. d is not yet shared.
+// again. It stores the mark before any batch skips them, because a later process may have the former rules again. d is
+// not yet shared.
 func (m *Mirror) retireOutdated(d *declarations) error {
 	changed := false
 	for _, ix := range d.Indexes {
@@ -158,8 +159,8 @@ type entryChange struct {
 
 var entryChanges = sync.Pool{New: func() any { return new(entryChange) }}
 
-// changedEntries yields the entries of a computed index that only one of two rows has, each with true if this is the
-// row to. An entry is valid until the next one.
+// changedEntries yields the entries of a computed index that only one of two rows has. The flag is true for an entry of
+// to, and false for one of from. An entry is valid until the next one.
 func changedEntries(ix *index, from, to indexedRow) iter.Seq2[[]byte, bool] {
 	return func(yield func(entry []byte, added bool) bool) {
 		c := entryChanges.Get().(*entryChange)
@@ -216,7 +217,7 @@ func stageEntries(kv keyvalue.Batch, ix *index, from, to indexedRow) (err error)
 	return nil
 }
 
-// lookupSeveral is LookupKeys for an index in which rows can overflow. It visits these in order among the others.
+// lookupSeveral is LookupKeys for an index in which rows can overflow. It merges those rows into the key order.
 func (s *Snapshot) lookupSeveral(ix *index, values []byte, visit func(key []byte) error) error {
 	extra, err := s.overflowing(ix, values)
 	if err != nil {
@@ -246,7 +247,7 @@ func (s *Snapshot) lookupSeveral(ix *index, values []byte, visit func(key []byte
 	return err
 }
 
-// overflowing returns the keys of the rows that have these values among too many others, in ascending order.
+// overflowing returns the keys of the overflowed rows that have these values, in ascending order.
 func (s *Snapshot) overflowing(ix *index, values []byte) (keys [][]byte, err error) {
 	err = s.visitEntries(ix, []byte(overflow), func(key []byte) error {
 		_, err := s.Visit(ix.OID, key, func(key []byte, rec Record) error {

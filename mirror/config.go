@@ -22,17 +22,17 @@ import (
 type Config struct {
 	// Dir is the mirror's folder. It is created when it is not there.
 	Dir string
-	// CacheSize is the memory for what was written last and for blocks read from disk, together, in bytes: at least
+	// CacheSize is the memory for recent writes and for blocks read from disk, together, in bytes. It must be at least
 	// three times MemTableSize. Default 64 MiB.
 	CacheSize int64
 	// MemTableSize is how much is written to memory before it goes to disk, in bytes. Two of these are held as a rule,
 	// four while the disk is slower than the stream. Default a sixth of CacheSize, at least 4 MiB and at most 32 MiB.
 	MemTableSize int64
-	// Disk waits while the disk is full, and records errors that do not pass. Default: none, and Pebble panics after
+	// Disk blocks writes while the disk is full, and records permanent errors. Default: none, and Pebble panics after
 	// some errors.
 	Disk *disk.Disk
-	// Erasable makes Pebble remove files as soon as they are not needed, so that Purge knows when something is gone
-	// from the disk. Logs are then not reused, so a new one is created now and then. Default false.
+	// Erasable makes Pebble remove files as soon as they are not needed, so that Purge knows when data has left the
+	// disk. Pebble then creates new log files instead of reusing old ones. Default false.
 	Erasable bool
 	// PlainIndexes makes EnsureIndexes ignore Index.Include, which saves disk space.
 	PlainIndexes bool
@@ -42,7 +42,7 @@ type Config struct {
 	// SummaryChunk is the number of rows that are added to a new summary while batches of its table wait. Default 1,024.
 	SummaryChunk int
 
-	fs vfs.FS // the disk, unless a test brings its own
+	fs vfs.FS // replaced only by tests
 
 	bulkBytes, bulkBytesMin int    // see bulk.go
 	expectMin               int    // see expect.go
@@ -136,8 +136,8 @@ func openDB(cfg Config, damage *damage, log *slog.Logger) (keyvalue.DB, *pebble.
 	return db, lock, nil
 }
 
-// isLocked reports whether the error means that another process, or this one, holds the lock. Otherwise the folder
-// cannot be locked.
+// isLocked reports whether the error means that another process, or this one, holds the lock. Any other error means
+// that the folder cannot be locked at all.
 func isLocked(err error) bool {
 	return errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) || strings.Contains(err.Error(), "lock held by current process")
 }

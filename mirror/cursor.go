@@ -17,9 +17,9 @@ type cursor struct {
 }
 
 const (
-	// cursorsMost is how many cursors a snapshot keeps, unless more are needed at once.
+	// cursorsMost is how many cursors a snapshot keeps, unless more are in use at once.
 	cursorsMost = 16
-	// cursorsMore is how often no cursor is near the wanted key before the snapshot opens another one.
+	// cursorsMore is how many seeks must find no nearby cursor before the snapshot opens another one.
 	cursorsMore = 64
 )
 
@@ -35,8 +35,8 @@ func (c *cursor) begin(lower, upper []byte, near bool) {
 	c.state = c.it.SeekGEWithLimit(lower, upper)
 }
 
-// valid reports whether the cursor is at a key of its range. It compares with upper, because the iterator observes its
-// limit only as well as it can.
+// valid reports whether the cursor is at a key of its range. It compares the key with upper, because the iterator's
+// limit is only best-effort.
 func (c *cursor) valid() bool {
 	return c.state == pebble.IterValid && bytes.Compare(c.it.Key(), c.upper) < 0
 }
@@ -67,19 +67,19 @@ func (c *cursor) end() error {
 	return c.it.Error()
 }
 
-// isNear reports whether the cursor is in the table, or index, of key and not behind key.
+// isNear reports whether the cursor is in the same table or index as key, and has not passed key.
 func (c *cursor) isNear(key []byte) bool {
 	return len(c.rest) > 0 && bytes.Equal(c.rest[:prefixLen], key[:prefixLen]) && bytes.Compare(c.rest, key) <= 0
 }
 
-// cursor returns a cursor for a range that begins at lower, if possible one that was used before. During the scan of a
-// table this is the nearest one before lower, and near is true if there is one. What belongs to the rows of a table is
-// mostly stored in their order, too: the items of one order come after those of the previous one.
+// cursor returns a cursor for a range that begins at lower, reusing one if possible. During the scan of a table it
+// picks the nearest one before lower, and near is true if there is one. This helps because related rows are mostly
+// stored in the same order: the items of one order come after those of the previous one.
 func (s *Snapshot) cursor(lower []byte) (c *cursor, near bool, err error) {
 	s.mu.Lock()
 	best := -1
 	if len(s.cursors) > 0 {
-		best = 0 // it has not been used for the longest time
+		best = 0 // the least recently used one
 	}
 	if s.scans > 0 {
 		for i, c := range s.cursors {

@@ -28,8 +28,8 @@ func (d *damage) note(info pebble.DataCorruptionInfo) {
 	})
 }
 
-// Watch blocks until ctx ends, and returns its cause, or until damage is found. Then it returns an error that is
-// ErrDamaged. Readers of the damaged file get errors, too, and it is of no use to try again.
+// Watch blocks until ctx ends or damage is found. It returns the cause of ctx, or an error that wraps ErrDamaged.
+// Readers of the damaged file also get errors, and retrying does not help.
 func (m *Mirror) Watch(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

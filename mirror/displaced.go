@@ -12,9 +12,9 @@ import (
 )
 
 // With a deferrable key, two rows may have the same key within a transaction: UPDATE t SET id = 3 - id moves row 1 to
-// key 2 before row 2 leaves it. The mirror stores one row per key, so the batch keeps the other one here until a later
-// change names it as its old row. Only tables with REPLICA IDENTITY FULL can have such a key, and there a change comes
-// with the whole old row.
+// key 2 before row 2 leaves it. The mirror stores one row per key, so the batch keeps the displaced row in memory until
+// a later change has it as its old row. Only tables with REPLICA IDENTITY FULL can have such a key, and their changes
+// include the whole old row.
 
 // displaced is a row whose key another row has taken.
 type displaced struct {
@@ -28,7 +28,7 @@ var errDisplaced = errors.New("two rows have the same key")
 // tracksKeys reports whether, by its definition, the table may have two rows with one key within a transaction.
 func tracksKeys(s *row.Schema) bool { return s.Identity == 'f' && !s.Partitioned }
 
-// displace keeps old, the row under key k, which another one is about to replace there.
+// displace keeps old, the row under key k, in memory, because another row is about to replace it.
 func (s *stage) displace(p *plan, k []byte, old stored) error {
 	mp, err := s.t.mapping(old.schema, p.schema)
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *stage) takeDisplaced(k []byte, ev *event.Event) (stored, bool) {
 	return stored{}, false
 }
 
-// restoreDisplaced stores a displaced row again under key k, which the row stored there has left.
+// restoreDisplaced stores the last displaced row under key k again, after the row that displaced it has left.
 func (s *stage) restoreDisplaced(k []byte) error {
 	rows := s.displaced[string(k)]
 	if len(rows) == 0 {
@@ -76,8 +76,8 @@ func (s *stage) setDisplaced(k []byte, rows []displaced) {
 	s.displaced[string(k)] = rows
 }
 
-// settleDisplaced stops following the table if two rows still have the same key, because the transaction continues in
-// another batch. If the transaction is whole, one of the rows is stale.
+// settleDisplaced stops following the table if two rows still have the same key at the end of the batch. Either the
+// transaction continues in another batch or, if whole is true, one of the rows is stale.
 func (s *stage) settleDisplaced(whole bool) {
 	why := errDisplaced
 	if whole {
@@ -92,10 +92,10 @@ func (s *stage) settleDisplaced(whole bool) {
 }
 
 // The functions below are for tables that are being loaded. There, the row that had a key before the transaction may
-// not be loaded yet. A snapshot will bring it, unless the key has a tombstone. So the key gets a tombstone when this row
-// is changed in any way, and none when a row leaves that got the key within the transaction.
+// not be loaded yet. A snapshot will load it, unless the key has a tombstone. So any change of that row sets a
+// tombstone. A row that got the key within the transaction sets none when it leaves the key.
 
-// takeKey stores rec, which gets key k by its transaction. old is the row under k, if found.
+// takeKey stores rec under key k, which rec gets in its transaction. old is the row under k, if found.
 func (s *stage) takeKey(p *plan, k []byte, old stored, found bool, rec stored, line formerKeys) error {
 	switch {
 	case !found:
@@ -104,7 +104,7 @@ func (s *stage) takeKey(p *plan, k []byte, old stored, found bool, rec stored, l
 		return nil
 	case !tracksKeys(p.schema):
 		return s.replace(p, k, old, found, rec, line)
-	case old.row.HasUnchanged(): // it was written before the table had REPLICA IDENTITY FULL, and changes cannot name it
+	case old.row.HasUnchanged(): // it predates REPLICA IDENTITY FULL, so no change can be matched with it
 		return fmt.Errorf("%w: row %s, whose key another row has taken", ErrUnknownValue, printKey(k))
 	}
 	if old.lsn < rec.lsn { // it had the key before the transaction, and the batch keeps it
@@ -118,7 +118,8 @@ func (s *stage) takeKey(p *plan, k []byte, old stored, found bool, rec stored, l
 	return s.replace(p, k, old, found, rec, line)
 }
 
-// leaveKey removes the row before from key k, for a transaction that commits at lsn. old is the row under k, if found.
+// leaveKey removes the row that the event has as before from key k, at commit LSN lsn. old is the row under k, if
+// found.
 func (s *stage) leaveKey(p *plan, k []byte, before row.Row, old stored, found bool, lsn pglogrepl.LSN) error {
 	if !tracksKeys(p.schema) || !found || old.lsn < lsn {
 		return s.removeWithTombstone(k, old, found, lsn)
@@ -135,8 +136,8 @@ func (s *stage) leaveKey(p *plan, k []byte, before row.Row, old stored, found bo
 	}
 }
 
-// sharesKey reports whether two rows have key k now: old, which got it from a transaction that is applied only in part,
-// and the one that a snapshot at point has.
+// sharesKey reports whether two rows have key k now: old, which got it in a partly applied transaction, and the row in
+// the snapshot at point.
 func (s *stage) sharesKey(k []byte, old stored, point pglogrepl.LSN) (bool, error) {
 	if !s.m.isPartial(old.lsn) {
 		return false, nil
@@ -149,9 +150,9 @@ func (s *stage) sharesKey(k []byte, old stored, point pglogrepl.LSN) (bool, erro
 	return left < point, err
 }
 
-// loadedLSN returns the LSN that rows of a snapshot at point are stored with. A transaction may commit at point itself,
-// and is not in the snapshot. Where two rows may have the same key, loaded rows must not be taken for rows of this
-// transaction. So they get the LSN before, at which no transaction commits, because records of the log are aligned.
+// loadedLSN returns the LSN with which the rows of a snapshot at point are stored. A transaction may commit exactly at
+// point, and is then not in the snapshot. If two rows can share a key, loaded rows must not look like rows of that
+// transaction. So they get point-1, where no transaction commits, because log records are aligned.
 func loadedLSN(s *row.Schema, point pglogrepl.LSN) pglogrepl.LSN {
 	if tracksKeys(s) {
 		return point - 1

@@ -14,11 +14,11 @@ import (
 )
 
 // Doubt describes whether the rows of a table may differ from the source's, because they changed without events. Only
-// the journal begins and ends a doubt, so all its mirrors agree. The zero value means that there never was one.
+// notes in the journal begin and end a doubt, so all mirrors agree. The zero value means that there never was one.
 type Doubt struct {
-	// Open reports that the journal may still lack differences.
+	// Open reports that the journal may not have all differences from the source yet.
 	Open bool `json:"open,omitempty"`
-	// Why is the reason of the last doubt, for a person.
+	// Why is the human-readable reason for the last doubt.
 	Why string `json:"why,omitempty"`
 	// Columns has the numbers of the only columns that may differ. If it is empty, whole rows may be wrong or missing.
 	Columns []int16 `json:"columns,omitempty"`
@@ -27,16 +27,16 @@ type Doubt struct {
 	// Since and Noticed are where and when the last doubt began. The migration may be before or after that position.
 	Since   Progress  `json:"since,omitzero"`
 	Noticed time.Time `json:"noticed,omitzero"`
-	// Ended is where the last doubt that is over has ended. A reader that has reached its offset, or its LSN, has all
-	// differences of that doubt.
+	// Ended is the position at which the last finished doubt ended. A reader that has reached its offset, or its LSN,
+	// has all differences of that doubt.
 	Ended Progress `json:"ended,omitzero"`
 	// Right is a position before the last doubt at which the table was certainly right. It is 0 if none is known.
 	Right pglogrepl.LSN `json:"right,omitempty"`
-	// Skip is a position after the migration, if the table is loaded again for it. The load ignores earlier changes. They
-	// may have another key, or bring rows that were removed without an event.
+	// Skip is a position after the migration, if the migration makes the table load again. The load ignores earlier
+	// changes, because they may have another key, or restore rows that were removed without an event.
 	Skip pglogrepl.LSN `json:"skip,omitempty"`
-	// Moved has the names that another column has taken, each with the number of its former column. That is 0 for a
-	// column that was unused.
+	// Moved maps each name that has passed to another column to the number of its former column. The number is 0 if
+	// that column was unused.
 	Moved map[string]int16 `json:"moved,omitempty"`
 	// Past has Why, Columns, Right, Moved and Ended of the doubts that have ended after a gap, the oldest first. A
 	// rewrite also has Rewritten and Noticed.
@@ -68,8 +68,8 @@ const (
 	GapTableReplaced = "table-replaced"
 )
 
-// Doubt returns the doubt about a table. It does not block. It changes just before the Progress that has the change,
-// so call it after Progress or Snapshot, and compare their position with Ended.
+// Doubt returns the doubt about a table. It does not block. A batch publishes its doubts just before its Progress, so
+// call Doubt after Progress or Snapshot, and compare their position with Ended.
 func (m *Mirror) Doubt(oid uint32) Doubt {
 	stored, _ := m.stored.Load(oid) // first, because it is set after the doubt has begun
 	value, _ := m.doubts.Load(oid)

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// TableInfo describes a table that the mirror has something of.
+// TableInfo describes a table of which the mirror has rows or state.
 type TableInfo struct {
 	OID    uint32
 	Name   string // qualified, as it was when the first change or the load came
@@ -37,9 +37,8 @@ func (m *Mirror) Tables() []TableInfo {
 }
 
 // DropTable deletes a table at once and durably: its rows, index entries, summaries, tombstones and the state of its
-// load. The mirror then knows nothing of the table, and a later change or StartLoad begins it again. Everything that
-// was committed before is durable then, too. So a journal that is read again after a crash is read from behind it, and
-// no earlier change comes back.
+// load. A later change or StartLoad creates the table again. DropTable also makes all earlier commits durable. So after
+// a crash the journal is read from after the drop, and no earlier change comes back.
 //
 // DropTable waits for the current batch. The caller must make sure that no load of the table is running. Snapshots
 // taken before keep their rows, and declared indexes of the table stay declared.

@@ -41,7 +41,7 @@ var (
 	ErrUnknownSchema = errors.New("schema is not registered")
 	// ErrDamaged: files of the mirror are not as they were written. The tables must be loaded again, into a new folder.
 	ErrDamaged = errors.New("mirror is damaged")
-	// ErrCorrupt: stored bytes are not what the mirror writes.
+	// ErrCorrupt: a stored record does not have the mirror's format.
 	ErrCorrupt = errors.New("corrupt mirror record")
 )
 

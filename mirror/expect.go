@@ -60,7 +60,7 @@ func (b *Batch) looksUp(ev *event.Event) []byte {
 	return nil
 }
 
-// expect reads the row under key k into the staged rows, where get finds it. If there is no row, get finds that, too.
+// expect caches the row under key k, or its absence, in the staged rows, so that get need not read it.
 func (s *stage) expect(k []byte) error {
 	if _, ok := s.at[string(k)]; ok || s.cleared || s.hasFailed() {
 		return nil

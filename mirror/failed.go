@@ -16,7 +16,7 @@ func (s *stage) stopFollowing(why error) {
 	state := s.edit()
 	state.Complete, state.Failure = false, storedFailure(why)
 	if state.Key == nil {
-		state.Key = []string{} // so that Tables names it
+		state.Key = []string{} // so that Tables lists it
 	}
 	s.m.failures.Add(1)
 	s.m.log.Warn("table not followed any more, it must be loaded again", "table", state.Name, "error", why)

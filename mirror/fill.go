@@ -21,11 +21,11 @@ const (
 	correctRows = 256
 )
 
-// filling writes the entries of some indexes of one table, which its writers maintain already. It scans the table
-// without its lock, sorts the entries, and stores them in their order, so that the database need not merge them.
+// filling writes the entries of some indexes of one table. The table's writers already maintain these indexes. It scans
+// the table without its lock, sorts the entries, and stores them in order, so that the database need not merge them.
 //
-// A row that was changed since the beginning may have other entries by then. So each stored entry of such a row is
-// compared with the row afterwards, and corrected. The row's writer has stored all entries that the scan has missed.
+// A row that has changed since the filling began may have other entries by then. So each stored entry of such a row is
+// compared with the row afterwards, and corrected. The row's writer has stored any entries that the scan missed.
 type filling struct {
 	m       *Mirror
 	t       *table
@@ -187,7 +187,7 @@ func (f *filling) store(ctx context.Context, entries *records) error {
 	return nil
 }
 
-// correct makes the first of some stored entries of index i agree with their rows, and returns how many they are.
+// correct makes the first n of the stored entries of index i agree with their rows, and returns n.
 func (f *filling) correct(i int, entries *records) (n int, err error) {
 	f.t.mu.Lock()
 	defer f.t.mu.Unlock()
@@ -208,7 +208,7 @@ func (f *filling) correct(i int, entries *records) (n int, err error) {
 	return n, kv.Commit(pebble.NoSync)
 }
 
-// stageEntry stages an entry of index i as the row with a key has it now, or its removal.
+// stageEntry stages an entry of index i if the row with this key still has it, and otherwise its removal.
 func (f *filling) stageEntry(kv keyvalue.Batch, i int, entry, key []byte) error {
 	if err := kv.Delete(entry, nil); err != nil {
 		return err
@@ -256,7 +256,7 @@ func (c *changedKeys) mayHave(key []byte) bool {
 	return c.all || *word&bit != 0
 }
 
-// noteChange tells the table's fillings that a row is written or removed. The caller holds mu.
+// noteChange records in the table's fillings that a row is written or removed. The caller holds mu.
 func (t *table) noteChange(key []byte) {
 	for _, c := range t.fillings {
 		word, bit := c.bit(key)

@@ -7,9 +7,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// In returns the index of the columns that have its names in one definition of the table. It follows these columns when
-// they are renamed, and differs from the index of other columns that get their names. If the definition lacks a column or
-// its number, the result has no Identities.
+// In returns ix bound to the columns that have its names in one definition of the table. The result follows these
+// columns through renames, and differs from an index of other columns that get the same names. If the definition lacks
+// a column or its number, the result has no Identities.
 func (ix Index) In(s *row.Schema) Index {
 	ix.Identities = nil
 	for _, name := range ix.Columns {
@@ -42,8 +42,8 @@ func (m *Mirror) identify(ix Index) Index {
 	return ix
 }
 
-// serves reports whether a declared index has the columns that a caller means. The names alone decide only if the
-// caller gives no identities, and the mirror cannot compare any.
+// serves reports whether a declared index has the columns that the caller wants. It compares only names if the caller
+// gives no identities, and the mirror has none to compare.
 func (m *Mirror) serves(have *index, want Index) bool {
 	if !have.sameTerms(want) {
 		return false

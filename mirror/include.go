@@ -36,8 +36,9 @@ func (ix Index) Including(columns ...row.Column) Index {
 	return ix
 }
 
-// suffices reports whether a declared index can stay for a wanted one with the same entries. It may include more
-// columns, unless none are wanted, so that a mirror can return to an earlier format.
+// suffices reports whether a declared index can serve in place of a wanted one with the same entries. It may include
+// more columns than wanted. If none are wanted, it must include none, so that the mirror can return to an earlier
+// format.
 func (ix *index) suffices(want Index) bool {
 	return ix.Includes(want) && (len(want.Include) > 0 || len(ix.Include) == 0)
 }
@@ -72,7 +73,7 @@ func placesOf(columns []row.Column, s *row.Schema) []bool {
 	return places
 }
 
-// appendExcerpt appends the excerpt of a row that has the columns at some places. It appends nothing if places is nil, or
+// appendExcerpt appends an excerpt of a row with the columns marked in places. It appends nothing if places is nil, or
 // if the excerpt is too large.
 func appendExcerpt(dst []byte, places []bool, rec stored) []byte {
 	if places == nil {

@@ -16,13 +16,13 @@ import (
 type Index struct {
 	OID     uint32   `json:"oid"`
 	Columns []string `json:"columns"` // in the order of the values that are looked up
-	// Forms has a function for each column, whose values the index has in place of the column's. It is nil if there are
-	// none. At most one may give several values; the row is then found by each of them.
+	// Forms has a function for each column, whose results are indexed in place of the column's value. It is nil if no
+	// column has one. At most one form may give several values; the row is then found by each of them.
 	Forms []keyform.Form `json:"forms,omitempty"`
 	// Nulls makes null a value, which is looked up by row.AppendNullPart. No form may then give several values.
 	Nulls bool `json:"nulls,omitempty"`
-	// Identities are the columns that the names mean; see In. If it is nil, they mean the columns that have these names in
-	// the table's newest definition.
+	// Identities are the columns that the names refer to; see In. If it is nil, the names refer to the table's newest
+	// definition.
 	Identities []row.Column `json:"identities,omitempty"`
 	// Include has the columns whose values the entries hold, for Snapshot.LookupIncluded. A computed index holds none.
 	// Compare and Equal ignore them.
@@ -37,7 +37,7 @@ func (ix Index) Form(i int) keyform.Form {
 	return keyform.Form{}
 }
 
-// Computed reports whether the entries are something else than the texts of the columns.
+// Computed reports whether the entries differ from the plain texts of the columns.
 func (ix Index) Computed() bool {
 	return ix.Nulls || slices.ContainsFunc(ix.Forms, func(f keyform.Form) bool { return !f.Plain() })
 }
@@ -99,7 +99,7 @@ type index struct {
 	// Rules are those of the forms when the index was declared (keyform.Form.Rules).
 	Rules string `json:"rules,omitempty"`
 
-	filling  bool   // by this process: batches and loads maintain it, lookups do not use it
+	filling  bool   // this process fills it: batches and loads maintain it, lookups do not use it
 	replaces uint32 // the number of the index that is dropped when this one is filled, or 0
 }
 

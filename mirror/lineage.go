@@ -7,14 +7,13 @@ import (
 	"github.com/jackc/pglogrepl"
 )
 
-// formerKeys has the keys that a row with unchanged values has had. A snapshot may have these values under any of them. A
-// transaction is in a snapshot exactly when its commit LSN is less than the snapshot's consistent point S. So the
-// snapshot has the row under the key of a stay when from < S ≤ until.
+// formerKeys is the lineage of a row with unchanged values: the keys that it has had. A snapshot may have these values
+// under any of them. A transaction is in a snapshot exactly when its commit LSN is less than the snapshot's consistent
+// point S. So the snapshot has the row under the key of a keyPeriod when from < S ≤ until.
 //
 //	u ┆ table ┆ key → from, 8 bytes BE { ┆ from, 8 BE ┆ until, 8 BE ┆ length, 4 BE ┆ key }…
 //
-// The first from belongs to the stay under the present key, which has no end yet. It is 0 when the row is older than
-// the stream.
+// The first from is when the row got its present key. It is 0 if the row is older than the stream.
 type formerKeys struct {
 	from  pglogrepl.LSN
 	stays []keyPeriod

@@ -13,8 +13,8 @@ import (
 // commit LSN is less than consistentPoint. Rows that the stream has changed or removed since stay as they are, but get
 // the unchanged values that they lack from the snapshot.
 //
-// Load may be called from several goroutines; for one table they take turns, with each other and with the batch. The
-// rows are not used after Load has returned. Load does not sync: FinishRange makes the rows durable.
+// Load may be called from several goroutines. Calls for one table wait for each other and for the batch. The rows are
+// not used after Load has returned. Load does not sync: FinishRange makes the rows durable.
 func (m *Mirror) Load(oid uint32, schema *row.Schema, consistentPoint pglogrepl.LSN, rows []row.Row) error {
 	t := m.table(oid)
 	t.mu.Lock()
@@ -30,7 +30,7 @@ func (m *Mirror) load(t *table, schema *row.Schema, point pglogrepl.LSN, rows []
 		return err
 	}
 	if point <= t.state.TruncatedAt {
-		return nil // all that the snapshot has was truncated
+		return nil // a later TRUNCATE has removed all rows of the snapshot
 	}
 	t.load.loads(point)
 	kv := m.db.NewBatch()

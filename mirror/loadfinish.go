@@ -37,7 +37,7 @@ func (m *Mirror) finishRange(t *table, i int, point pglogrepl.LSN, rows int64) e
 	return m.saveState(t, state, nil, pebble.Sync)
 }
 
-// saveState stores the table's state, with what else is in kv.
+// saveState stores the table's state, together with the other writes in kv.
 func (m *Mirror) saveState(t *table, state tableState, kv keyvalue.Batch, opts *pebble.WriteOptions) error {
 	if kv == nil {
 		kv = m.db.NewBatch()

@@ -7,9 +7,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// isFilledAfterLoad reports whether a Bulk leaves out the entries of the index. Each range of a table has entries from
-// everywhere in an index, so the database would merge them several times, and those with excerpts are large. Earlier
-// versions expect all entries of the other indexes.
+// isFilledAfterLoad reports whether a Bulk leaves out the entries of the index. The entries of each range of a table
+// are spread over the whole index, so the database would merge them several times, and entries with excerpts are large.
+// Other indexes are not left out, because earlier versions expect them to be complete.
 func (ix *index) isFilledAfterLoad() bool { return len(ix.Include) > 0 }
 
 // noteUnindexed marks a table durably if a Bulk leaves out the entries of one of its indexes. The caller holds mu.
@@ -25,8 +25,8 @@ func (m *Mirror) noteUnindexed(t *table) error {
 	return m.saveState(t, state, nil, pebble.Sync)
 }
 
-// fillAfterLoad fills the indexes that lack entries of loaded rows. It returns the value of t.unindexed up to which they
-// have all.
+// fillAfterLoad fills the indexes that lack entries of loaded rows. It returns the value of t.unindexed up to which the
+// indexes are complete.
 func (m *Mirror) fillAfterLoad(ctx context.Context, t *table) (unindexed int, err error) {
 	t.mu.Lock()
 	unindexed, lacks := t.unindexed, t.state.Unindexed

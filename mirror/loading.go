@@ -54,7 +54,7 @@ func (l *loading) noteChange(k []byte) {
 	}
 }
 
-// addFormerKeys adds to past that the former keys in the lineage lead to key k.
+// addFormerKeys maps each former key in the lineage to key k in past.
 func (l *loading) addFormerKeys(line formerKeys, k string) {
 	for _, st := range line.stays {
 		if !slices.Contains(l.past[st.key], k) {
@@ -66,8 +66,8 @@ func (l *loading) addFormerKeys(line formerKeys, k string) {
 // stagedLoad is what a stage holds besides rows while its table is loading.
 type stagedLoad struct {
 	tombstones map[string]pglogrepl.LSN
-	lineages   map[string]formerKeys // as changed here; from is dropped if the lineage was removed
-	cleared    bool                  // those in the database are hidden
+	lineages   map[string]formerKeys // changed by this stage; a removed one has from == dropped
+	cleared    bool                  // the tombstones and lineages in the database are hidden
 }
 
 // dropped is the from of a lineage that was removed. No transaction has this commit LSN.
@@ -97,7 +97,7 @@ func (s *stage) setTombstone(k []byte, lsn pglogrepl.LSN) error {
 	return s.kv.Set(spaceKey(spaceTombstone, s.t.oid, k), binary.BigEndian.AppendUint64(nil, uint64(lsn)), nil)
 }
 
-// formerKeys returns the lineage of the row under key k, and reports whether it has one: whether it has unchanged values.
+// formerKeys returns the lineage of the row under key k, if it has one. Only rows with unchanged values do.
 func (s *stage) formerKeys(k []byte) (formerKeys, bool, error) {
 	if line, ok := s.load.lineages[string(k)]; ok || s.load.cleared {
 		return line, ok && line.from != dropped, nil
@@ -146,8 +146,8 @@ func (s *stage) replace(p *plan, k []byte, old stored, found bool, rec stored, l
 	return nil
 }
 
-// removeWithTombstone is remove for a table that is being loaded. It leaves a tombstone, so that snapshots from before the removal do
-// not bring the row back.
+// removeWithTombstone is remove for a table that is being loaded. It leaves a tombstone, so that snapshots from before
+// the removal do not bring the row back.
 func (s *stage) removeWithTombstone(k []byte, old stored, found bool, lsn pglogrepl.LSN) error {
 	if found {
 		if err := s.remove(k, old); err != nil {

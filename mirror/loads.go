@@ -13,8 +13,8 @@ import (
 // Loads keeps the loads of several mirrors of one journal in agreement. The mirror calls it between two batches, one
 // call at a time. After an error the table stays as it was.
 //
-// A table that is loaded later, and gets the same events, has the same rows as the table that was loaded first. So it
-// may count as the same load, and what was computed from one mirror can continue on the other.
+// A table that is loaded later, and gets the same events, has the same rows as the table that was loaded first. So both
+// may count as one load, and work that was computed from one mirror can continue on the other.
 type Loads interface {
 	// Dropping is called before DropTable deletes a table, even if the mirror has nothing of it.
 	Dropping(oid uint32) error

@@ -98,7 +98,7 @@ func (m *Mirror) startLoad(t *table, schema *row.Schema, ranges []LoadRange) err
 	return nil
 }
 
-// floor returns the first consistent point of a snapshot that has everything the mirror has.
+// floor returns the lowest consistent point at which a snapshot has every change that the mirror has applied.
 func (m *Mirror) floor() pglogrepl.LSN {
 	m.commit.Lock()
 	defer m.commit.Unlock()

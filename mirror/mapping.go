@@ -6,10 +6,10 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// origin says where a column's value is in rows of another version of the table.
+// origin is the position of a column's value in rows of another version of the table.
 type origin struct {
 	at      int       // place of the column; -1 when that version does not have it
-	missing row.Value // if at is -1: what such rows have instead, for a column that was added later; else null
+	missing row.Value // the value if at is -1: the default of a column that was added later, or null
 }
 
 // originOf returns where column c is in rows of s.
@@ -29,8 +29,8 @@ func (o origin) value(r row.Row) row.Value {
 	return r.Column(o.at)
 }
 
-// mapping says where the columns of one version of a table are in another: mapping[i] is where column i of the newer is
-// in the older. A nil mapping means that the columns are the same.
+// mapping relates two versions of a table: mapping[i] is the position of the newer version's column i in the older
+// version. A nil mapping means that the columns are the same.
 type mapping []origin
 
 // newMapping returns where the columns of to are in rows of from.
@@ -54,8 +54,8 @@ func newMapping(from, to *row.Schema) mapping {
 	return m
 }
 
-// fill appends newer to dst with its unchanged values taken from older, the columns of which are mapped. A value
-// that older does not have stays unchanged: it is not known, which is not the same as null.
+// fill appends newer to dst, taking its unchanged values from older through the mapping. A value that older lacks stays
+// unchanged, because it is unknown, which is not the same as null.
 func (m mapping) fill(dst []byte, newer, older row.Row) row.Row {
 	if m == nil {
 		return row.Fill(dst, newer, older)

@@ -32,10 +32,10 @@ const (
 	metaLoads    = "loads"
 	metaPosition = "position"
 
-	// A mirror has formatComputed while it has a computed index, which versions that read only formatVersion would fill
-	// with wrong entries. For the same reason it has formatExtended while an index has a form that is
-	// keyform.Form.Extended, formatIncluding while an index includes columns, and formatCased while a form has a
-	// Casing. Nothing else differs.
+	// The format is formatVersion unless an index needs a higher one, which keeps older versions from filling that
+	// index with wrong entries. A computed index needs formatComputed, a keyform.Form.Extended form needs
+	// formatExtended, included columns need formatIncluding, and a form with a Casing needs formatCased. The formats
+	// differ in nothing else.
 	formatVersion   = 2
 	formatComputed  = 3
 	formatExtended  = 4

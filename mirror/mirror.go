@@ -42,8 +42,8 @@ type Mirror struct {
 	ensuring chan struct{}                // held while indexes are filled
 	declared atomic.Pointer[declarations] // replaced under writer
 
-	commit  sync.Mutex       // makes a batch and its position visible as one; held as long as the disk lets a batch wait
-	posMu   sync.Mutex       // locked after commit, and only to look; pos and changed are written with both held
+	commit  sync.Mutex       // makes a batch and its position visible together; may be held across disk waits
+	posMu   sync.Mutex       // locked after commit, and only briefly; pos and changed are written with both held
 	pos     position         // read with either held
 	changed broadcast.Signal // of the progress
 
@@ -62,7 +62,7 @@ type Mirror struct {
 	failures atomic.Uint64 // of tables
 
 	durable atomic.Uint64 // offset that has surely been persisted
-	shared  atomic.Int64  // bytes that snapshots remember
+	shared  atomic.Int64  // bytes that snapshots cache in sharedRows
 
 	filesDir string // of files that are loaded (bulkfile.go)
 	files    atomic.Uint64
@@ -118,7 +118,7 @@ func (m *Mirror) restore() error {
 	if err := m.dropStoredSummaries(); err != nil {
 		return err
 	}
-	m.durable.Store(uint64(m.pos.offset)) // Pebble has written what it replayed to tables, synced
+	m.durable.Store(uint64(m.pos.offset)) // Pebble has synced the log that it replayed to its tables
 	return nil
 }
 
@@ -158,8 +158,8 @@ func (m *Mirror) Sync() (event.Offset, error) {
 	return m.DurableOffset(), nil
 }
 
-// DurableOffset returns the offset that the mirror does not fall behind, even if the machine crashes. The journal must
-// keep the events after it. Sync moves it.
+// DurableOffset returns the offset up to which the mirror survives a crash of the machine. The journal must keep the
+// events after it. Sync advances it.
 func (m *Mirror) DurableOffset() event.Offset { return event.Offset(m.durable.Load()) }
 
 // schema returns the registered schema with this ID.

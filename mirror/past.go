@@ -26,7 +26,7 @@ type Past struct {
 	*Snapshot
 	bytes    int
 	loadedAt pglogrepl.LSN // the newest of all tables'
-	loadedBy time.Time     // the same; zero when it is not known of one
+	loadedBy time.Time     // the newest of all tables'; zero if one is unknown
 	key      []byte
 	entry    []byte
 }
@@ -38,8 +38,8 @@ type undone struct {
 	tables  map[uint32]*undoneTable
 }
 
-// entriesOf returns the entries. With their type in a field, every importer would compile its methods again. With an
-// interface for these methods, the visitors of all scans would be allocated on the heap.
+// entriesOf returns u.entries with its concrete type. A field of that type would make every importer compile its
+// methods again. An interface with these methods would move the visitors of all scans to the heap.
 func entriesOf(u *undone) *btreemap.BTreeMap[[]byte, []byte] {
 	return u.entries.(*btreemap.BTreeMap[[]byte, []byte])
 }
@@ -96,8 +96,8 @@ func (s *Snapshot) Past(oids []uint32) (*Past, error) {
 // Bytes returns about how much memory the undone changes take.
 func (p *Past) Bytes() int { return p.bytes }
 
-// Loaded returns the position as of which the last of the tables was loaded, and a time by which it was, by this
-// machine's clock. The time is zero if it is not known.
+// Loaded returns the position as of which the last of the tables was loaded, and the time when the last load ended, by
+// this machine's clock. The time is zero if it is not known.
 func (p *Past) Loaded() (pglogrepl.LSN, time.Time) { return p.loadedAt, p.loadedBy }
 
 // Before notes that everything that committed at lsn or later has been undone, or is about to be. The rows of a table
@@ -125,8 +125,8 @@ func (p *Past) Unknown() (n int) {
 }
 
 // Undo undoes a change that was read from the journal. It must be the newest change of its table that is not undone.
-// Changes of tables that the Past does not have are ignored. If the event does not have what was there before, reading
-// the table is an error from then on.
+// Changes of tables that the Past does not have are ignored. If the event lacks the previous row, reading the table is
+// an error from then on.
 func (p *Past) Undo(ev *event.Event) error {
 	if ev.Op == event.Gap && ev.Transaction.Recovered {
 		return p.undoGap(ev)
@@ -155,7 +155,7 @@ func (p *Past) Undo(ev *event.Event) error {
 	return nil
 }
 
-// undoGap ends the past of a table at GapTableReplaced, because the events after it do not have its own earlier rows.
+// undoGap marks a table as unknown at a GapTableReplaced, because the events after it lack the table's earlier rows.
 func (p *Past) undoGap(ev *event.Event) error {
 	info, err := event.GapOf(ev)
 	if t := p.undone.tables[info.OID]; t != nil && t.isKnown() && slices.Contains(info.Reasons, GapTableReplaced) {

@@ -6,7 +6,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 )
 
-// Progress says which transactions are in the mirror. It only ever shows whole ones.
+// Progress is the position up to which the mirror has applied transactions. It covers only whole ones.
 type Progress struct {
 	Offset event.Offset  // of the last event applied
 	LSN    pglogrepl.LSN // every captured change committed before it has been applied
@@ -27,9 +27,9 @@ func (m *Mirror) isPartial(lsn pglogrepl.LSN) bool {
 	return !m.pos.whole && m.pos.applied == lsn
 }
 
-// Advance moves the progress to lsn. The source has named lsn as the end of its log, and everything that it sent before
-// has been committed here, so no earlier change is missing. An lsn that is not ahead of the progress is ignored. So is
-// one that comes inside a large transaction, whose end moves the progress further.
+// Advance moves the progress to lsn. The source must have reported lsn as the end of its log, and everything that it
+// sent before must be committed here. Advance ignores an lsn that is not ahead of the progress. It also ignores one
+// inside a large transaction, whose end moves the progress further.
 func (m *Mirror) Advance(lsn pglogrepl.LSN) {
 	m.commit.Lock()
 	defer m.commit.Unlock()

@@ -23,7 +23,7 @@ import (
 // Pebble's manifest keeps the first and the last key of each deleted file, and so a few values of indexed or summarized
 // columns, until the mirror is opened again.
 func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
-	release, err := m.excludeFillings(ctx) // the files of a filling that has begun can have the old values
+	release, err := m.excludeFillings(ctx) // the files of a running filling can contain the old values
 	if err != nil {
 		return fmt.Errorf("mirror: wait for an index: %w", err)
 	}
@@ -47,7 +47,7 @@ func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 	return m.purgeScratch(ctx, oids)
 }
 
-// removeOldManifests deletes the manifests that Pebble keeps for debugging. It has begun a new one at its start.
+// removeOldManifests deletes the old manifests that Pebble keeps for debugging. Pebble starts a new one when it opens.
 func removeOldManifests(cfg Config) error {
 	current, err := pebble.Peek(cfg.Dir, cfg.fs)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 //	│ LSN, 8 bytes BE  │ schema, 4 BE │ row.Row, to the end   │
 //	└──────────────────┴──────────────┴───────────────────────┘
 //
-// LSN is the commit LSN of the transaction that wrote the row, or the consistent point of the snapshot that it
-// was loaded from. Schema is the registry's ID of the version of the table that the row's columns are those of.
+// LSN is the commit LSN of the transaction that wrote the row, or the consistent point of the snapshot that it was
+// loaded from. Schema is the registry's ID of the table definition that describes the row's columns.
 const recordHeader = 12
 
 // stored is a row as the mirror has it. The row shares memory with what it was decoded from.

@@ -71,7 +71,7 @@ func (r *records) value(it item) []byte {
 	return r.blocks[it.block][from : from+it.value : from+it.value]
 }
 
-// sort brings the records into the order of their keys. Of several with one key the last stays.
+// sort sorts the records by key. Of several records with the same key, it keeps only the last one added.
 func (r *records) sort() {
 	slices.SortFunc(r.items, func(a, b item) int {
 		if a.head != b.head {

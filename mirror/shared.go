@@ -9,23 +9,23 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Many rows refer to the same few: to products, categories, customers. A snapshot from which much is read keeps the
-// rows that VisitColumns has found in memory. They have no pointers there, so the garbage collector does not read them.
+// Many rows refer to the same few rows, such as products, categories or customers. So a snapshot that is read heavily
+// caches the rows that VisitColumns finds. The cache has no pointers, so the garbage collector does not scan it.
 const (
-	sharedAfter  = 64       // visits after which remembering begins: small rounds have no use for it
+	sharedAfter  = 64       // visits after which caching begins: small rounds do not benefit
 	sharedShards = 16       // parts with locks of their own
-	shardBytes   = 2 << 20  // what one of them remembers; then it begins again
-	sharedBytes  = 40 << 20 // what the snapshots of a mirror remember together
-	sharedWhole  = 128      // bytes up to which a row is remembered with all columns
-	sharedKey    = 256      // bytes of the largest key that is remembered
-	sharedWeight = 32       // bytes that a remembered row takes besides its key and itself
+	shardBytes   = 2 << 20  // the limit of one shard; a full shard is emptied
+	sharedBytes  = 40 << 20 // the limit of all snapshots of a mirror together
+	sharedWhole  = 128      // the size up to which a row is cached with all columns
+	sharedKey    = 256      // the size of the largest key that is cached
+	sharedWeight = 32       // the overhead of a cached row, in bytes
 )
 
 var sharedSeed = maphash.MakeSeed()
 
-// sharedRows are what a snapshot remembers. The zero value remembers nothing yet.
+// sharedRows is the row cache of a snapshot. The zero value is empty.
 type sharedRows struct {
-	visits atomic.Int64 // until remembering begins
+	visits atomic.Int64 // counted until caching begins
 	shards atomic.Pointer[[sharedShards]sharedShard]
 }
 
@@ -34,10 +34,10 @@ type sharedShard struct {
 	mu     sync.Mutex
 	places map[uint64]sharedPlace // by hash
 	data   []byte
-	weight int64 // that Mirror.shared counts for it
+	weight int64 // its part of Mirror.shared
 }
 
-// sharedPlace is where a key of the database and its record are. Without a record, there is no such row.
+// sharedPlace locates a database key and its record in sharedShard.data. An empty record means that the row is absent.
 type sharedPlace struct {
 	from        uint32
 	key, record uint16 // lengths
@@ -69,7 +69,7 @@ func (s *Snapshot) VisitColumns(oid uint32, key []byte, columns []row.Column, vi
 		if rec.has(columns) {
 			return visit(key, rec)
 		}
-		columns = nil // visitors need different ones
+		columns = nil // visitors need different columns, so cache the whole row
 	}
 	found, err := s.read(oid, key, func(v []byte) error {
 		rec, err := s.record(v)

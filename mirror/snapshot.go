@@ -26,7 +26,7 @@ type Snapshot struct {
 	points  []keyvalue.Iterator // to be used again, for single keys
 	cursors []*cursor           // to be used again
 	scans   int                 // of whole tables, under way
-	strayed int                 // how often no cursor stood near
+	strayed int                 // how often no cursor was near the wanted key
 	keys    sync.Pool           // *[]byte
 
 	shared sharedRows
@@ -54,7 +54,7 @@ func (m *Mirror) Snapshot(ctx context.Context) (*Snapshot, error) {
 	}
 }
 
-// trySnapshot returns nil, and what to wait for, when the mirror is inside a transaction.
+// trySnapshot takes a snapshot. Inside a transaction, it returns nil and a channel to wait on.
 func (m *Mirror) trySnapshot() (*Snapshot, <-chan struct{}) {
 	m.commit.Lock()
 	defer m.commit.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// stage collects the writes to one table, and shows them to later reads on top of the database. It has a hash map
-// beside a plain Pebble batch, which is cheaper than Pebble's indexed batch. The holder of the table's mu uses it, from
+// stage collects the writes to one table, and overlays them on the database for later reads. It uses a hash map beside
+// a plain Pebble batch, which is cheaper than Pebble's indexed batch. Only the holder of the table's mu uses it, from
 // begin to end.
 type stage struct {
 	m     *Mirror
@@ -27,7 +27,7 @@ type stage struct {
 	load *stagedLoad // only while the table is loading
 
 	reads int               // of the database since begin
-	it    keyvalue.Iterator // for more than a few of them
+	it    keyvalue.Iterator // opened after iteratorAfter reads
 
 	displaced map[string][]displaced // by key
 	summaries stagedSummaries
@@ -93,7 +93,7 @@ func (s *stage) end(committed bool) {
 	default:
 		s.t.current = nil // it may have been checked against the state that is discarded
 	}
-	if len(s.rows) > 1<<14 { // clearing a large map costs what it once held
+	if len(s.rows) > 1<<14 { // clearing a map costs as much as its largest past size
 		s.at, s.rows = map[string]int32{}, nil
 	} else {
 		clear(s.at)
@@ -113,7 +113,7 @@ func (s *stage) edit() *tableState {
 	return s.state
 }
 
-// plan returns the plan of a schema with which rows come from the source. The first such schema sets the table's name
+// plan returns the plan for the schema of rows that come from the source. The first such schema sets the table's name
 // and key.
 func (s *stage) plan(schema *row.Schema) (*plan, error) {
 	t := s.t
@@ -164,8 +164,8 @@ func (s *stage) get(k []byte) (stored, bool, error) {
 	return rec, true, nil
 }
 
-// iteratorAfter is the number of reads after which an iterator is opened for the others. It costs as much as some
-// reads, and halves the cost of each, because it keeps the blocks that it has read. It shows the table as it was when
+// iteratorAfter is the number of reads after which the stage opens an iterator for further reads. Opening costs as much
+// as a few reads, but halves the cost of each, because the iterator keeps its blocks. It shows the table as it was when
 // it was opened. That stays correct, because nothing else writes to the table until end.
 const iteratorAfter = 8
 

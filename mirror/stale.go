@@ -9,10 +9,11 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// A stored row is stale if the source has changed or removed it without an event. The journal's readers know the stale
-// row. So an event that replaces it must name it as its Before: no later comparison finds that difference.
+// A stored row is stale if the source has changed or removed it without an event. The journal's readers have seen the
+// stale row. So an event that replaces it must have it as its Before, because no later comparison finds that
+// difference.
 
-// errStaleKey means that a row has replaced a stale one, and its event cannot name that.
+// errStaleKey means that a row has taken the key of a stale row, which its event cannot have as its Before.
 var errStaleKey = errors.New("a row has taken the key of one that was removed without an event")
 
 // These marks in a table's stored failure mean that rows have changed without events. They are a stored format: never
@@ -53,8 +54,8 @@ func (b *Batch) setBefore(s *stage, ev *event.Event, old stored) error {
 	return nil
 }
 
-// applyRecovered applies a difference, and leaves the event as it is. The mirror may have its result already. A
-// recovered TRUNCATE is only meant for consumers, who then get the rows that the mirror has.
+// applyRecovered applies a difference that a comparison found, without completing the event. The mirror may already
+// have the result. A recovered TRUNCATE is ignored: it is meant only for consumers, which then get the mirror's rows.
 func (b *Batch) applyRecovered(s *stage, p *plan, ev *event.Event) error {
 	if ev.Op == event.Truncate {
 		return nil

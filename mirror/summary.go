@@ -81,7 +81,7 @@ type SummaryStats struct {
 	Waiting   int    // requests
 	Reads     uint64 // that a summary has answered
 	LongScans uint64 // of groups with at least Config.SummaryFrom rows
-	// Passed counts the keys that were passed to find the next first rows, including those that are deleted.
+	// Passed counts the keys, including deleted ones, that were stepped over to find the next first rows.
 	Passed uint64
 }
 
@@ -106,12 +106,12 @@ type summarySet struct {
 
 	evaluateOld, evaluateNew func(Record) Share
 
-	groupsMu sync.RWMutex // also held to change groups or their filled, so that readers need no lock of the table
+	groupsMu sync.RWMutex // also held to change groups or their filled field, so readers need no table lock
 	groups   map[string]*summarizedGroup
 }
 
-// summarizedGroup is a group that has a summary. The progress of its filling is not stored, because it is a row's key,
-// which may be erased.
+// summarizedGroup is a group that has a summary. The progress of its filling is kept only in memory, because it is a
+// row's key, which may have to be erased.
 type summarizedGroup struct {
 	set    *summarySet
 	values string

@@ -113,8 +113,8 @@ func (m *Mirror) FillSummary() (more bool, err error) {
 	return x.queue.length() > 0, nil
 }
 
-// fillChunk reports whether the request is finished. It holds the table's lock, so the rows do not change until the
-// summary covers them.
+// fillChunk adds one chunk of rows to a summary, and reports whether the request is finished. It holds the table's
+// lock, so the rows do not change until the summary covers them.
 func (m *Mirror) fillChunk(t *table, r summaryRequest) (done bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -223,7 +223,7 @@ func (s *stage) fillGroup(g *summarizedGroup) (last []byte, done bool, err error
 	return last, !valid, it.Error()
 }
 
-// rowAt returns the row with key k, at which, or at whose index entry, an iterator is.
+// rowAt returns the row with key k. The iterator is at that row or, if isEntry is true, at its index entry.
 func (s *stage) rowAt(it keyvalue.Iterator, k []byte, isEntry bool) (stored, error) {
 	if !isEntry {
 		v, err := it.ValueAndErr()

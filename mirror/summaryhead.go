@@ -156,7 +156,7 @@ func (r *headReader) take(n int64) []byte {
 	return b
 }
 
-// entriesAfter returns up to most stored entries of an order that follow an entry, without those that are keys of skip.
+// entriesAfter returns up to most stored entries of an order that follow after, leaving out those in skip.
 func (m *Mirror) entriesAfter(from keyvalue.Reader, prefix, after []byte, most int, skip map[string]bool) (entries [][]byte, err error) {
 	if most <= 0 {
 		return nil, nil

@@ -30,8 +30,8 @@ type stagedHead struct {
 // stagedOrder has the changes of one order.
 type stagedOrder struct {
 	prefix []byte
-	// bound separates the entries: the head has those up to it, and no others. It is nil if the head has all. It may be
-	// the entry of a deleted row, and so is not stored.
+	// bound is the limit of the head: it has all entries up to bound, and no others. It is nil if the head has all
+	// entries. It is not stored, because it may be the entry of a deleted row.
 	bound   []byte
 	entries map[string]bool // that the stage has written (true) or deleted
 }
@@ -300,7 +300,7 @@ func (s *stage) sealSummaries() error {
 			return err
 		}
 		var err error
-		if h.rows == 0 { // its key has values of the rows, which may be erased
+		if h.rows == 0 { // the head's key contains values of the rows, which may have to be erased
 			err = s.kv.Delete(headKey(h.prefix), nil)
 		} else {
 			h.totals = h.sums.Append(nil)
@@ -334,7 +334,7 @@ func (s *stage) sealOrder(h *stagedHead, order int) error {
 	return s.refill(o, staged, h.room(order))
 }
 
-// refill adds the entries that follow the bound to the head. So it does not pass the deleted entries before the bound.
+// refill adds the entries that follow the bound to the head. Starting there skips the deleted entries before it.
 func (s *stage) refill(o *headOrder, staged *stagedOrder, room int) error {
 	var next [][]byte
 	for entry, exists := range staged.entries {

@@ -26,7 +26,7 @@ type table struct {
 	rows      int64
 	indexes   []*index
 	fillings  []*changedKeys // of the indexes that are being filled
-	unindexed int            // how often files have brought rows without all their entries
+	unindexed int            // how often a Bulk has ingested rows without all their index entries
 	summaries []*summarySet  // only while the table is complete or has failed
 	current   *plan          // the plan asked for last
 	plans     map[uint32]*plan

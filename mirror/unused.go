@@ -8,8 +8,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// SetStored sets the definition whose stored columns the rows of a table have, or get before its open doubt ends. It is
-// kept only in memory.
+// SetStored sets the definition that determines which columns the rows of a table store, now or by the end of its open
+// doubt. The definition is kept only in memory.
 func (m *Mirror) SetStored(s *row.Schema) { m.stored.Store(s.OID, s) }
 
 // Lacks reports whether rows may lack a column because it was unused.
@@ -21,7 +21,7 @@ func (d Doubt) Lacks(c *row.Column) bool {
 	return presence != row.Dropped && !d.stored.Keeps(c) || d.Open && (len(d.Columns) == 0 || slices.Contains(d.Columns, c.Number))
 }
 
-// hasUnknown reports whether a row lacks a value. That of a column which was unused does not count: a comparison brings it.
+// hasUnknown reports whether a row lacks a value. It ignores columns that were unused, which a comparison fills in.
 func hasUnknown(s *row.Schema, r row.Row) bool {
 	if !r.HasUnchanged() {
 		return false
