@@ -9,13 +9,13 @@ import (
 	"github.com/lanternist/lanternist/journal"
 )
 
-// aloneShare is how many times within Store.Remembers the journal is asked whether this process is still its
-// writer. A shard of Elasticsearch can forget at any time, so its share must be shorter than the start of a successor.
+// aloneShare is how many times per Store.Remembers the runner checks that this process is still the journal's writer. A
+// shard of Elasticsearch can forget a deletion at any time, so the interval must be shorter than a successor's start.
 const aloneShare = 100
 
-// writerCheck keeps a process that was paused, and replaced meanwhile, from writing. After the time for which the sink
-// remembers deletions, it could not tell such a write from a newer one. A process may write if it was the journal's
-// only writer within the last share of that time; otherwise the journal is asked. It is safe for concurrent use.
+// writerCheck keeps a process from writing after it was paused and replaced. Once the sink has forgotten a deletion, it
+// cannot distinguish such a write from a newer one. A process may write if it was the journal's only writer within the
+// last Store.Remembers/aloneShare. Otherwise it checks the journal again. It is safe for concurrent use.
 type writerCheck struct {
 	mu sync.Mutex
 	at time.Time // when the journal last confirmed that this process is its only writer
@@ -39,8 +39,8 @@ func (a *writerCheck) confirm(ctx context.Context, j *journal.Journal, store Sto
 	return replaced(err)
 }
 
-// replaced makes the error of a replaced process fatal. Such a process neither begins, promotes nor removes a
-// generation.
+// replaced turns journal.ErrFenced into a fatal error, so that a replaced process neither creates, promotes nor removes
+// a generation.
 func replaced(err error) error {
 	if errors.Is(err, journal.ErrFenced) {
 		return Fatalf("another process has taken this one's place: stop this one", "write: %w", err)
@@ -48,8 +48,8 @@ func replaced(err error) error {
 	return err
 }
 
-// elapsed returns the longer time of the two clocks. The monotonic clock stands still while a machine is suspended, and
-// the other one can be set back.
+// elapsed returns the time between from and to, by the clock that shows more. The monotonic clock stops while a machine
+// is suspended, and the wall clock can be set back.
 func elapsed(from, to time.Time) time.Duration {
 	return max(to.Sub(from), to.Round(0).Sub(from.Round(0)))
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Progress receives the progress of a build: the number of root rows that were composed, and about how many there are.
-// The last call of a rebuild has the number of documents twice, which is lower if the view leaves rows out.
-// While an older generation catches up, it counts batches of the journal. It is called by one goroutine.
+// Progress receives the progress of a build: the number of root rows that were composed, and their estimated total. The
+// last call of a rebuild passes the number of documents as both values; it is lower if the view leaves rows out. While
+// an older generation catches up, the values count batches of the journal. One goroutine calls it.
 type Progress func(done, total int64)
 
 // errAsked ends a phase because a caller has requested another generation.
@@ -28,7 +28,7 @@ func (gs *generationSet) waitForLoad(ctx context.Context, def *definition, asked
 	}
 	unready := func(v *views.View) bool { return !gs.hasRows(v) || gs.doubted(v, gs.mirror.Position()) != nil }
 	for slices.ContainsFunc(branchesWithout(def.View, gs.omittable(def.View)), unready) {
-		// A table can become complete without a change of the mirror's progress, so this looks again.
+		// A table can become complete without a change of the mirror's progress, so this also polls.
 		timer := time.NewTimer(50 * time.Millisecond)
 		_, changed := gs.mirror.Progress()
 		select {
@@ -56,8 +56,8 @@ func (p *projector) hasRows(v *views.View) bool {
 	return true
 }
 
-// stillLoaded returns an error if a table of the view is being loaded again. No event says what that changes, and a
-// document must not be composed from a part of a table.
+// stillLoaded returns an error if a table of the view is being loaded again. A load sends no events for what it
+// changes, and a document must not be composed from a partly loaded table.
 func (p *projector) stillLoaded(def *definition) error {
 	if p.hasRows(def.View) {
 		return nil
@@ -75,8 +75,8 @@ func (u *updater) checkRows() error {
 	return nil
 }
 
-// build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
-// it is left, as far as the sink allows; the next start removes the rest. The caller holds gs.building.
+// build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure, build
+// removes the generation if the sink allows; the next start removes anything left. The caller holds gs.building.
 func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*updater, error) {
 	if err := gs.confirm(ctx); err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*updater,
 		gs.compiled.keep(def) // for EmbeddingHashes
 	}
 	gs.inventory.put(info)
-	gs.standings.Delete(info.Number) // a sink that was emptied uses its numbers again
+	gs.standings.Delete(info.Number) // an emptied sink reuses generation numbers
 	gs.log.Info("generation created", "generation", info.Number)
 	// The journal keeps everything from a position at or before the snapshot, which fill takes later.
 	from, _ := gs.mirror.Progress()
@@ -224,12 +224,12 @@ func (gs *generationSet) abandon(ctx context.Context, u *updater) {
 	defer cancel()
 	err := u.letters.discard(ctx)
 	if err == nil {
-		err = gs.confirm(ctx) // the process that has replaced this one may use the number
+		err = gs.confirm(ctx) // a successor process may be using this number
 	}
 	if err == nil {
 		err = u.def.Store.Retire(ctx, u.info.Number)
 	}
-	if gs.postponeIfBlocked(err) || gs.isFenced(err) { // the next holder removes it
+	if gs.postponeIfBlocked(err) || gs.isFenced(err) { // a later retry or the next holder removes it
 		return
 	}
 	if err != nil {
@@ -265,14 +265,14 @@ func (gs *generationSet) promote(ctx context.Context, u *updater, request switch
 	gs.status.change.stepDone()
 	gs.settle(u.def)
 	u.live, u.served, u.info.Live, u.letters = true, true, true, gs.letterbox(number, false)
-	u.withdrawn.Store(false) // the projector's name may have more letters of this generation
+	u.withdrawn.Store(false) // the projector's name may hold more letters of this generation
 	gs.status.live.Store(int64(number))
 	gs.inventory.promoted(number)
 	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true) // marks the generation as served
 	gs.log.Info("generation promoted", "generation", number, "offset", u.position)
 	gs.status.change.enter(StepAdoptingLetters)
-	// From here on the generation is live, whatever fails. The next start adopts the letters, and the next promotion
-	// removes old generations.
+	// From here on the generation is live, even if a later step fails. The next start then adopts the letters, and the
+	// next promotion removes old generations.
 	if err := u.letters.adopt(ctx); err != nil {
 		gs.log.Warn("letters not adopted; they will be at the next start", "generation", number, "error", err)
 	}
@@ -327,9 +327,9 @@ func (gs *generationSet) prepare(ctx context.Context, u *updater) error {
 	return nil
 }
 
-// retireOthers keeps the live generation and the Config.KeepGenerations that were live before it, and removes the
-// others, among them the outdated ones. A generation that could not be examined at the start is examined now. If that fails again, it stays until the
-// next time.
+// retireOthers keeps the live generation and the Config.KeepGenerations that were live before it. It removes all
+// others, including outdated ones. It first examines the generations that could not be examined at the start. If that
+// fails again, the generation stays until the next call.
 func (gs *generationSet) retireOthers(ctx context.Context) error {
 	gs.lookAgain(ctx)
 	kept := 0
@@ -348,8 +348,8 @@ func (gs *generationSet) retireOthers(ctx context.Context) error {
 	return nil
 }
 
-// lookAgain examines the generations that may or may not have been seen by readers. They were left half built by a
-// crash, or created by the sink after the process that asked for them had died.
+// lookAgain examines the generations whose checkpoint is not known, so that readers may or may not have seen them. A
+// crash left them half built, or the sink created them after the requesting process had died.
 func (gs *generationSet) lookAgain(ctx context.Context) {
 	for _, g := range gs.inventory.others() {
 		if g.known {

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrUnanswered in the chain of an error means that the sink gave no answer: it could not be reached, took too long, or
-// gave no usable session. Any other answer, even a refusal, shows that it can still be read.
+// gave no usable session. Any answer, even a refusal, shows that the sink can still be read.
 var ErrUnanswered = errors.New("no answer")
 
 // Unanswered puts ErrUnanswered into the chain of an error, and leaves its text as it is.
@@ -74,7 +74,7 @@ type CircuitConfig struct {
 // time goes through, as a probe, with growing pauses. A probe that writes has a single document. The first success
 // closes the circuit.
 //
-// An error that only one view gets is no failure of the sink:
+// An error that only one view gets does not count as a failure of the sink:
 //   - If the sink answers and has several projectors, two of them must be failing before the circuit opens.
 //   - An open circuit delays only projectors whose own last call has failed.
 //   - If another projector has succeeded since a projector began to fail, its failures no longer count. It repeats its
@@ -92,7 +92,7 @@ type Circuit struct {
 	writes  breaker
 	reads   breaker
 	members int // running projectors
-	// failing has the projectors whose last call has failed, by name. The value reports whether another one has
+	// failing has the projectors whose last call has failed, by name. The value is true if another projector has
 	// succeeded since.
 	failing map[string]bool
 	readAt  time.Time        // of the last read that was answered
@@ -252,7 +252,8 @@ func (c *Circuit) leave(projector string, probe bool, err error) {
 		}
 	} else if c.failed(projector, probe, err) {
 		changed = true
-		// If no reader got an answer since the first failure, readers would wait for one as long as the writers did.
+		// No read was answered since the first failure, so open the readers' circuit too instead of letting them time
+		// out.
 		if errors.Is(err, ErrUnanswered) && c.readAt.Before(c.writes.first) && !c.reads.open {
 			c.reads.reason = err
 			c.reads.trip(time.Now())
@@ -288,7 +289,7 @@ func (c *Circuit) counts(projector string) bool {
 	return failing && !alone
 }
 
-// giveUp records that a call was not made, or that its caller did not wait for the end.
+// giveUp records that a call was not made, or that its caller stopped waiting for the result.
 func (c *Circuit) giveUp(probe bool) {
 	if !probe {
 		return
@@ -306,7 +307,7 @@ func (c *Circuit) holds(projector string) bool {
 	return c.writes.open && c.counts(projector)
 }
 
-// works reports whether the circuit is closed, and a projector does not keep failing on its own.
+// works reports whether the circuit is closed and the projector is not failing persistently on its own.
 func (c *Circuit) works(projector string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -343,8 +344,8 @@ func (c *Circuit) Read(ctx context.Context, ask func() error) error {
 // pingTimeout is how long a sink has for an answer after a search has timed out.
 const pingTimeout = time.Second
 
-// Search is Read for a call whose work the caller chooses. Its timeout counts as a failure only if ping fails, too.
-// Otherwise the slow searches of one caller would open the circuit for all.
+// Search is Read for a call whose cost depends on the caller's query. Its timeout counts as a failure only if ping
+// fails, too. Otherwise the slow searches of one caller would open the circuit for all.
 func (c *Circuit) Search(ctx context.Context, ping func(context.Context) error, ask func() error) error {
 	var asked error
 	refused := c.Read(ctx, func() error {

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/journal"
 )
 
-// claimState is whether the journal knows the claims of a projector.
+// claimState is whether the claims of a projector are registered with the journal.
 type claimState uint8
 
 const (
@@ -25,7 +25,7 @@ type claims struct {
 	byName map[string]event.Offset
 }
 
-// retain is Journal.Retain, but during a suspension it takes effect only at its end.
+// retain is Journal.Retain. During a suspension, it takes effect when the suspension ends.
 func (c *claims) retain(name string, from event.Offset) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,8 +64,8 @@ func (c *claims) publish(name string) {
 	}
 }
 
-// reviewClaims suspends the claims while the sink fails, from the time when the journal is nearly full. Otherwise that
-// sink would stop all other views, and the slot.
+// reviewClaims suspends the claims if the sink is failing and the journal is nearly full. It restores them when the
+// sink works again. Otherwise one failing sink would stop all other views, and the slot.
 func (p *projector) reviewClaims() {
 	since, retried := p.repetitions.state()
 	if p.cfg.Circuit.works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {

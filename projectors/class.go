@@ -13,14 +13,14 @@ type ErrorClass uint8
 
 // The classes of errors.
 const (
-	// Transient errors end by waiting: the sink is down, slow or full. The runner repeats the operation with backoff
-	// until it succeeds, and processes nothing after it until then.
+	// Transient errors are temporary: the sink is down, slow or full. The runner repeats the operation with backoff
+	// until it succeeds, and processes nothing later until then.
 	Transient ErrorClass = iota
-	// Permanent errors belong to one document and stay: the sink or the view can never accept it. After
-	// Config.MaxAttempts the document is parked as a dead letter.
+	// Permanent errors concern one document, which the sink or the view can never accept. After Config.MaxAttempts the
+	// document is parked as a dead letter.
 	Permanent
-	// Fatal errors belong to the projector and stay until a person acts: a wrong password, a missing privilege, an
-	// index that another program deleted. The runner stops with the error; other runners continue.
+	// Fatal errors concern the whole projector and last until an operator acts: a wrong password, a missing privilege,
+	// an index that another program deleted. The runner stops with the error; other runners continue.
 	Fatal
 )
 
@@ -45,7 +45,7 @@ var ErrOthersTaken = errors.New("others are taken")
 // operation has changed nothing, and the error names the client. The sink is healthy, so its circuit stays closed.
 var ErrBlocked = errors.New("blocked by another transaction")
 
-// classified is an error with its class, and a hint what a person can do about it.
+// classified is an error with its class, and a hint on how to fix it.
 type classified struct {
 	class ErrorClass
 	hint  string
@@ -70,8 +70,8 @@ func Fatalf(hint, format string, args ...any) error {
 // is permanent if views could not compose a document. Every other error is transient, because repeating an operation
 // loses nothing.
 //
-// Errors of a context are transient, too, because they can come from the sink's own deadline. Callers first check
-// whether their own context is done. Then the error is no failure of the sink, and has no class.
+// Errors of a context are transient, too, because they can come from the sink's own deadline. Callers must first check
+// whether their own context is done. If it is, the error is not a failure of the sink, and has no class.
 //
 // An error that wraps journal.ErrFenced is always fatal: another process has replaced this one.
 func Class(err error) ErrorClass {

@@ -14,7 +14,7 @@ import (
 // compareBatch is how many documents a comparison reads back, or hands to a round, at once.
 const compareBatch = 1000
 
-// PrefixLister is implemented by a Generation that lists some of its ids for less than all cost.
+// PrefixLister is implemented by a Generation that can list the ids with a prefix more cheaply than all ids.
 type PrefixLister interface {
 	// IDsWithPrefix is like Generation.IDs, for the ids that begin with prefix.
 	IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error
@@ -54,7 +54,7 @@ func (c *comparison) run(ctx context.Context) (err error) {
 	if err := c.flush(ctx); err != nil {
 		return err
 	}
-	// The offset may not have moved, so a search would not know that it must wait for these writes.
+	// The offset may not have moved, so searches would not wait for these writes. Make them visible now.
 	if holder, ok := c.generation.(VectorHolder); ok {
 		return c.set.ask(ctx, "show writes", func() error { return holder.ShowWrites(ctx) })
 	}
@@ -87,7 +87,7 @@ func (c *comparison) findChanged(ctx context.Context, tenant string) error {
 			return err
 		}
 		if err != nil {
-			d.Body = []byte(err.Error()) // no sink has that, so a round parks the document
+			d.Body = []byte(err.Error()) // differs from any stored body, so a round parks the document
 		}
 		if composed, size = append(composed, d), size+len(d.Body); len(composed) < compareBatch && size < verifyBytes {
 			return nil
@@ -103,7 +103,7 @@ func (c *comparison) findChanged(ctx context.Context, tenant string) error {
 	return c.readBack(ctx, composed)
 }
 
-// readBack adds those documents that the sink does not have as they are. An expired one is written for its lookups.
+// readBack adds the documents that differ in the sink. An expired document is added too, to update its lookups.
 func (c *comparison) readBack(ctx context.Context, composed []views.Document) error {
 	ids := make([]string, len(composed))
 	for i := range composed {

@@ -28,9 +28,9 @@ type Composed struct {
 // Compose returns the documents of ids as the live generation will have them when it reaches the mirror's progress. It
 // does not use the sink, and does not wait.
 //
-// It fails unless the runner follows the live generation, and can continue to do so, or replaces an Unreadable one. The
-// error wraps views.ErrTooLarge if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if
-// one cannot be composed.
+// It fails unless the runner follows the live generation and can continue to do so, or is replacing an Unreadable one.
+// The error wraps views.ErrTooLarge if the documents together have more than 20,000 rows or 4 MiB, and
+// views.ErrEvaluate if one cannot be composed.
 func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
 	p := r.projector
 	// All four are read before the snapshot and checked after it, so the checks hold for the snapshot.
@@ -57,7 +57,7 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 	if at, head := snapshot.Progress().Offset, r.generations.firstHead.Load(); head != nil && at < *head {
 		return Composed{}, fmt.Errorf("%w: it is at %s, and the journal was at %s at the start", ErrMirrorNotReady, at, *head)
 	}
-	composer := def.View.Composer() // not one of the pool, because the caller keeps its memory
+	composer := def.View.Composer() // not from the pool, because the caller keeps its memory
 	composer.SetContext(ctx)
 	docs, err := composer.ComposeWithin(snapshot, ids, composeRowsMax, composeBytesMax)
 	if err != nil {
@@ -109,8 +109,8 @@ func (p *projector) checkTenants(v *views.View, ids []string, stale *Stale, mark
 	return nil
 }
 
-// checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The updater notices that
-// only between rounds. No offset counts what a load changes, so one version would stand for two documents.
+// checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The updater notices a load
+// only between rounds. A load changes rows without a new offset, so two different documents would have one version.
 func (p *projector) checkLoads(v *views.View, mark mirror.Progress) error {
 	if !p.hasRows(v) {
 		return errLoading

@@ -47,16 +47,17 @@ func (r *round) removeOrphans(ctx context.Context) error {
 		return nil
 	}
 	r.listed = true
-	// The sink may not list a parked document. Its deletion resolves its letter.
+	// The sink may not list a parked document, so the letters are visited too. Deleting the document resolves its
+	// letter.
 	if err := r.u.set.visitParked(ctx, r.u.letters.name, r.end.Offset, r.removeOrphan); err != nil {
 		return err
 	}
 	return r.u.set.visitIDs(ctx, r.u.generation.IDs, r.removeOrphan)
 }
 
-// visitIDs calls list, such as Generation.IDs, until the sink has answered. An error of visit ends it.
+// visitIDs calls list, such as Generation.IDs, and repeats it after transient errors. An error of visit ends it.
 func (p *projector) visitIDs(ctx context.Context, list func(context.Context, func(string) error) error, visit func(id string) error) error {
-	var own error // error that is not from the sink, and must not be repeated here
+	var own error // the error of visit, which must not cause a retry
 	err := p.repeat(ctx, "visit document ids", func() error {
 		err := list(ctx, func(id string) error {
 			own = visit(id)

@@ -18,12 +18,12 @@ type Config struct {
 	// Name names the projector in status, metrics, logs and dead letters, and its claim on the journal:
 	// "order_summary.search". Required, unique.
 	Name string
-	// Sink names the kind of sink: "search", "cache". Only shown. Required.
+	// Sink names the kind of sink: "search", "cache" or "postgres". Required.
 	Sink string
 	// Epoch is the source's epoch: system identifier and timeline. A generation of another epoch is built again, unless
 	// that epoch is an earlier one of the same history.
 	Epoch string
-	// Epochs are earlier ones of the source's history, each with the position where the source left it. Default none.
+	// Epochs has the earlier epochs of the source's history, each with the position at which it ended. Default none.
 	Epochs map[string]pglogrepl.LSN
 	// Gap is the offset of the last gap in the journal. A generation with an older checkpoint is built again. Default
 	// 0: none.
@@ -51,14 +51,15 @@ type Config struct {
 	// Changed is called after the runner has entered a State or StepWaiting, or has stopped. It must not wait for the
 	// runner. Default: nothing is called.
 	Changed func()
-	// Switch reports whether a generation of a definition may be promoted now, with a channel that is closed when that
-	// may have changed. Until then the generation follows the journal. It must not wait. Default: each one may.
+	// Switch reports whether a generation of a definition may be promoted now, with a channel that is closed when the
+	// answer may have changed. Until then the generation follows the journal. Switch must not block. Default: always
+	// open.
 	Switch func(*views.View) (open bool, changed <-chan struct{})
 	// AllowMissing is asked before a generation is refused with a MissingError, and may allow its promotion. Default:
 	// only a context from the function AllowMissing allows it.
 	AllowMissing func() bool
-	// Replaces returns the runners in other sinks whose documents readers see until this one has a live generation. Its
-	// first generation is compared with theirs; see MissingError. Default none.
+	// Replaces returns the runners in other sinks that serve readers until this runner has a live generation. Its first
+	// generation is compared with theirs; see MissingError. Default none.
 	Replaces func() []*Runner
 	// InPlace keeps the live generation for another compilation of its definition; see Runner.Redefine. PauseBranches
 	// needs it. Default: another generation is built.
@@ -77,9 +78,9 @@ type Config struct {
 	// Workers is how many pieces are composed and written at once. Documents in flight are at most Workers times
 	// PieceDocuments. Default: the number of processors, at most 4.
 	Workers int
-	// RoundKeys is how many keys a round remembers at least, so that it composes no document twice. It remembers as
-	// many joins, so that it follows none twice. It remembers more while Memory has room. Then it forgets some, and
-	// repeats their work if another event affects them. Default 10,000.
+	// RoundKeys is the minimum number of keys that a round remembers, so that it composes no document twice. The same
+	// number applies to the joins that it has followed. A round remembers more while Memory has room. After that it
+	// forgets some, and repeats their work if another event affects them. Default 10,000.
 	RoundKeys int
 	// StallMax is how long a piece of a round may fail before the round is given up. It begins again from a newer
 	// snapshot, so that an outage of the sink does not keep an old one open. Default 30s.
@@ -100,8 +101,8 @@ type Config struct {
 	CheckpointInterval time.Duration
 	// CheckpointIdle is the least time between two checkpoints while no event touches the view. Default 1m.
 	CheckpointIdle time.Duration
-	// CheckpointEvents is how many events may pass without a checkpoint, whatever the intervals are. A long round also
-	// saves a checkpoint after this many events. Default 65,536.
+	// CheckpointEvents is the maximum number of events between two checkpoints, regardless of the intervals. It also
+	// applies within a long round. Default 65,536.
 	CheckpointEvents int
 
 	// VerifySample is how many documents of a new generation are compared with what the definition yields, before

@@ -11,7 +11,7 @@ import (
 // in a process share one (Config.Congestion). So the filling of a new generation of one view yields to the live
 // generations of all views. It is safe for concurrent use; its zero value is ready.
 type Congestion struct {
-	fills atomic.Int32 // generations being filled; delays measured meanwhile do not count as usual
+	fills atomic.Int32 // generations being filled; delays measured meanwhile are left out of the usual value
 
 	mu      sync.Mutex
 	members map[*Runner]struct{}
@@ -79,8 +79,8 @@ func (s *fillPressure) look() string {
 // delays has the delays of a runner's live generation: of its rounds and of its writes.
 type delays struct{ lag, write averagedDelay }
 
-// averagedDelay has two moving averages of a duration. now has all values; usual only those measured while no generation
-// was being filled.
+// averagedDelay has two moving averages of a duration. now includes all values; usual includes only those measured
+// while no generation was being filled.
 type averagedDelay struct{ usual, now atomic.Int64 }
 
 // delayWeight sets the share of a new value in an average to 1/8, as in the smoothed round-trip time of TCP (RFC 6298).
@@ -117,7 +117,7 @@ func (p *projector) wroteLive(took time.Duration) {
 	p.delays.write.add(took, p.cfg.Congestion.fills.Load() == 0)
 }
 
-// late returns in what way the live generation is late. It returns "" if it is not late, or if none is followed.
+// late returns a description of the live generation's delay. It returns "" if it is not late, or if none is followed.
 func (p *projector) late() string {
 	if p.mailbox.stage.Load().ctx == nil {
 		return ""

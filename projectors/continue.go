@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// continues reports whether a generation of an earlier definition can get this one in place.
+// continues reports whether a generation of an earlier definition can switch to d without a rebuild.
 func (d *definition) continues(earlier *definition) bool {
 	_, alike := d.View.Continuation(earlier.View)
 	return alike && d.Store.Fits(earlier.Store)
 }
 
-// continueWith gives the live generation the requested definition, between two rounds. The checkpoint names the changed
-// tenants first. So after a crash they are compared by whichever definition the generation has.
+// continueWith gives the live generation the requested definition, between two rounds. It first saves a checkpoint that
+// marks the changed tenants as stale. So after a crash they are compared, whichever definition the generation has.
 func (u *updater) continueWith(ctx context.Context, request switchRequest) (err error) {
 	defer func() { request.answer(err) }()
 	gs, was, def := u.set, u.def, request.def

@@ -29,12 +29,12 @@ type definition struct {
 	hash    string
 	binding string
 	tables  map[uint32]bool // that the view depends on
-	// composers has unused composers. There are many workers, and most are idle most of the time, so the garbage
-	// collector may take their memory.
+	// composers has unused composers. It is a sync.Pool because most workers are usually idle, so that the garbage
+	// collector can free their memory.
 	composers sync.Pool
 }
 
-// composer returns an unused composer. giveBack should follow.
+// composer returns an unused composer. The caller should return it with giveBack.
 func (d *definition) composer() *views.Composer {
 	if c, ok := d.composers.Get().(*views.Composer); ok {
 		return c
@@ -42,10 +42,10 @@ func (d *definition) composer() *views.Composer {
 	return d.View.Composer()
 }
 
-// keepComposer is the largest size of documents, composed at once, after which a composer is used again.
+// keepComposer is the largest total size of documents that a composer may have held and still be reused.
 const keepComposer = 1 << 20
 
-// giveBack returns a composer that has composed so many bytes at once.
+// giveBack returns a composer to the pool. bytes is the most that it has composed at once.
 func (d *definition) giveBack(c *views.Composer, bytes int) {
 	if bytes <= keepComposer {
 		c.Reset()
@@ -168,7 +168,7 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 	}
 	made, err := d.cfg.Compile(ctx, info)
 	if problems, ok := errors.AsType[views.Problems](err); ok {
-		what, _, _ := strings.Cut(problems[0].Text, "; ") // its advice is for a file
+		what, _, _ := strings.Cut(problems[0].Text, "; ") // drop the advice, which is about the view's file
 		return nil, fmt.Errorf("%w (%s)", errChangedTables, what)
 	}
 	if err != nil {
@@ -186,8 +186,8 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 	return def, nil
 }
 
-// knownDefinition returns the result of definitionOf if it is known without I/O. If it has neither a definition nor a
-// reason, it is unknown.
+// knownDefinition returns the result of definitionOf if it is known without I/O. Otherwise it returns the zero
+// compilation.
 func (d *definitions) knownDefinition(info Info) compilation {
 	for _, def := range []*definition{d.wanted.Load(), d.served.Load()} {
 		if def.built(info) {

@@ -16,20 +16,20 @@ const (
 	settleEvents   = 4096
 )
 
-// Dispatcher reads the journal for the live updaters that have nothing to do, so that a change costs nothing for the
-// views that do not use its table. Its runners must have the same mirror and journal. It is safe for concurrent use; the
-// zero value is ready.
+// Dispatcher reads the journal on behalf of idle live updaters, so that a change costs nothing for the views that do
+// not use its table. Its runners must have the same mirror and journal. It is safe for concurrent use; the zero value
+// is ready.
 //
-// Such an updater rests: its goroutine does not wait for the mirror. The dispatcher wakes it for an event of one of its
-// tables. Its position is moved past the other events when it is read, so a reader never finds it behind. An updater
-// does not rest while a caller may wait for its watermark.
+// An idle updater rests: its goroutine does not wait for the mirror. The dispatcher wakes it for an event of one of its
+// tables. Reading its position first advances it past all other events, so a reader never finds it behind. An updater
+// does not rest while a caller may be waiting for its watermark.
 type Dispatcher struct {
 	mu      sync.Mutex
 	rests   map[*rest]bool
 	byTable map[uint32]map[*rest]bool
 	stop    chan struct{} // ends the goroutine, which runs while there are rests
 	at      scanned
-	settled scanned // at, when all rests were last settled
+	settled scanned // the value of at when all rests were last settled
 }
 
 // scanned is a position up to which no event concerns a resting updater.
@@ -39,7 +39,7 @@ type scanned struct {
 	events uint64 // counted from an arbitrary beginning
 }
 
-// rest is the time in which an updater belongs to a Dispatcher. Its goroutine must not use it until end has returned.
+// rest is a period in which a Dispatcher owns an updater. The updater's goroutine must not use it until end returns.
 type rest struct {
 	dispatcher *Dispatcher
 	updater    *updater
@@ -47,8 +47,8 @@ type rest struct {
 	over       chan struct{} // closed when the updater belongs to its goroutine again
 }
 
-// admit lets a live updater rest that has reached a progress of the mirror. It returns nil if the updater must wait for
-// the mirror itself.
+// admit begins a rest for a live updater that has reached progress. It returns nil if the updater must wait for the
+// mirror itself.
 func (d *Dispatcher) admit(u *updater, progress mirror.Progress) *rest {
 	if u.busy || u.position != progress.Offset || u.round > u.position || len(u.stale.tenants) > 0 || u.set.watermark.isWatched() {
 		return nil
@@ -142,8 +142,8 @@ func (d *Dispatcher) scan() {
 	d.at = to
 }
 
-// scanBatch wakes the updaters that the events of a batch concern, from after at up to end. It returns the number of
-// these events.
+// scanBatch wakes the updaters that are affected by the events of a batch after d.at and up to end. It returns the
+// number of these events.
 func (d *Dispatcher) scanBatch(batch *journal.Batch, end event.Offset) (events uint64) {
 	var last uint32 // OID of the previous event's table
 	for i := range batch.Parts {
@@ -172,20 +172,20 @@ func wake(rests map[*rest]bool) {
 	}
 }
 
-// settle does what a round to the scanned position would do. It reports false if the updater has work that only its
-// goroutine can do. The caller holds the dispatcher's mu.
+// settle advances the updater to the scanned position, as a round would. It reports false if the updater has work that
+// only its goroutine can do. The caller holds the dispatcher's mu.
 func (r *rest) settle() bool {
 	u, to := r.updater, r.dispatcher.at
 	if to.Progress == r.at.Progress {
 		return true
 	}
-	if u.stillLoaded() != nil || u.mustWithdraw() { // the goroutine meets the error again
+	if u.stillLoaded() != nil || u.mustWithdraw() { // the updater's goroutine gets the same error
 		return false
 	}
 	moved := to.Offset > u.position
 	u.position, u.round, u.next, u.events = to.Offset, to.Offset, max(u.next, to.next), u.events+to.events-r.at.events
 	r.at = to
-	u.moveWatermark(to.Progress) // the goroutine tells observers, because the first of them ends the rest
+	u.moveWatermark(to.Progress) // there are no observers to notify, because adding one ends the rest
 	if moved {
 		u.saver.offer(u.checkpoint(u.mark.LSN), u.events, false)
 		u.set.counters.rounds.Add(1)
@@ -211,8 +211,8 @@ func (r *rest) release() {
 	close(r.over)
 }
 
-// update moves the updater as far as it can go without its goroutine. With end, it also ends the rest. r may be nil, or
-// over.
+// update advances the updater as far as it can without its goroutine. If end is true, it also ends the rest. r may be
+// nil or already ended.
 func (r *rest) update(end bool) {
 	if r == nil {
 		return
@@ -226,5 +226,5 @@ func (r *rest) update(end bool) {
 	}
 }
 
-// end ends the rest. r may be nil, or over.
+// end ends the rest. r may be nil or already ended.
 func (r *rest) end() { r.update(true) }

@@ -27,9 +27,10 @@
 // promotes it in one step when its switch is open. Usually that is at once; see Prepare and Config.Switch.
 //
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
-// last. Neither does a load or, with Config.InPlace, another compilation of the definition (Redefine). The affected
-// tenants are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the
-// others. A repair uses the same comparison for a generation that cannot follow the journal.
+// last one. A load needs no build either, nor does another compilation of the definition (Redefine) with
+// Config.InPlace. The affected tenants are Stale until their documents have been compared with the sink. The checkpoint
+// lists them, and covers only the others. A repair uses the same comparison for a generation that cannot follow the
+// journal.
 //
 // Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.

@@ -16,7 +16,7 @@ import (
 // position from the mirror.
 func (p *projector) doubted(v *views.View, at event.Offset) *row.Schema {
 	for _, oid := range v.Tables() {
-		// The columns of a doubt that has ended are not known, but the next round reaches its end.
+		// An ended doubt counts for every view, because its columns are not known. The next round passes its end.
 		if t := trust.OfTable(p.mirror, oid); at < t.Floor.Offset || t.Affects(v) {
 			tables := v.Schemas()
 			return tables[slices.IndexFunc(tables, func(s *row.Schema) bool { return s.OID == oid })]
@@ -25,14 +25,15 @@ func (p *projector) doubted(v *views.View, at event.Offset) *row.Schema {
 	return nil
 }
 
-// holdsWatermark reports whether a doubt keeps the watermark from a position. Rounds and checkpoints continue, so the
-// journal has room for the differences. In a view with tenants, only the reads of the affected tenant must wait.
+// holdsWatermark reports whether a doubt keeps the watermark from moving to a position. Rounds and checkpoints
+// continue, so the journal has room for the differences. In a view with tenants, only reads of the affected tenant
+// wait.
 func (p *projector) holdsWatermark(v *views.View, at event.Offset) bool {
 	return v.Tenant("") != nil && p.doubted(v, at) != nil
 }
 
-// isAnnouncement reports whether an event only tells consumers that the differences of a table follow. It changes no
-// row of the mirror.
+// isAnnouncement reports whether an event only announces to consumers that the differences of a table follow. Such an
+// event changes no row of the mirror.
 func isAnnouncement(ev *event.Event) bool {
 	return (ev.Op == event.Gap || ev.Op == event.Truncate) && ev.Transaction.Recovered
 }
@@ -47,7 +48,7 @@ func (r *Runner) trusted() trust.Answer {
 	}, trust.Tables{Doubts: r.projector.mirror}, nil)
 }
 
-// showWaits adds to a status why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
+// showWaits adds to s the reasons why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
 func (p *projector) showWaits(s *Status, trusted trust.Answer, stale Stale) {
 	s.Warnings = append(slices.Clip(s.Warnings), stale.warnings()...)
 	if doubt, ok := trusted.Reason(trust.InDoubt); ok {

@@ -9,11 +9,11 @@ import (
 	"github.com/lanternist/lanternist/journal"
 )
 
-// errLeaseLost marks the refusal of the lease itself. The refusal of a sink or of the dead letters is not final, because
-// the lease may only need a higher term.
+// errLeaseLost means that the lease itself is lost. A refusal by the sink or the dead letter store is not final,
+// because the lease may only need a higher term.
 var errLeaseLost = errors.New("the view has another holder")
 
-// useTerm gives a store the term of the lease. So readers of the store never write without one.
+// useTerm gives a store the term of the lease, so that even the store's readers never write without a term.
 func (p *projector) useTerm(store Store) {
 	if p.cfg.Lease != nil {
 		store.UseTerm(p.cfg.Lease.Term())
@@ -42,7 +42,7 @@ func (p *projector) isFenced(err error) bool {
 }
 
 // fencedInfos fences the sink, and then lists the generations. It does not fence a view whose live generation belongs
-// to another deployment, because the two would raise their terms in turn.
+// to another deployment, because the two deployments would keep raising their terms against each other.
 func (gs *generationSet) fencedInfos(ctx context.Context) ([]Info, error) {
 	infos, err := gs.infos(ctx)
 	if err == nil {
@@ -54,7 +54,7 @@ func (gs *generationSet) fencedInfos(ctx context.Context) ([]Info, error) {
 	if err := gs.fence(ctx); err != nil {
 		return nil, err
 	}
-	return gs.infos(ctx) // the former holder may have changed them until now
+	return gs.infos(ctx) // the former holder may have changed them before the fence
 }
 
 // fence makes this process the only writer of the view in the sink, unless it has done so since the last open. It then

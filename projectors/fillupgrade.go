@@ -13,16 +13,17 @@ import (
 // copyBatch is how many documents UpgradeFilled reads and writes at once.
 const copyBatch = 100
 
-// UpgradeFilled copies the documents that an earlier version's Fill has written into a new generation, unless theirs is
-// current. Their rows may no longer exist, so nothing is composed. The old generation is removed only after the new one
-// has all documents. After an error the call can be repeated; its class is Permanent if the sink refuses a document.
+// UpgradeFilled copies the documents that an earlier version's Fill has written into a new generation, unless the live
+// generation is current. Their rows may no longer exist, so nothing is composed. The old generation is removed only
+// after the new one has all documents. After an error the call can be repeated. The error is Permanent if the sink
+// refuses a document.
 func UpgradeFilled(ctx context.Context, cfg Config, view *views.View, store Store) error {
 	if err := Fence(ctx, store, cfg.Lease); err != nil {
 		return err
 	}
 	infos, err := store.Generations(ctx)
 	live := liveOf(infos)
-	if err != nil || live.Number == 0 { // readers are told that the sink has lost the view
+	if err != nil || live.Number == 0 { // without a live generation, reads report that the sink has lost the view
 		return err
 	}
 	current, err := store.HasLayout(ctx, live.Number)

@@ -5,19 +5,19 @@ import (
 	"sync/atomic"
 )
 
-// generationSet has the generations of a view in one sink. It creates, fills, opens, promotes and retires them. One
-// goroutine at a time changes it, which holds building.
+// generationSet has the generations of a view in one sink. It creates, fills, opens, promotes and retires them. Only
+// the goroutine that holds building changes it.
 type generationSet struct {
 	definitions
 	building  sync.Mutex // held while a generation is opened, built or removed
 	inventory inventory
 	standings sync.Map // of Standing, by the numbers of earlier generations
-	// shownStanding is the Standing of the live generation, until the watermark is that of its successor.
+	// shownStanding is the Standing of the live generation. After a promotion, it changes only once the watermark has.
 	shownStanding atomic.Int32
-	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
-	// running goroutine uses it.
+	// unsettled is the request whose promotion began last. It is cleared once the live generation is known. Only the
+	// runner's goroutine uses it.
 	unsettled switchRequest
-	// interrupted is why the live updater has ended, until a repair or a promotion has dealt with it.
+	// interrupted is the error that ended the live updater. A repair or a promotion clears it.
 	interrupted error
 	surveyed    atomic.Bool           // see Runner.Surveyed
 	fenced      atomic.Bool           // the sink was fenced since open began
@@ -25,7 +25,7 @@ type generationSet struct {
 	failure     atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
 	shown     atomic.Pointer[Generation]   // the live generation; nil, or a pointer to nil, if none could be opened
-	reachable atomic.Pointer[[]Reachable]  // nil until the sink has told which generation is live
+	reachable atomic.Pointer[[]Reachable]  // nil until the live generation is known
 	refused   atomic.Pointer[MissingError] // of the last change; may be nil
 	waiting   atomic.Pointer[Waiting]      // nil except in StepWaiting
 	leftovers chan struct{}                // has a value if the removal of a generation was blocked

@@ -123,8 +123,8 @@ func (s *inventory) live() (heldGeneration, bool) {
 	return heldGeneration{}, false
 }
 
-// others returns the generations that readers do not see, the one that was live last first. The checkpoints give this
-// order, because they no longer change.
+// others returns the generations that readers do not see, the most recently live one first. It sorts them by their
+// checkpoints, which no longer change.
 func (s *inventory) others() []heldGeneration {
 	all := slices.DeleteFunc(s.list(), func(g heldGeneration) bool { return g.info.Live })
 	slices.SortFunc(all, func(a, b heldGeneration) int {

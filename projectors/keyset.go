@@ -2,22 +2,22 @@ package projectors
 
 import "crypto/sha256"
 
-// keySet remembers the keys that a round has composed, with 128 bits for each. When there is no more memory, it forgets
-// any half of them. A forgotten key that comes again is composed again, with the same result. So a backlog in which
-// each event touches hundreds of documents takes many times longer.
+// keySet remembers the keys that a round has composed, with 128 bits for each. When it runs out of memory, it forgets
+// an arbitrary half. A forgotten key that comes again is composed again, with the same result. A backlog in which each
+// event affects hundreds of documents then takes many times longer.
 type keySet struct {
 	limit int
 	keys  map[keySum]struct{}
-	room  reservation // beyond those that are always remembered
+	room  reservation // for the keys beyond the guaranteed minimum
 }
 
-// keySum identifies a key. A collision would be a document that is not written, so the hash is one without known
+// keySum identifies a key. A collision would leave a document unwritten, so it is taken from a hash without known
 // collisions.
 type keySum [16]byte
 
 const (
-	keyBytes = 40   // that a key takes in the map at most
-	keysMore = 8192 // memory is asked for for so many
+	keyBytes = 40   // the most that a key takes in the map
+	keysMore = 8192 // the number of keys by which the reservation grows
 )
 
 // newKeySet returns a set that remembers at least so many keys, and more if there is memory.

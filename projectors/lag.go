@@ -7,17 +7,17 @@ import (
 	"github.com/lanternist/lanternist/event"
 )
 
-// stall is a position at which the live generation stands although the journal has later events.
+// stall is a position at which the live generation has stopped, although the journal has later events.
 type stall struct {
 	at    event.Offset
 	since time.Time // when the first of these events was appended
 }
 
-// stallInterval is how often the position is compared with the one before.
+// stallInterval is how often watchStalls checks whether the position has moved.
 const stallInterval = time.Second
 
-// watchStalls records each stall until the context ends. Rounds report their own lag, but a runner that is paused or
-// stopped, or builds a lost generation again, runs none. It also reviews the claims on the journal.
+// watchStalls records each stall until the context ends. Rounds report their own lag, but no rounds run while a runner
+// is paused, is stopped, or rebuilds a lost generation. watchStalls also reviews the claims on the journal.
 func (p *projector) watchStalls(ctx context.Context) {
 	tick := time.NewTicker(stallInterval)
 	defer tick.Stop()

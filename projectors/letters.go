@@ -11,7 +11,8 @@ import (
 )
 
 // letterbox stores the dead letters of one generation. While a generation is being built, its letters have a projector
-// name of their own. So its writes cannot resolve letters of the live generation, nor the reverse. adopt joins them.
+// name of their own. So its writes cannot resolve letters of the live generation, nor the reverse. After the promotion,
+// adopt moves them to the projector's name.
 type letterbox struct {
 	set        *generationSet
 	name       string // of the projector in the letters

@@ -38,7 +38,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 		gs.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
 	}
 	l.u.stop(ctx, ctx.Err() != nil)
-	gs.mailbox.publish(stage{phase: s.phase}) // without ctx, so a caller that it ends does not find it again
+	gs.mailbox.publish(stage{phase: s.phase}) // without ctx, so that no caller gets the ended one again
 	if l.u.position > from {
 		s.waits.Reset()
 	}
@@ -47,7 +47,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 
 func (l *liveLoop) paused() bool { return l.supervisor.phase == phasePaused }
 
-// turn does the next piece of work.
+// turn runs one iteration of the loop.
 func (l *liveLoop) turn() error {
 	u := l.u
 	u.startPasses(l.ctx)
@@ -86,7 +86,7 @@ func (l *liveLoop) awaitTask(pauses <-chan struct{}) error {
 	}
 }
 
-// awaitRound runs the next round or task. It also returns when pauses is closed. changed belongs to progress.
+// awaitRound runs the next round or task. It also returns when pauses is closed. changed signals a move of progress.
 func (l *liveLoop) awaitRound(progress mirror.Progress, changed, pauses <-chan struct{}) (err error) {
 	u := l.u
 	if err := u.stillLoaded(); err != nil {
@@ -97,7 +97,7 @@ func (l *liveLoop) awaitRound(progress mirror.Progress, changed, pauses <-chan s
 	if !behind {
 		u.set.oldest.Store(0)
 	}
-	var work task // runs after the rest
+	var work task // runs after the updater's rest has ended
 	compared := u.stale.compared
 	resting, due := nextRound(u, progress, behind, changed)
 	select {
@@ -120,7 +120,7 @@ func (l *liveLoop) awaitRound(progress mirror.Progress, changed, pauses <-chan s
 }
 
 // nextRound returns a channel that is closed when there may be a round to run. It also returns a rest, if the updater
-// has begun one. changed belongs to progress.
+// has begun one. changed signals a move of progress.
 func nextRound(u *updater, progress mirror.Progress, behind bool, changed <-chan struct{}) (*rest, <-chan struct{}) {
 	if behind {
 		return nil, closed

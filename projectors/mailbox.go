@@ -16,7 +16,7 @@ type mailbox struct {
 	recheck chan struct{} // has a value after Recheck
 }
 
-// task is work on the live generation, which runs between two rounds or during a pause. An error ends the following.
+// task is work on the live generation. It runs between two rounds or during a pause. An error ends the liveLoop.
 type task func(*liveLoop) error
 
 // stage is what callers see of a phase. It is immutable.
@@ -24,7 +24,7 @@ type stage struct {
 	phase    phase
 	ctx      context.Context // of the live updater; nil if no generation is followed
 	building *definition     // in phaseBuilding and phaseBlocked
-	// requests belongs to this stage alone, so a request never reaches another phase than the one that accepts it.
+	// requests belongs to this stage alone, so a request reaches only the phase that accepts it.
 	requests chan switchRequest
 }
 
@@ -34,7 +34,7 @@ func (s *stage) accepts(request switchRequest, served *definition) bool {
 	switch {
 	case ok && s.phase.builds():
 		return !s.building.is(request.def)
-	case ok && s.phase == phaseMisfit: // a build beside the live generation would end each time that its updater fails
+	case ok && s.phase == phaseMisfit: // each failure of the live updater would abort a build beside it
 		return request.replaces(served)
 	}
 	return ok

@@ -25,7 +25,7 @@ func (gs *generationSet) maintain(ctx context.Context) {
 		if !ok {
 			return
 		}
-		// The store warns of an error that lasts, and the runner of a sink that is down.
+		// Debug level is enough: the store warns of a lasting error, and the runner warns of a sink that is down.
 		if err := store.Maintain(ctx, gs.admit); err != nil && ctx.Err() == nil {
 			gs.log.Debug("maintenance failed and will be repeated", "error", err)
 		}
@@ -42,8 +42,8 @@ type indexer interface {
 	KeepIndexes(ctx context.Context, owned func(live Info) error) error
 }
 
-// keepIndexes repeats the store's KeepIndexes until it succeeds. It begins again whenever a generation is served; served
-// is the channel of the first time.
+// keepIndexes repeats the store's KeepIndexes until it succeeds. It starts again whenever a generation begins to be
+// served. served is the channel that signals the first time.
 func (gs *generationSet) keepIndexes(ctx context.Context, served <-chan struct{}) {
 	var work sync.WaitGroup
 	for stop := func() {}; ; {

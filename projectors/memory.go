@@ -15,16 +15,16 @@ import (
 // in a process share one (Config.Memory), so a slow sink takes no memory from other sinks.
 //
 // Memory only counts; it allocates nothing. A worker reserves what its piece will probably need, estimated from earlier
-// documents of the view. If it gets no more, it writes what it has composed. Single documents and batches that are
-// larger than recent ones may exceed the limit: one document for each worker, one batch for each runner. So may twice
-// Config.RoundKeys keys for each runner. It is safe for concurrent use.
+// documents of the view. If it cannot reserve more, it writes what it has composed. The limit can be exceeded by one
+// unusually large document for each worker, and one unusually large batch for each runner. Each runner may also hold
+// twice Config.RoundKeys keys beyond it. It is safe for concurrent use.
 type Memory struct {
 	documents, batches, keys account
 	writes                   atomic.Int64 // calls in which the sink took documents
 }
 
-// memoryWeight is the memory needed to write a document, as a multiple of its size. It exists composed and in a
-// request.
+// memoryWeight is the memory needed to write a document, as a multiple of its size. There is the composed document, and
+// its copy in the request.
 const memoryWeight = 2
 
 // Parts of the memory; the rest is for batches.
@@ -58,8 +58,8 @@ func (m *Memory) Status() MemoryStatus {
 }
 
 // reserveUnlessStalled waits for memory for documents. It returns errStalled if the sink takes no document from any
-// runner for the given time. The wait for a sink that is only busy has no limit: the caller would lose its place in
-// the queue and the work of its round, and many runners would never finish one.
+// runner for the given time. It waits without limit while the sink is only busy. A timeout would cost the caller its
+// place in the queue and the work of its round, so many runners would never finish a round.
 func (m *Memory) reserveUnlessStalled(ctx context.Context, bytes int64, limit time.Duration) (reservation, error) {
 	if r := (reservation{account: m.documents}); r.more(min(bytes, m.documents.size)) {
 		return r, nil
@@ -119,8 +119,8 @@ func (a account) reserve(ctx context.Context, bytes int64) (reservation, error) 
 	return reservation{a, bytes}, nil
 }
 
-// grow enlarges the reservation to the wanted size without waiting, and reports whether it has that size or the whole
-// account. If it can, it reserves more, up to most bytes, so that it has to do so less often.
+// grow enlarges the reservation to the wanted size without waiting. It reports whether the reservation now has that
+// size or the whole account. If possible it reserves more, up to most bytes, so that it needs to grow less often.
 func (r *reservation) grow(wanted, most int64) bool {
 	if wanted <= r.bytes || r.bytes >= r.account.size {
 		return true

@@ -9,8 +9,8 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 )
 
-// MissingError means that a generation was not promoted, because readers would lose documents. They see these documents
-// now, and the generation has only dead letters of them. Its class is Fatal.
+// MissingError means that a generation was not promoted, because readers would lose documents. The live generation has
+// these documents, but in the new one they are dead letters. Its class is Fatal.
 type MissingError struct {
 	Projector  string `json:"projector"`
 	Generation int    `json:"generation"`
@@ -104,7 +104,7 @@ func (gs *generationSet) allowingCommand(request switchRequest) string {
 	return "lanternist rebuild --allow-missing " + view
 }
 
-// missingCount counts the dead letters of a generation whose documents it lacks, and readers see.
+// missingCount counts the documents that readers see now, but that a new generation has only as dead letters.
 type missingCount struct {
 	next  *updater
 	shown []*generationSet // whose live generations readers see
@@ -162,13 +162,13 @@ func (c *missingCount) add(ctx context.Context, letters []deadletter.Letter) err
 }
 
 // markShown sets seen for each id whose document readers get from the live generation. A document that may have
-// expired, or that cannot be read back, counts unless it is a dead letter.
+// expired, or that cannot be read back, counts as seen unless it is a dead letter.
 func (gs *generationSet) markShown(ctx context.Context, ids []string, seen []bool) error {
 	live := gs.shown.Load()
 	if live == nil || *live == nil {
 		return nil
 	}
-	// Only the checkpoint shows in every sink that the generation is gone.
+	// Reading the checkpoint is the only way to detect a missing generation that works in every sink.
 	err := gs.ask(ctx, "read checkpoint", func() error {
 		_, _, err := (*live).Checkpoint(ctx)
 		return err

@@ -38,8 +38,9 @@ type Observer interface {
 
 // Observation is the registration of an Observer.
 type Observation struct {
-	// Generation identifies the observed documents. If two observations have the same one, a document that has changed
-	// since a watermark of the first has at least that offset as its version in the second.
+	// Generation identifies the observed documents. Versions are comparable between two observations with the same
+	// Generation: a document that changed after a watermark of the first has at least that offset as its version in the
+	// second.
 	Generation string
 	// Horizon returns a position that no document in the sink is newer than. The watermark will reach it.
 	Horizon func() mirror.Progress
@@ -47,8 +48,8 @@ type Observation struct {
 	Stop func()
 }
 
-// Observe passes every later write of the live generation to o. A write that o does not get has ended before Observe
-// returns. Observe returns an error unless the runner follows a generation and is not paused.
+// Observe passes every later write of the live generation to o. Any write that o does not get has finished before
+// Observe returns. Observe returns an error unless the runner follows a generation and is not paused.
 //
 // The observation ends when another generation is promoted, and when the runner is paused, stops, or opens its sink
 // again. It also ends if the runner gives up a write that the sink may have applied.
@@ -148,7 +149,7 @@ func (s *observers) endLocked(reason error) {
 	}
 }
 
-// reached passes the watermark on.
+// reached passes the watermark to all observers.
 func (s *observers) reached(w *Watermark) {
 	for _, o := range s.load() {
 		watermark, _ := w.Progress()
@@ -156,7 +157,7 @@ func (s *observers) reached(w *Watermark) {
 	}
 }
 
-// wrote passes on the documents that a call of the sink has applied.
+// wrote passes the documents that the sink has applied to all observers.
 func (s *observers) wrote(version, replaces event.Offset, documents []views.Document, failures []Failure) {
 	list := s.load()
 	if len(list) == 0 {

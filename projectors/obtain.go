@@ -43,8 +43,8 @@ func (s *supervisor) open(ctx context.Context) error {
 	return cmp.Or(s.checkPause(), errUnusable)
 }
 
-// checkPause returns errPaused if a build that no caller has requested must wait. Its definition may no longer fit its
-// tables, and the pause may come after their load has begun.
+// checkPause returns errPaused during a pause, unless a caller has requested the build. The definition may no longer
+// fit its tables, and the pause may begin while they are already being loaded.
 func (s *supervisor) checkPause() error {
 	if len(s.set.paused()) > 0 && !s.goal.requested() {
 		return errPaused
@@ -84,8 +84,8 @@ func (s *supervisor) build(ctx context.Context) error {
 	return err
 }
 
-// promote sends readers to the generation that was built. An attempt that has begun ends only with ctx. The wait for a
-// client that blocks it also ends when the request's caller leaves.
+// promote sends readers to the generation that was built. Only ctx can end an attempt that has begun. While another
+// client blocks the promotion, the context of the request's caller also ends the wait.
 func (s *supervisor) promote(ctx context.Context) error {
 	gs, u := s.set, s.updater
 	making, cancel := bind(ctx, s.request.caller)

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// errBuild says why no generation can be continued and one must be built.
+// errBuild is the reason why no generation can be continued, so that one must be built.
 type errBuild struct{ reason string }
 
 func (e errBuild) Error() string { return e.reason }
@@ -74,7 +74,7 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 	}
 	gs.shownStanding.Store(int32(standing))
 	if changed != nil {
-		def = gs.wanted.Load() // its store opens every generation
+		def = gs.wanted.Load() // the wanted definition's store can open any generation
 	}
 	generation, cp, err := gs.resume(ctx, def, live)
 	if err == nil && gs.rebinds(live, cp) {
@@ -130,14 +130,15 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 		return nil, err
 	}
 	gs.settle(def)
-	if err := gs.retireOthers(ctx); err != nil && !gs.postponeIfBlocked(err) { // a crash may have come before that
+	if err := gs.retireOthers(ctx); err != nil && !gs.postponeIfBlocked(err) { // a crash may have left them
 		gs.log.Warn("other generations not retired", "generation", live.Number, "error", err)
 	}
 	return gs.newUpdater(def, generation, live, cp).unlessTrimmed(ctx, cp)
 }
 
-// unlessTrimmed stops a new updater if its checkpoint is the journal's beginning, and that was trimmed while the claims
-// were suspended. It would begin at a later batch. With any other checkpoint, the first round finds the loss.
+// unlessTrimmed stops a new updater if its checkpoint is at the journal's beginning, and that was trimmed while the
+// claims were suspended. The updater would silently begin at a later batch. With any other checkpoint, the first round
+// detects the loss.
 func (u *updater) unlessTrimmed(ctx context.Context, cp Checkpoint) (*updater, error) {
 	if cp.Offset != 0 {
 		return u, nil
@@ -149,7 +150,7 @@ func (u *updater) unlessTrimmed(ctx context.Context, cp Checkpoint) (*updater, e
 	return u, nil
 }
 
-// inherited returns the watermark of a checkpoint. It promises nothing if that is of another journal or history.
+// inherited returns the watermark of a checkpoint, or zero if the checkpoint belongs to another journal or history.
 func (p *projector) inherited(live Info, cp Checkpoint) mirror.Progress {
 	if cp.JournalID != p.journalID || !p.sameHistory(live.Epoch) {
 		return mirror.Progress{}
@@ -228,11 +229,11 @@ func (gs *generationSet) discardStrayLetters(ctx context.Context, infos []Info) 
 	return nil
 }
 
-// retire removes a generation and then its dead letters, which say what is missing in it. It does not wait for a
-// client that blocks it, but returns ErrBlocked.
+// retire removes a generation, and only then its dead letters, because they record which documents it lacks. If another
+// client blocks the removal, it returns ErrBlocked without waiting.
 func (gs *generationSet) retire(ctx context.Context, number int) error {
 	err := gs.askUnlessBlocked(ctx, fmt.Sprintf("retire generation %d", number), func() error {
-		if err := gs.confirm(ctx); err != nil { // the process that has replaced this one may be building it
+		if err := gs.confirm(ctx); err != nil { // a successor process may be building it
 			return err
 		}
 		return gs.wanted.Load().Store.Retire(ctx, number)
@@ -249,7 +250,7 @@ func (gs *generationSet) retire(ctx context.Context, number int) error {
 	return nil
 }
 
-// look opens a generation and reads its checkpoint, once.
+// look opens a generation and reads its checkpoint, without retries.
 func (gs *generationSet) look(ctx context.Context, def *definition, number int) (generation Generation, cp Checkpoint, found bool, err error) {
 	if generation, err = def.Store.Open(ctx, number); err != nil {
 		return nil, cp, false, err
@@ -276,8 +277,8 @@ func (gs *generationSet) resume(ctx context.Context, def *definition, info Info)
 	return generation, cp, nil
 }
 
-// follows returns nil if the journal has everything after a checkpoint. Otherwise the error says why a generation must
-// be built.
+// follows returns nil if the journal has everything after a checkpoint. Otherwise it returns the reason why a
+// generation must be built.
 func (p *projector) follows(ctx context.Context, cp Checkpoint) error {
 	if err := p.holds(cp); err != nil || cp.Offset != 0 {
 		return err
@@ -288,7 +289,7 @@ func (p *projector) follows(ctx context.Context, cp Checkpoint) error {
 	return nil
 }
 
-// holds does the part of follows that needs no reading. It does not know whether the journal still has its beginning.
+// holds does the checks of follows that need no I/O. It cannot check whether the journal still has its beginning.
 func (p *projector) holds(cp Checkpoint) error {
 	if cp.JournalID != p.journalID {
 		return errBuild{fmt.Sprintf("has a checkpoint of journal %s, this is journal %s", cp.JournalID, p.journalID)}

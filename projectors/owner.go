@@ -53,8 +53,8 @@ func (p *projector) sameHistory(epoch string) bool {
 	return epoch == p.cfg.Epoch || earlier
 }
 
-// promised returns the watermark of a checkpoint as a position of the present epoch. If the checkpoint is of an earlier
-// epoch, this is at most the position where the source left that epoch.
+// promised returns the watermark of a checkpoint as a position of the present epoch. For a checkpoint of an earlier
+// epoch, it is capped at the position where the source left that epoch.
 func (p *projector) promised(live Info, cp Checkpoint) mirror.Progress {
 	promise := cp.promise()
 	if left, earlier := p.cfg.Epochs[live.Epoch]; earlier && live.Epoch != p.cfg.Epoch {
@@ -71,9 +71,9 @@ func (p *projector) beforeGap(cp Checkpoint) error {
 	return nil
 }
 
-// beforeRestore returns an errBuild if the journal was restored from a backup that is older than a checkpoint. Such a
-// checkpoint is beyond the journal's end. Once the journal has passed it again, its LSN is before the last gap and its
-// offset is not. A gap that only the archive has is ignored.
+// beforeRestore returns an errBuild if the journal was restored from a backup that is older than a checkpoint. At first
+// such a checkpoint is beyond the journal's end. Once the journal has grown past it, the checkpoint's LSN is before the
+// last gap while its offset is not. A gap that only the archive has is ignored.
 func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
 	if cp.JournalID != p.journalID {
 		return nil
@@ -119,7 +119,7 @@ func (gs *generationSet) reinstate(ctx context.Context, infos []Info) (Info, err
 			return Info{}, context.Cause(ctx)
 		}
 		if err != nil || !has || !cp.Served || gs.holds(cp) != nil || gs.beforeGap(cp) != nil {
-			continue // it will be looked at again, and removed or kept
+			continue // it is examined again later, and then removed or kept
 		}
 		if found.Number == 0 || cp.Offset >= at.Offset {
 			found, at = info, cp
@@ -143,8 +143,8 @@ func (gs *generationSet) reinstate(ctx context.Context, infos []Info) (Info, err
 // change it.
 var errNotLive = errors.New("generation is not the live one any more")
 
-// stillLive asks the sink whether the followed generation is still live and has what was saved. If the sink does not
-// answer, nothing follows from that; the next write will show it.
+// stillLive checks that the followed generation is still live in the sink, and has the saved checkpoint. It returns nil
+// if listing the generations fails without a fatal error; the next write will reveal any problem.
 func (u *updater) stillLive(ctx context.Context) error {
 	infos, err := u.set.wanted.Load().Store.Generations(ctx)
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 // for Congestion Avoidance in Computer Networks, 1989). Here, the users are fills of several views, in one process or
 // in many.
 //
-// A limit below one is a share of the time: there is a pause after each piece. The limit is at least paceLeast, so that
-// every fill ends. It is safe for concurrent use.
+// A limit below one is the fraction of time spent writing: the pacer pauses after each piece. The limit is at least
+// paceLeast, so that every fill ends. It is safe for concurrent use.
 type pacer struct {
 	most   float64
 	look   func() string // returns why the sink is congested, or ""

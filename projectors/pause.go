@@ -29,15 +29,15 @@ type pauses struct {
 	branchesSince time.Time         // since when a tenant is paused
 }
 
-// Pause makes the runner write nothing and stop following the journal until Resume. Only a round whose snapshot was
-// taken before may still end, and parked documents are still withdrawn. The live generation keeps its other
-// documents, its position and, until the journal is full, its claim on that; the watermark stays.
+// Pause makes the runner write nothing and stop following the journal until Resume. A round that has already taken its
+// snapshot may still finish, and parked documents are still withdrawn. The live generation keeps its other documents,
+// its position and its watermark. It keeps its claim on the journal until the journal is full.
 //
 // Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint
 // is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
 	p := r.projector
-	p.watermark.current() // a resting updater passes what was committed before the pause
+	p.watermark.current() // advances a resting updater past what was committed before the pause
 	p.pauses.set(p.log, slices.Clone(reasons), hint)
 	if len(reasons) > 0 {
 		p.observers.end(errPaused)
@@ -47,9 +47,9 @@ func (r *Runner) Pause(reasons []string, hint string) {
 // Resume ends a pause. The runner continues where it was.
 func (r *Runner) Resume() { r.projector.pauses.set(r.projector.log, nil, "") }
 
-// PauseBranches is Pause for single tenants, with the reason of each. It replaces those of the last call, and needs
-// Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they have resumed
-// and were compared with the sink. A build leaves them out only if readers have no documents of the view.
+// PauseBranches is Pause for single tenants; reasons has the reason for each. It replaces the tenants of the last call,
+// and needs Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they
+// have resumed and were compared with the sink. A build leaves them out only if readers have no documents of the view.
 func (r *Runner) PauseBranches(reasons map[string]string) {
 	p := &r.projector.pauses
 	p.mu.Lock()
@@ -122,12 +122,12 @@ func (p *pauses) get() ([]string, <-chan struct{}) {
 	return p.reasons, p.changed.Next()
 }
 
-// leaveJournal ends the claim of a paused updater on a full journal. The end of a pause can need a load or a
+// leaveJournal releases the claim of a paused updater on a full journal. Ending the pause may need a load or a
 // comparison, and these need room in the journal. The next round then fails with errCannotFollow.
 func (u *updater) leaveJournal(ctx context.Context) error {
 	u.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
 	u.set.claims.release(u.set.generationName(u.info.Number))
-	return delay.For(ctx, time.Second) // the journal names the updater until it has trimmed
+	return delay.For(ctx, time.Second) // Journal.Pressed keeps firing until the journal has trimmed
 }
 
 // advice returns the hint that came with the reasons.

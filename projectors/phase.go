@@ -19,7 +19,7 @@ const (
 	phaseRetrying  phase = "retrying"  // waits before it opens the sink again
 )
 
-// shownStates has the State that each phase of a run shows. In the other phases, the last one stays.
+// shownStates has the State that each phase shows in Status. The other phases leave the State unchanged.
 var shownStates = map[phase]State{
 	phaseOpening: StateStarting, phaseLoading: StateWaiting, phaseBuilding: StateBuilding, phaseFollowing: StateRunning,
 	phasePaused: StatePaused, phaseDeferred: StatePaused, phasePending: StatePending,

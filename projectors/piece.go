@@ -2,8 +2,8 @@ package projectors
 
 import "github.com/lanternist/lanternist/mirror"
 
-// piece is a limited list of documents to compose and write: root keys, and ids of documents to delete that are no key
-// of the view. It copies what is added to it, and reuses the memory.
+// piece is a limited list of documents to compose and write. It has root keys, and the ids of documents to delete
+// because they match no key of the view. It copies what is added to it, and reuses the memory.
 type piece struct {
 	limit   int
 	keys    []byte

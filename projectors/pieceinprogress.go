@@ -25,8 +25,8 @@ func (p *pool) beginRows(ctx context.Context) {
 	p.snapshot, p.version, p.last, p.written = nil, 0, 0, false
 }
 
-// put writes the document of a row as the event at an offset leaves it; schema is nil if the row is gone. Nothing of a
-// transaction is written before settle. After errNoRoom, turn must be called, and the row must be put again.
+// put adds the document of a row, as of the event at an offset; schema is nil if the row was deleted. Nothing of a
+// transaction is written before settle. After errNoRoom, the round must continue with a snapshot.
 func (p *pool) put(key []byte, schema *row.Schema, after row.Row, at event.Offset) error {
 	if err := p.fill(); err != nil {
 		return err
@@ -60,8 +60,8 @@ func (p *pool) settle() error {
 	return context.Cause(p.ctx)
 }
 
-// overlappingPieces returns the pieces being written that have a document in common with a set. Of two writes of a document, the
-// later one must come last, because its result counts.
+// overlappingPieces returns the pieces in progress that have a document in common with rows. The new piece must wait
+// for them, so that the later write of a document comes last.
 func (p *pool) overlappingPieces(rows *pieceRows) (earlier []<-chan struct{}) {
 	under := p.piecesInProgress[:0]
 	for _, f := range p.piecesInProgress {
@@ -93,7 +93,7 @@ func (p *pool) switchToSnapshot(snapshot *mirror.Snapshot) error {
 	return context.Cause(p.ctx)
 }
 
-// landed removes the pieces that were being written. None may still be.
+// landed releases the pieces in progress. All of them must have finished.
 func (p *pool) landed() {
 	for _, f := range p.piecesInProgress {
 		f.rows.release()
@@ -112,10 +112,10 @@ func (w *worker) takeRows(ctx context.Context) error {
 	return nil
 }
 
-// releasePiece releases the rows of a piece and their memory, and wakes those that wait for it.
+// releasePiece releases the rows of a piece and their memory, and wakes the workers that wait for the piece.
 func (w *worker) releasePiece() {
 	switch {
-	case w.over != nil: // the pool still looks at the rows
+	case w.over != nil: // the pool still reads the rows, and releases them later
 		close(w.over)
 	case w.rows != nil:
 		w.rows.release()

@@ -22,7 +22,7 @@ type pieceRows struct {
 
 // rowAt is one row in the set's data.
 type rowAt struct {
-	version  event.Offset // of the event that has brought it
+	version  event.Offset // of the event that set the row
 	schema   *row.Schema  // nil if the row was deleted
 	from, to int
 }
@@ -72,8 +72,8 @@ func (s *pieceRows) put(p *piece, key []byte, schema *row.Schema, after row.Row)
 	return true
 }
 
-// sharesKey reports whether two rows may have had the key of r in the present transaction. Then the row that leaves the
-// key may not be r. With a deferrable key that is possible: UPDATE t SET id = 3 - id moves row 1 to key 2 before row 2
+// sharesKey reports whether two rows may have had the key of r in the present transaction, so that a deletion of the
+// key may not concern r. A deferrable key allows that: UPDATE t SET id = 3 - id moves row 1 to key 2 before row 2
 // leaves it. Such tables have REPLICA IDENTITY FULL.
 func (s *pieceRows) sharesKey(r *rowAt) bool {
 	return r.version > s.settled && r.schema != nil && r.schema.Identity == 'f'

@@ -20,7 +20,7 @@ type pool struct {
 	tally   tally
 	pace    *pacer // nil when pieces are written as they come
 
-	// Of the work at hand, set by begin.
+	// The state of the present work, set by begin.
 	ctx              context.Context
 	cancel           context.CancelCauseFunc
 	snapshot         *mirror.Snapshot
@@ -70,7 +70,7 @@ func (p *pool) addRoot(key []byte, rec mirror.Record) error {
 	return p.added(p.filling.piece.addRoot(key, rec))
 }
 
-// remove deletes a document whose id is no key of the view.
+// remove deletes a document whose id matches no key of the view.
 func (p *pool) remove(id string) error {
 	if err := p.fill(); err != nil {
 		return err
@@ -146,8 +146,8 @@ func (p *pool) drain() error {
 	return nil
 }
 
-// resetRetries ends the repetitions of all workers, because another one may have done the work of one that gave up. No worker
-// may be running.
+// resetRetries clears the retry state of all workers, because one may have given up work that another has since done.
+// No worker may be running.
 func (p *pool) resetRetries() {
 	for _, w := range p.workers {
 		w.repetition.over()

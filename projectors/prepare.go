@@ -27,8 +27,8 @@ type preparation struct {
 // Prepare builds the generation of a later Redefine, and keeps it up to date. It returns nil when that Redefine has
 // promoted it. If the context ends first, the generation is removed.
 //
-// It delays no other change: it gives way to one that needs another generation, and then builds again. It returns
-// ErrNotRunning while the live generation cannot be followed without such a change.
+// It delays no other change: it yields to a change that needs another generation, and then builds again. It returns
+// ErrNotRunning if the live generation cannot be followed without such a change.
 func (r *Runner) Prepare(ctx context.Context, d Definition, progress Progress) error {
 	def := define(d)
 	for !def.is(r.generations.served.Load()) {
@@ -62,7 +62,7 @@ func (r *Runner) tryPreparing(ctx context.Context, def *definition, progress Pro
 	}
 	defer close(own.ended)
 	defer r.preparing.Store(nil)
-	if !r.changing.Load() { // a later change finds the attempt
+	if !r.changing.Load() { // a change that begins later finds this attempt in preparing
 		own.err = r.replace(ctx, switchRequest{def: def, progress: progress, claimed: own.claimed})
 	}
 	if own.err != nil && ctx.Err() != nil {
@@ -71,8 +71,9 @@ func (r *Runner) tryPreparing(ctx context.Context, def *definition, progress Pro
 	return own.err
 }
 
-// endPreparation promotes the prepared generation if that has a definition, which may be nil, and otherwise removes it.
-// It reports whether there was one. The error is a refused promotion. The caller has set Runner.changing.
+// endPreparation promotes the prepared generation if it has the definition def, and otherwise removes it. def may be
+// nil. It reports whether there was a preparation, and returns an error if its promotion was refused. The caller has
+// set Runner.changing.
 func (r *Runner) endPreparation(ctx context.Context, def *definition) (found bool, _ error) {
 	other := r.preparing.Load()
 	if other == nil {

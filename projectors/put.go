@@ -25,8 +25,8 @@ func (w *worker) put(ctx context.Context, version event.Offset, documents []view
 	return failures, err
 }
 
-// send calls the sink, and returns the highest version that the documents replace. If the round requests that, they
-// replace changes by others.
+// send calls the sink, and returns the highest version that the documents replace. If the round has requested it, they
+// also overwrite changes by other programs; see Overwriter.
 func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []Failure, error) {
 	u := w.updater
 	if o, ok := u.generation.(Overwriter); ok && u.pool.last > version && !w.withdrawing {

@@ -15,8 +15,8 @@ type Reachable struct {
 	View *views.View
 }
 
-// Reachable returns the live generation, and during a promotion also its successor. It reports false until the sink has
-// told which one is live. The result must not be changed.
+// Reachable returns the live generation, and during a promotion also its successor. It reports false until the live
+// generation is known. The result must not be changed.
 func (r *Runner) Reachable() ([]Reachable, bool) {
 	if list := r.generations.reachable.Load(); list != nil {
 		return *list, true
@@ -24,7 +24,7 @@ func (r *Runner) Reachable() ([]Reachable, bool) {
 	return nil, false
 }
 
-// setReachable records the live generation. built reports that def has its definition and its tables.
+// setReachable records the live generation. built is true if def matches its definition and its tables.
 func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
 	var one Reachable
 	if built {
@@ -43,7 +43,7 @@ func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 // writes, which the database may refuse for long.
 func (gs *generationSet) preview(ctx context.Context, live Info) {
 	def := gs.wanted.Load()
-	// Redis takes a peek for a sign that another process writes the view.
+	// Only for Postgres: the Redis store treats a peek as a sign that another process writes the view.
 	if gs.cfg.Sink != "postgres" || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
 		return
 	}

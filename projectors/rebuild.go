@@ -22,7 +22,7 @@ var (
 // handover is a finished generation that Run continues with.
 type handover struct {
 	next    *updater
-	sender  context.Context // ends the catching up, but no promotion
+	sender  context.Context // its end cancels the catching up, but not the promotion
 	request switchRequest
 	done    chan error // has room for one
 }
@@ -36,7 +36,7 @@ type handover struct {
 //
 // If a fatal error has stopped the runner and Serve waits, the runner starts again with the new generation.
 //
-// If the context ends, the rebuild of a running runner ends, unless the promotion has begun: that is finished.
+// The end of the context cancels the rebuild of a running runner. A promotion that has begun is still finished.
 func (r *Runner) Rebuild(ctx context.Context, progress Progress) error {
 	if err := r.change(ctx, switchRequest{progress: progress}); err != nil {
 		return fmt.Errorf("rebuild %s: %w", r.projector.cfg.Name, err)
@@ -86,7 +86,7 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 			bound, cancel := bind(ctx, now.ctx)
 			err := r.replace(bound, request)
 			cancel()
-			// The migration that a new definition follows may also make a table load again, a moment after the build began.
+			// The migration behind a new definition may also reload a table just after the build began, so try again.
 			if request.def != nil && errors.Is(err, errReloaded) {
 				continue
 			}
@@ -105,7 +105,7 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 		}
 		select {
 		case tasks <- func(l *liveLoop) error { return l.u.continueWith(l.at, sent) }:
-			return <-sent.done // once begun, it is finished, like a promotion
+			return <-sent.done // like a promotion, it is not cancelled once it has begun
 		case requests <- sent:
 			return sent.await(ctx)
 		case <-changed:
@@ -174,7 +174,7 @@ func (gs *generationSet) keepReady(ctx context.Context, u *updater, request swit
 func (h handover) takeOver(l *liveLoop) error {
 	ctx, gs, live, next := l.ctx, l.u.set, l.u, h.next
 	nextAt := next.start(ctx)
-	catching, cancel := bind(nextAt, h.sender) // the doubt about a table never ends if the table is dropped
+	catching, cancel := bind(nextAt, h.sender) // needed because the doubt about a dropped table never ends
 	defer cancel()
 	if err := next.catchUp(catching); err != nil {
 		h.request.giveUp(ctx, gs, next)
@@ -182,8 +182,8 @@ func (h handover) takeOver(l *liveLoop) error {
 		return nil // Rebuild or Rollback returns it
 	}
 	gs.status.change.stepDone()
-	// The sink must have a checkpoint which says that readers have seen the live generation. After the promotion,
-	// nothing else distinguishes it from a half-built one.
+	// Save a checkpoint that marks the live generation as served. After the promotion, nothing else distinguishes it
+	// from a half-built one.
 	gs.status.change.enter(StepSavingLive)
 	live.stopPasses()
 	live.stopSaving()

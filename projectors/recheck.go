@@ -46,7 +46,7 @@ func (l *liveLoop) recheck() error {
 	if err := l.u.recheck(l.at); err != nil {
 		return err
 	}
-	return l.stillLive() // the sink may have lost only the promotion
+	return l.stillLive() // the sink may have kept the checkpoint, but lost the promotion
 }
 
 func (l *liveLoop) stillLive() error {

@@ -18,9 +18,9 @@ var errUnknownDefinition = errors.New("it does not hold the text of its definiti
 // the runner does not run or starts, Redefine waits. If the runner builds a generation by itself, Redefine waits for one
 // of the same definition, and replaces any other.
 //
-// It keeps the live generation if Config.InPlace, views.View.Continuation and the store allow that, and then returns as
-// soon as that has the new definition. The tenants whose documents may differ are Stale until they are compared. A
-// definition that views.View.Renews the live one does not need Config.InPlace.
+// Redefine keeps the live generation if Config.InPlace, views.View.Continuation and the store allow that. It then
+// returns as soon as that generation has the new definition. The tenants whose documents may differ are Stale until
+// they are compared. Config.InPlace is not needed if the new definition renews the live one; see views.View.Renews.
 func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) error {
 	inPlace := r.projector.cfg.InPlace || d.View.Renews(r.Definition().View)
 	if err := r.change(ctx, switchRequest{def: define(d), caller: ctx, progress: progress, inPlace: inPlace}); err != nil {
@@ -54,7 +54,7 @@ func (gs *generationSet) settle(def *definition) {
 	gs.serve(def)
 }
 
-// adopt uses a definition that the live generation already has, and reports whether it does.
+// adopt reports whether the live generation already has the requested definition, and if so makes it the wanted one.
 func (gs *generationSet) adopt(request switchRequest) bool {
 	if request.def == nil || !request.def.is(gs.served.Load()) {
 		return false
@@ -70,8 +70,8 @@ func (r *Runner) RolledBack() bool {
 	return r.generations.goneBackFrom() != 0 && r.Configured().View.Hash() != r.Definition().View.Hash()
 }
 
-// goneBackFrom returns the number of the generation that a Rollback has left, if that has the configured definition.
-// Such a generation was live and is newer than the live one. It returns 0 if the sink has none.
+// goneBackFrom returns the number of the generation with the configured definition that a Rollback has replaced. Such a
+// generation was live and is newer than the live one. It returns 0 if the sink has none.
 func (gs *generationSet) goneBackFrom() int {
 	wanted, live, from := gs.wanted.Load().hash, 0, 0
 	for _, g := range gs.inventory.list() {

@@ -11,9 +11,9 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Overwriter is implemented by a Generation whose sink also counts the changes of others in a document's version. If a
-// person changes or deletes a document, the sink gives it a higher version than it was written with. Until the next
-// event, Write would then have no newer version.
+// Overwriter is implemented by a Generation whose sink raises a document's version when another program changes or
+// deletes it. The version is then higher than the one that was written. Write could not replace the document until the
+// next event supplies a newer version.
 type Overwriter interface {
 	// Overwrite is like Write, but also replaces what the sink holds in a version up to last. The document then has
 	// that version, or a higher one up to last.
@@ -31,8 +31,8 @@ type writeRequest struct {
 	keys  [][]byte               // root keys of more documents
 	fresh map[string]freshVector // from a vectorPass; may be nil
 
-	// replay is the context of the Replay that asks, or nil. Its documents are written without reading the journal, so
-	// the result counts no others.
+	// replay is the context of the Replay that made the request, or nil. Its documents are written without reading the
+	// journal, so the result counts only them.
 	replay context.Context
 	def    *definition // that the keys of a replay belong to
 }
@@ -169,9 +169,8 @@ func (r *round) addRequested(ctx context.Context) (err error) {
 	return nil
 }
 
-// overwrite makes the round's documents replace changes by others, if the generation is an Overwriter. They replace
-// versions up to the last one that belongs to the batch at which the round ends. Every later event has a higher
-// version.
+// overwrite makes the round's documents replace changes by other programs, if the generation is an Overwriter. They
+// replace versions up to the highest possible offset in the round's last batch. Every later event has a higher version.
 func (r *round) overwrite(ctx context.Context) error {
 	if _, ok := r.u.generation.(Overwriter); !ok {
 		return nil

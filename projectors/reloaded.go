@@ -16,8 +16,8 @@ var errReloaded = fmt.Errorf("%w", errCannotFollow)
 var errLoading = fmt.Errorf("a table is being loaded again: %w", errReloaded)
 
 // stillLoaded returns an error if a table of the generation is being loaded again, or was loaded again after the
-// updater's last whole round. A load sends no events, and can be over before it is noticed. For a
-// live generation, it also returns errPaused during a pause. A load then suspends tenants instead.
+// updater's last whole round. A load sends no events, and can end before it is noticed. For a live generation, a load
+// suspends tenants instead, and the only error is errPaused during a pause.
 //
 // Call it after reading the mirror's progress and before moving the watermark there. Then no checkpoint claims changes
 // that only the load brought.

@@ -14,8 +14,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// JournalDistance is how many batches a new journal must begin after a checkpoint of an earlier one, for a repair
-// to keep that generation. Documents can be newer than their checkpoint, and would refuse a lower version.
+// JournalDistance is how many batches after an old journal's checkpoint a new journal must begin, so that a repair can
+// keep the generation. Documents can be newer than their checkpoint, and the sink would refuse lower versions.
 const JournalDistance = 1 << 24
 
 // mayRepair reports whether the journal's next offsets are above all versions of a generation.
@@ -25,8 +25,9 @@ func (p *projector) mayRepair(cp Checkpoint) bool {
 	return cp.JournalID == p.journalID || distant
 }
 
-// rebinds reports whether a generation has the wanted definition, but tables from before a gap. A restored dump gives
-// all tables other numbers. If it also has another locale, the comparison would miss what a sink stores beside documents.
+// rebinds reports whether a generation has the wanted definition, but is bound to tables from before a gap. Restoring a
+// dump gives all tables new OIDs. The rules must be the same: with another locale, the comparison would miss
+// differences in what a sink stores beside the documents.
 func (gs *generationSet) rebinds(live Info, cp Checkpoint) bool {
 	def := gs.wanted.Load()
 	return def.hash == live.Hash && !def.built(live) && views.SameRules(def.binding, live.Binding) && gs.mayRepair(cp) &&
@@ -57,7 +58,7 @@ type repair struct {
 	cp         Checkpoint
 }
 
-// resolves reports whether the repair can take the place of the build that an error asks for.
+// resolves reports whether cause is an errBuild that a repair can resolve without a build.
 func (r *repair) resolves(cause error) bool {
 	_, build := errors.AsType[errBuild](cause)
 	return build && r.set.mayRepair(r.cp)
@@ -79,7 +80,7 @@ func (r *repair) stale() *Stale {
 // still finds the discontinuity, or the stale tenants.
 func (r *repair) begin(ctx context.Context) error {
 	gs, least := r.set, max(r.set.cfg.Gap, r.cp.Offset, r.cp.Round)
-	// Before the gap, the mirror has the former rows.
+	// Wait until the mirror is past the gap, because before it the mirror has the old rows.
 	if err := broadcast.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= least }); err != nil {
 		return err
 	}

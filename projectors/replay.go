@@ -41,7 +41,7 @@ type ReplayRange struct {
 	// order of commits, so the range of offsets may have events from slightly outside these times. A view replays them,
 	// which does no harm; a stream omits them.
 	Since, Until time.Time
-	// DryRun counts and writes nothing. It needs no live generation.
+	// DryRun only counts, and writes nothing. It needs no live generation.
 	DryRun bool
 }
 
@@ -52,7 +52,7 @@ type ReplayResult struct {
 	Batches      int64        // of the journal that were read
 	BatchesTotal int64        // in the range
 	Events       int64        // read
-	Touching     int64        // events that affect a document; of a stream, that were handled
+	Touching     int64        // events that affect a document; for a stream, the events that it handled
 	// Documents counts the documents that were written, or were newer in the sink. In a dry run, it counts the affected
 	// documents. If there are more than can be remembered (Config.RoundKeys), a document may count more than once.
 	Documents  int64
@@ -66,7 +66,7 @@ type ReplayResult struct {
 // sink. Replay returns when all documents are written or parked. progress may be nil; it is called by one goroutine.
 //
 // The live updater keeps following the journal meanwhile. It writes the documents in pieces, between its rounds. A
-// replay does not change the watermark or the checkpoint. One that ends early has done a part of the work and no harm.
+// replay does not change the watermark or the checkpoint, so ending one early is safe.
 //
 // If the journal no longer has the whole range, Replay does nothing and returns a NotRetainedError. It does not make
 // the journal keep the range, because that could stop the source and all other projectors. If the journal drops batches

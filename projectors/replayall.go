@@ -45,7 +45,7 @@ func (p *replay) scan(ctx context.Context) error {
 // orphans deletes every document whose root row is missing. If another generation has become live meanwhile, there is
 // nothing to delete, because it was filled from the mirror.
 func (p *replay) orphans(ctx context.Context) error {
-	var live writeResult // its error is not from the list, so it must not be repeated
+	var live writeResult // its error does not come from the listing, so it must not cause a retry
 	list := func(ctx context.Context, visit func(string) error) error {
 		if live = p.write(ctx); live.err != nil {
 			return nil //nolint:nilerr // returned below

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// correctable is a fatal error of a sink that can find out whether a person has removed its cause.
+// correctable is a fatal error of a sink that can check whether its cause has been fixed.
 type correctable interface {
 	error
 	Corrected(ctx context.Context) bool
 }
 
-// correctionInterval is how often a stopped runner asks a correctable error.
+// correctionInterval is how often a stopped runner calls Corrected.
 const correctionInterval = time.Second
 
-// awaitRestart blocks until a runner that cause has stopped must run again, and returns the request for that, if there
-// is one. due may be nil. The error is the context's cause.
+// awaitRestart blocks until a runner that was stopped by cause must run again. It returns the request that restarts it,
+// if there is one. due may be nil. The error is the context's cause.
 func (m *mailbox) awaitRestart(ctx context.Context, cause error, due <-chan time.Time) (switchRequest, error) {
 	stopped, polls := errors.AsType[correctable](cause)
 	for {

@@ -46,8 +46,9 @@ func (u *updater) resumeReady(ctx context.Context) <-chan time.Time {
 	return nil
 }
 
-// isReady reports whether a stale tenant can be compared. branch is nil if it was removed. Events from before its
-// tables were ready may not fit the branch. After a crash, the sink may also have later versions than the mirror.
+// isReady reports whether a stale tenant can be compared. branch is nil if the tenant was removed. The updater must
+// first pass the events from before the tables were ready, because they may not fit the branch. It must also reach
+// firstHead, because after a crash the sink may have later versions than the mirror.
 func (u *updater) isReady(t *staleTenant, branch *views.View) bool {
 	if branch != nil && (!u.set.hasRows(branch) || u.set.doubted(branch, u.position) != nil) {
 		t.readyAt = nil
@@ -100,7 +101,7 @@ func (u *updater) finishComparing(err error) error {
 		for _, name := range valid {
 			delete(s.tenants, name)
 		}
-		if u.vectors != nil { // passes have left out these tenants
+		if u.vectors != nil { // the vector passes have skipped these tenants
 			defer u.set.vectors.fallBehind()
 			defer u.vectors.marked.Store(true)
 		}

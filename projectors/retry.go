@@ -16,8 +16,8 @@ func repeatable(err error) bool {
 	return Class(err) == Transient && !errors.Is(err, ErrLost)
 }
 
-// repetitions counts the operations that are being repeated, with the time and the reason. Status shows it. It logs the
-// beginning and the end once, however many workers wait.
+// repetitions counts the operations that are being retried, and records since when and why, for Status. It logs the
+// beginning and the end of the retries once, however many workers wait.
 type repetitions struct {
 	log *slog.Logger
 
@@ -103,8 +103,8 @@ func (p *repetition) over() {
 	p.projector.repetitions.leave()
 }
 
-// repeat does an operation until it succeeds, for as long as its errors are transient. It returns any other error with
-// the operation's name before it, and the context's cause when that is done.
+// repeat calls do until it succeeds, for as long as its errors are transient. It returns any other error, prefixed with
+// operation. If the context ends, it returns the context's cause.
 func (p *projector) repeat(ctx context.Context, operation string, do func() error) error {
 	attempts := p.repetition()
 	defer attempts.over()
@@ -163,8 +163,8 @@ func (p *projector) askUnlessBlocked(ctx context.Context, operation string, do f
 	}
 }
 
-// again records the failure of an attempt and waits before the next one, unless the sink's circuit decides when that
-// is.
+// again records the failure of an attempt and waits before the next one. It does not wait if the sink's circuit holds
+// the projector's calls, because the circuit then sets the time.
 func (p *repetition) again(ctx context.Context, err error) error {
 	if !p.projector.cfg.Circuit.holds(p.projector.cfg.Name) {
 		return p.wait(ctx, err)

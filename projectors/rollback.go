@@ -73,7 +73,7 @@ func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, er
 	if err != nil {
 		return nil, err
 	}
-	// Retain first, so that the journal cannot drop the events after they were found to be there.
+	// Retain first, so that the journal cannot trim the events after the check below.
 	name := gs.generationName(info.Number)
 	gs.claims.retain(name, cp.Offset)
 	if err = gs.refusal(info, cp); err == nil {

@@ -31,7 +31,7 @@ type round struct {
 	seen           keySet           // keys of the documents that were handed to the pool
 	joins          keySet           // joins that were followed to their documents
 	composed       bool             // the documents of all root rows were handed to the pool
-	composedUsing  map[uint32]bool  // by table: those of the branches of a union that use it were
+	composedUsing  map[uint32]bool  // by table: the union's branches that use it were handed to the pool
 	listed         bool             // the documents without a root row were handed to the pool
 	complete       bool             // composed and listed; the remaining events are skipped
 	since          int              // events since the last checkpoint within the round
@@ -128,8 +128,8 @@ func (r *round) run(ctx context.Context) error {
 	return nil
 }
 
-// processBatch reads a batch and hands the documents that it affects to the pool. It reports whether the next batch may belong
-// to the round, too.
+// processBatch reads a batch and hands the documents that it affects to the pool. It reports whether the next batch may
+// belong to the round, too.
 func (r *round) processBatch(ctx context.Context) (more bool, err error) {
 	u := r.u
 	batch, held, err := u.fetch(ctx, r.next)
@@ -146,8 +146,8 @@ func (r *round) processBatch(ctx context.Context) (more bool, err error) {
 	return true, r.finishBatch(ctx, batch)
 }
 
-// fetch returns one batch. If the batch is not among the recent ones that all readers share, it takes memory of the
-// sink until the reservation is released.
+// fetch returns one batch. A batch that is not among the journal's recent ones counts against Config.Memory until the
+// reservation is released.
 func (u *updater) fetch(ctx context.Context, sequence uint64) (*journal.Batch, reservation, error) {
 	if batch, ok := u.set.journal.Recent(sequence); ok {
 		return batch, reservation{}, nil
@@ -180,7 +180,7 @@ func (u *updater) roomForBatch(ctx context.Context, bytes int64) (held reservati
 	return held, nil
 }
 
-// batchPart is the value of one event in Runner.batchEvents, so that the mean can have fractions of an event.
+// batchPart scales the values in projector.batchEvents, so that the mean can have fractions of an event.
 const batchPart = 256
 
 // batchLeast is the least memory that is reserved for a batch, in bytes.

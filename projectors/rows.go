@@ -8,9 +8,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// rowRound is the state of a round whose documents are each made of one row (views.View.ByRow). They are made of the rows
-// in the events, and written with the version of the last event in their piece. Reading the rows from the mirror, as
-// for joined documents, costs several times as much as all the rest.
+// rowRound is the state of a round whose documents are each made of one row (views.View.ByRow). The documents are
+// composed from the rows in the events, and written with the version of the last event in their piece. Reading the rows
+// from the mirror, as for joined documents, would cost several times as much as all other work.
 //
 // A document may be written several times in a round, once for each piece that has an event of it. No piece ends within
 // a transaction, so readers never see a row as it was in the middle of one. If a transaction is too large for a piece,

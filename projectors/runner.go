@@ -54,10 +54,9 @@ func (r *Runner) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, 
 	return r.projector.watermark.Wait(ctx, lsn)
 }
 
-// Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it waits for a
-// Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause. It
-// does so, too, when the sink reports that the cause is corrected. While the sink fails, the runner does not hold back a
-// full journal.
+// Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it runs again
+// at a Rebuild, Redefine or Rollback, or when the sink reports that the cause is corrected. With Config.RetryFatal, it
+// also runs again after a pause. While the sink fails, the runner does not keep a full journal from being trimmed.
 //
 // If it finds that Config.Lease is lost, it returns an error that wraps journal.ErrFenced. It may be called again when
 // the lease has a newer term.
@@ -76,7 +75,7 @@ func (r *Runner) Serve(ctx context.Context) error {
 	for {
 		began := time.Now()
 		err := r.start(ctx, again)
-		if p.isFenced(err) { // Status has any other error, and it was logged
+		if p.isFenced(err) { // any other error was logged, and Status shows it
 			return err
 		}
 		if time.Since(began) > servedWell {
@@ -92,14 +91,14 @@ func (r *Runner) Serve(ctx context.Context) error {
 	}
 }
 
-// servedWell is how long a runner must run for the pauses between restarts to begin at their shortest again.
+// servedWell is how long a runner must run before the pause between restarts is reset to its minimum.
 const servedWell = time.Minute
 
 // Run follows the journal until the context is done, whose cause it returns, or until a fatal error. It first builds a
 // generation if none can be continued. An error stops only this projector, and Status shows it, too. Run may be called
 // again after it has returned, as Serve does.
 //
-// While Run is running, the journal keeps everything that it needs. After Run has returned, the journal may drop that.
+// While Run is running, the journal keeps every event that the runner needs. After Run has returned, it may trim them.
 // A runner that stays stopped for longer than the journal's retention builds its view again.
 func (r *Runner) Run(ctx context.Context) error { return r.start(ctx, switchRequest{}) }
 

@@ -23,12 +23,12 @@ type saver struct {
 	mu       sync.Mutex
 	kept     event.Offset // of the checkpoint that the sink has, as far as is known
 	wanted   Checkpoint
-	events   uint64    // passed when wanted was offered
+	events   uint64    // the updater's count of events when wanted was offered
 	unsaved  bool      // wanted is not saved
 	moved    bool      // the LSN of wanted is not saved
 	wrote    bool      // documents were written since the last save
 	at       time.Time // of the last save, by the monotonic clock
-	atEvents uint64    // passed at the last save
+	atEvents uint64    // the updater's count of events at the last save
 }
 
 // newSaver begins with the checkpoint that the sink has.
@@ -59,8 +59,8 @@ func (s *saver) offer(cp Checkpoint, events uint64, wrote bool) {
 	}
 }
 
-// follow sets a checkpoint that differs from the last one only in its LSN. That alone is no reason to save it before
-// last is called.
+// follow sets a checkpoint that differs from the previous one only in its LSN. It does not schedule a save, but last
+// saves it.
 func (s *saver) follow(cp Checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

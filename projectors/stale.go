@@ -16,11 +16,11 @@ import (
 )
 
 // Stale names the tenants whose documents the watermark does not cover: they are paused, their tables are being loaded,
-// or they are being compared with the sink. A view without tenants has the name "", and its watermark stays meanwhile.
-// The lists are sorted, and must not be changed.
+// or they are being compared with the sink. A view without tenants counts as the tenant "", and its watermark does not
+// move while it is stale. The lists are sorted, and must not be changed.
 type Stale struct {
 	Branches []string `json:"branches"`
-	// Foreign has those that may still have documents of another root table. Access rules must not grant these.
+	// Foreign has the tenants that may still have documents of another root table. Access rules must not grant these.
 	Foreign []string `json:"foreign,omitempty"`
 	// Since has, by tenant, when the watermark last covered it.
 	Since map[string]time.Time `json:"since"`
@@ -63,10 +63,11 @@ func staleError(id string) error {
 	return fmt.Errorf("document %s waits for a comparison with its changed tables", id)
 }
 
-// staleTenant is the state of one stale tenant. It is first suspended: rounds skip its documents. When its tables are
-// ready and the updater has passed all earlier events, rounds write them again, and a comparison finds the others.
+// staleTenant is the state of one stale tenant. At first it is suspended: rounds skip its documents. It resumes when
+// its tables are ready and the updater has passed all earlier events. Rounds then write its documents again, and a
+// comparison finds those that were missed.
 type staleTenant struct {
-	readyAt *event.Offset // the mirror's position since which its tables are ready; nil while they are not
+	readyAt *event.Offset // the mirror's position when its tables became ready; nil until then
 	since   time.Time     // see Stale.Since
 	resumed bool
 	foreign bool // see Stale.Foreign
@@ -96,8 +97,8 @@ func (s *staleTenants) restore(cp Checkpoint) {
 	}
 }
 
-// suspend makes a tenant wait for its tables again, and reports whether rounds wrote its documents until now. A
-// comparison that has begun no longer counts for it.
+// suspend makes a tenant wait for its tables again, and reports whether it was not suspended before. A comparison that
+// is already running no longer counts for the tenant.
 func (s *staleTenants) suspend(name string) bool {
 	was := s.tenants[name]
 	if was != nil && !was.resumed {

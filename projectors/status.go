@@ -19,12 +19,12 @@ type State string
 const (
 	StateStopped  State = "stopped"  // no longer running; Status.Error says why when it stopped by itself
 	StateStarting State = "starting" // about to run, or asking the sink what it holds
-	StateWaiting  State = "waiting"  // for a load of the view's tables, the comparison with the sink, or a corrected consumer
+	StateWaiting  State = "waiting"  // for a load, the comparison with the sink, or a corrected consumer
 	StateBuilding State = "building" // a generation, because none can be continued
 	StateRunning  State = "running"  // following the journal
 	StatePaused   State = "paused"   // serving, but not following, until Resume or another live generation; see Status.Paused
 	StatePending  State = "pending"  // serving, but not following, until Rebuild; see Status.Pending and Status.Refused
-	StateRetrying State = "retrying" // repeating something that failed, in any of the states before
+	StateRetrying State = "retrying" // retrying a failed operation, in any of the states above
 	StateFrozen   State = "frozen"   // without a runner: the documents show one moment, see Fill
 )
 
@@ -57,7 +57,7 @@ type Status struct {
 	Retries   uint64  `json:"retries"`          // attempts that failed and were, or will be, repeated
 	Rate      float64 `json:"rate"`             // documents written and removed per second, over the last ten seconds
 
-	Parked int `json:"parked"` // dead letters there are now
+	Parked int `json:"parked"` // the present number of dead letters
 	// Discarded counts the documents that are still withdrawn, although their dead letters were discarded.
 	Discarded int            `json:"discarded,omitempty"`
 	Build     *BuildProgress `json:"build,omitempty"` // of the rebuild or rollback that is running, if any
@@ -72,8 +72,8 @@ type Status struct {
 	Pending string `json:"pending,omitempty"`
 	// Refused is the error that prevented the promotion after the last change. It is nil if nothing was refused.
 	Refused *MissingError `json:"refused,omitempty"`
-	// Warnings say where an SQL view or an index differs from the documents, why tokens or vectors wait, or which
-	// index a search has lacked.
+	// Warnings report where an SQL view or an index differs from the documents, why tokens or vectors wait, and which
+	// index a search lacked.
 	Warnings []string `json:"warnings,omitempty"`
 	// Paused says why the projector is paused, each reason with file and line of the view; empty when it is not.
 	Paused []string `json:"paused,omitempty"`

@@ -21,8 +21,8 @@ const (
 // unfinished.
 type Step string
 
-// The steps, in the order in which they are taken. Only a rebuild takes the first three and StepVerifying, only a
-// rollback StepOpening. Kind.Steps does not list StepEmbedding and StepWaiting, which few rebuilds take.
+// The steps, in the order in which they are taken. Only a rebuild takes the first three and StepVerifying. Only a
+// rollback takes StepOpening. Kind.Steps does not list StepEmbedding and StepWaiting, which few rebuilds take.
 const (
 	StepCreating         Step = "creating"                   // the new generation in the sink, which no reader sees
 	StepFilling          Step = "filling"                    // the new generation, from one snapshot of the mirror

@@ -38,7 +38,7 @@ type Info struct {
 	Epoch string `json:"epoch"`
 	// Deployment is the name of the deployment that made it. It is empty in generations that an older version made.
 	Deployment string `json:"deployment,omitempty"`
-	// Behavior is the constant of that name in the version that has created the generation, or has found it current.
+	// Behavior is the constant Behavior of the version that created the generation, or that last found it current.
 	Behavior int `json:"behavior,omitempty"`
 	// Created is when Create was called.
 	Created time.Time `json:"created"`
@@ -60,8 +60,8 @@ type Checkpoint struct {
 	// LSN is the watermark: documents show at least every transaction that committed before it.
 	LSN       pglogrepl.LSN `json:"lsn"`
 	JournalID string        `json:"journal_id"` // the journal that the offsets belong to
-	// Served reports whether readers have seen the generation. Of the generations newer than the live one, those
-	// without it are half built. Those with it are kept, because readers were sent back from them.
+	// Served reports whether readers have seen the generation. A generation that is newer than the live one is half
+	// built if Served is false. Otherwise a rollback has replaced it, and it is kept.
 	Served bool      `json:"served,omitempty"`
 	Time   time.Time `json:"time"` // when it was saved
 	// Stale has the tenants that the checkpoint does not cover; nil if it covers all.
@@ -100,16 +100,16 @@ type Store interface {
 	// the store of the new definition, and may be repeated. A Generation that is open stays valid.
 	Relabel(ctx context.Context, earlier Store, info Info) error
 
-	// UseTerm sets the term of this store's changes, of the stores of the view's other definitions, and of the
-	// generations that they open or create afterwards. It does no I/O. A store that was given no term ignores the stored
-	// one. So a single process can use what a cluster has written.
+	// UseTerm sets the term with which changes are made. It applies to this store, the stores of the view's other
+	// definitions, and the generations that they open or create afterwards. It does no I/O. A store without a term
+	// ignores the sink's term, so a single process can use what a cluster has written.
 	UseTerm(term uint64)
 	// Fence stores that term in the sink, which keeps it even when the view is dropped. After Fence has returned nil,
 	// the sink refuses every change of the view with a lower term, with a *TermError. Fence may be repeated.
 	Fence(ctx context.Context) error
 
-	// Remembers returns the shortest time for which the sink remembers a deletion, or 0 for ever. Until then an older
-	// write changes nothing; later it would bring the document back.
+	// Remembers returns the shortest time for which the sink remembers a deletion, or 0 if it never forgets. Within
+	// that time an older write changes nothing; after it, such a write would bring the document back.
 	Remembers() time.Duration
 	// Pushbacks returns how often the sink has reported that it has no room.
 	Pushbacks() uint64

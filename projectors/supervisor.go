@@ -19,7 +19,7 @@ type supervisor struct {
 	waits backoff.Backoff
 
 	request switchRequest // while the goal is requested
-	why     string        // a generation is built; for the log
+	why     string        // the reason for the build, for the log
 	updater *updater      // that was opened or built, until the next phase takes it
 }
 

@@ -11,8 +11,8 @@ import (
 // Waiting is a generation that is built, follows the journal, and waits for its switch.
 type Waiting struct {
 	View    *views.View
-	LSN     pglogrepl.LSN // it has everything that was committed before
-	Refusal error         // the MissingError with which its promotion would end now, or nil
+	LSN     pglogrepl.LSN // the generation has everything committed before it
+	Refusal error         // the MissingError that would refuse its promotion now, or nil
 	Number  int           // of the generation
 }
 

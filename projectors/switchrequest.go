@@ -15,7 +15,7 @@ type switchRequest struct {
 	caller   context.Context // of Redefine; else nil
 	progress Progress
 	done     chan error // has room for one; nil if there is no request
-	// claimed is closed when the Redefine comes for which the generation is prepared. It is nil except for Prepare.
+	// claimed is closed by the Redefine for which the generation was prepared. It is nil except for Prepare.
 	claimed <-chan struct{}
 
 	allowMissing bool // see AllowMissing
@@ -57,7 +57,7 @@ func (v switchRequest) doing() string {
 // make builds or opens the requested generation, and keeps it up to date until its switch is open. Readers do not see it.
 // Every generation is made here: the first one, and those of Rebuild, Redefine, Prepare and Rollback.
 func (v switchRequest) make(ctx context.Context, gs *generationSet) (*updater, error) {
-	if err := gs.fence(ctx); err != nil { // open leaves out a view that another deployment has
+	if err := gs.fence(ctx); err != nil { // open does not fence a view that belongs to another deployment
 		return nil, err
 	}
 	gs.status.change.begin(v.kind())
@@ -107,7 +107,7 @@ func (v switchRequest) definition(gs *generationSet) *definition {
 	return gs.wanted.Load()
 }
 
-// replaces reports whether the requested definition needs another generation than one of the served definition.
+// replaces reports whether the requested definition needs a new generation, given the served definition.
 func (v switchRequest) replaces(served *definition) bool {
 	return !v.def.is(served) && (!v.inPlace || !v.def.continues(served))
 }

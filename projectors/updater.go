@@ -23,7 +23,7 @@ var errCannotFollow = errors.New("generation cannot follow the journal")
 type updater struct {
 	set        *generationSet // that has the generation
 	def        *definition    // the generation's own
-	view       *views.View    // that of def, which ignores the suspended tenants
+	view       *views.View    // def's view, ignoring the suspended tenants
 	stale      staleTenants
 	generation Generation
 	info       Info
@@ -82,7 +82,7 @@ func (gs *generationSet) newUpdater(def *definition, g Generation, info Info, cp
 	return u
 }
 
-// promise returns the watermark of a checkpoint. In the middle of a round its offset is unknown.
+// promise returns the watermark of a checkpoint. Its offset is unknown, and 0, in the middle of a round.
 func (cp Checkpoint) promise() mirror.Progress {
 	if cp.Round > cp.Offset || cp.Stale.has("") {
 		return mirror.Progress{LSN: cp.LSN}
@@ -139,8 +139,8 @@ func (u *updater) stop(ctx context.Context, save bool) {
 	u.set.claims.release(u.set.generationName(u.info.Number))
 }
 
-// behind reports whether the mirror has events that the updater has not applied. If only the mirror's position has
-// changed, it follows that.
+// behind reports whether the mirror has events that the updater has not applied. If only the mirror's LSN has changed,
+// it advances the watermark to that LSN.
 func (u *updater) behind(progress mirror.Progress) bool {
 	if progress.Offset > u.position {
 		return true
@@ -152,16 +152,16 @@ func (u *updater) behind(progress mirror.Progress) bool {
 	return false
 }
 
-// advanceWatermark records the end of a round and, if readers see this generation, moves the watermark there. The
-// LSN never decreases: after a start, the mirror does not know the idle positions of the source that it had passed. It
-// stays while documents may lack changes that had no events.
+// advanceWatermark records the end of a round and, if readers see this generation, moves the watermark there. It never
+// lowers the LSN, although after a start the mirror has forgotten the idle positions that it had passed. The watermark
+// does not move while documents may lack changes that had no events.
 func (u *updater) advanceWatermark(progress mirror.Progress) {
 	if u.moveWatermark(progress) {
 		u.set.observers.reached(&u.set.watermark)
 	}
 }
 
-// moveWatermark is advanceWatermark without the observers. It reports whether they must be told.
+// moveWatermark is advanceWatermark without the observers. It reports whether they must be notified.
 func (u *updater) moveWatermark(progress mirror.Progress) bool {
 	u.reached()
 	if u.stale.saved.has("") || u.set.holdsWatermark(u.def.View, progress.Offset) {
@@ -223,7 +223,7 @@ func (u *updater) catchUp(ctx context.Context) error {
 // step runs one round. A stalled round is no error, and the next one uses a newer snapshot.
 func (u *updater) step(ctx context.Context) error { return u.handleRoundError(ctx, u.runRound(ctx)) }
 
-// handleRoundError updates the updater after a round.
+// handleRoundError returns nil for a stalled round, which is begun again, and adds the position to other errors.
 func (u *updater) handleRoundError(ctx context.Context, err error) error {
 	if errors.Is(err, errStalled) {
 		u.set.log.Info("round begun again from a newer snapshot", "generation", u.info.Number, "position", u.position)

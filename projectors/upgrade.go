@@ -14,23 +14,23 @@ const Behavior = 1
 // IsEarlier reports whether an earlier version has built the generation, and it is not known to be current.
 func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
 
-// Standing is what an upgrade means for a generation.
+// Standing describes whether a generation is still usable after an upgrade.
 type Standing int32
 
 // The standings.
 const (
 	// Current is a generation that this version would build in the same way.
 	Current Standing = iota
-	// Outdated is one with the present layout, whose definition now gives another hash or binding. It is followed and
-	// read until its successor is live. The runner's caller requests that with Redefine.
+	// Outdated is a generation with the present layout, whose definition now gives another hash or binding. It is
+	// followed and read until its successor is live. The runner's caller requests the successor with Redefine.
 	Outdated
-	// Unreadable is any other one. It is neither written nor searched, and the runner replaces it by itself.
+	// Unreadable is any other generation. It is neither written nor searched, and the runner replaces it by itself.
 	Unreadable
 )
 
 var errEarlierVersion = errBuild{"was built by an earlier version of Lanternist"}
 
-// Standing returns that of the live generation. It is Current until the sink was asked.
+// Standing returns the standing of the live generation. It is Current until the sink was asked.
 func (r *Runner) Standing() Standing { return r.generations.liveStanding() }
 
 func (gs *generationSet) liveStanding() Standing { return Standing(gs.shownStanding.Load()) }
@@ -71,7 +71,7 @@ func (gs *generationSet) examineKept(ctx context.Context, info Info) {
 	}
 }
 
-// confirmCurrent stores that an earlier generation is current. A later migration is then not taken for an upgrade.
+// confirmCurrent marks an earlier version's generation as current, so a later migration is not mistaken for an upgrade.
 func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, live Info) (Info, error) {
 	if !live.IsEarlier() || def.View.Outdated() {
 		return live, nil
@@ -84,7 +84,7 @@ func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, li
 	return live, err
 }
 
-// Admit returns an error unless readers may use a live generation: that of Owned, or query.ErrUpgrading. It does no I/O.
+// Admit returns the error of Owned, or query.ErrUpgrading, if readers may not use a live generation. It does no I/O.
 func (r *Runner) Admit(live Info) error { return r.generations.admit(live) }
 
 func (gs *generationSet) admit(live Info) error {

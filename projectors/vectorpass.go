@@ -74,7 +74,7 @@ func (p *vectorPass) follow(ctx context.Context) {
 	p.marked.Store(true)
 	state.fallBehind()
 	for {
-		mark, changed := p.set.watermark.Progress() // before the flag, which every write up to it has set
+		mark, changed := p.set.watermark.Progress() // read before marked, which all writes up to mark have set
 		began := time.Now()
 		if !p.marked.Swap(false) {
 			state.watermark.advance(mark)
@@ -124,7 +124,7 @@ func (u *updater) embedBeforePromotion(ctx context.Context) error {
 		return result
 	}
 	pass.wait = func(ctx context.Context, d time.Duration) error {
-		if err := u.catchUp(ctx); err != nil { // so the journal need not keep what comes during an outage
+		if err := u.catchUp(ctx); err != nil { // so that the journal need not keep the events of an outage
 			return err
 		}
 		return delay.For(ctx, d)
@@ -146,7 +146,7 @@ func (p *vectorPass) run(ctx context.Context) error {
 	if err := p.repeat(ctx, p.expectModel); err != nil {
 		return err
 	}
-	var failed error // of p.wait, which must not be repeated
+	var failed error // may be an error of p.wait, which must not cause a retry
 	err := p.repeat(ctx, func() error {
 		if failed = p.sweep(ctx); errors.Is(failed, embedder.ErrPostponed) {
 			return failed

@@ -116,8 +116,8 @@ func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) err
 	return w.write(ctx, version, w.documents)
 }
 
-// parkText stores the dead letter of a refused text. The write that follows clears the document's mark, and leaves the
-// letter. Any later write resolves the letter and marks the document again.
+// parkText stores the dead letter of a refused text. The write that follows clears the document's pending mark, but
+// keeps the letter. Any later write resolves the letter and marks the document as pending again.
 func (w *worker) parkText(ctx context.Context, id string, version event.Offset, refusal error) error {
 	if w.unembedded == nil {
 		w.unembedded = map[string]bool{}

@@ -21,8 +21,8 @@ var ErrDifferent = errors.New("the new generation is not what the definition yie
 const (
 	verifyBatch = 100     // documents read back at once, at most
 	verifyBytes = 1 << 20 // their total size, which only the last one may exceed
-	// verifyWeight is the memory needed to compare a document, as a multiple of its size. It exists composed, in the
-	// answer, copied from the answer, and decoded.
+	// verifyWeight is the memory needed to compare a document, as a multiple of its size. It covers the composed
+	// document, the sink's answer, a copy of the answer, and the decoded form.
 	verifyWeight = 8
 	verifyShown  = 5 // differences listed in the error
 )
@@ -50,7 +50,7 @@ func (u *updater) verify(ctx context.Context) error {
 	began := time.Now()
 	v := &verification{u: u, snapshot: snapshot, composer: u.def.View.Composer()}
 	v.composer.SetContext(ctx)
-	v.composer.IgnoreSummaries() // so they are verified, too
+	v.composer.IgnoreSummaries() // so that the summaries are verified, too
 	if err := v.run(ctx); err != nil {
 		return err
 	}

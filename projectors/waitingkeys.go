@@ -7,13 +7,13 @@ import (
 
 // Limits of waitingKeys, in bytes.
 const (
-	waitingStep = 64 << 10 // may wait without a reservation; memory is asked for in such steps
+	waitingStep = 64 << 10 // usable without a reservation; also the step by which it grows
 	waitingMost = 4 << 20
-	waitingKey  = 32 // that a key takes besides its bytes
+	waitingKey  = 32 // the overhead of a key
 )
 
-// waitingKeys has the root keys that a pool will compose in their order. Documents with neighbouring keys are made of
-// the same blocks of the mirror, which are then read once.
+// waitingKeys collects root keys, so that a pool composes them in sorted order. Documents with neighbouring keys need
+// the same blocks of the mirror, which are then read only once.
 type waitingKeys struct {
 	keys  [][]byte
 	bytes int64

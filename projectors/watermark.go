@@ -18,7 +18,7 @@ type Watermark struct {
 	progress mirror.Progress
 	changed  broadcast.Signal
 	watched  bool  // Progress was called since the last change
-	resting  *rest // of the live updater; nil unless it rests, and while watched is set
+	resting  *rest // of the live updater; nil if it does not rest, or if watched is set
 }
 
 // Progress returns the watermark and a channel that is closed when it moves. The offset is 0 if it is unknown, after a
@@ -104,7 +104,7 @@ func (w *Watermark) set(to mirror.Progress) {
 	w.notify()
 }
 
-// wake wakes those that wait, although the watermark has not moved.
+// wake wakes the waiting callers, although the watermark has not moved.
 func (w *Watermark) wake() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -22,8 +22,8 @@ func (w *worker) noteParked(id string) {
 	w.updater.endIfUncertain() // the sink may keep a state that observers did not get
 }
 
-// withdraw deletes what the sink has of some documents from before a version. Their letters stay. The deletions have the
-// version before, so any write of the version itself wins, whether it comes earlier or later.
+// withdraw deletes the states of some documents that are older than version. Their letters stay. The deletions use
+// version-1, so a write at version wins, whether it comes earlier or later.
 func (w *worker) withdraw(ctx context.Context, version event.Offset, deletions []views.Document) error {
 	w.withdrawing = true
 	defer func() { w.withdrawing = false }()
@@ -65,8 +65,8 @@ func (u *updater) withdrawLive(ctx context.Context) error {
 	return nil
 }
 
-// deletions returns a deletion for each of the next letters after the one with an id. last is the id of the last one, or
-// "" at the end.
+// deletions returns deletions for the next page of letters, which begins after the letter with the id after. last is
+// the id of the page's last letter, or "" at the end.
 func (b letterbox) deletions(ctx context.Context, after string) (deletions []views.Document, last string, err error) {
 	next := deadletter.Filter{Projector: b.name, After: after, Limit: b.set.cfg.PieceDocuments, WithStubs: true}
 	err = b.set.repeat(ctx, "list dead letters", func() error {

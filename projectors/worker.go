@@ -191,8 +191,8 @@ func (w *worker) discard() {
 	w.composer.Reset()
 }
 
-// write writes or parks each document. It offers again what the sink did not take, after a wait. It parks what the sink
-// refuses for good after Config.MaxAttempts.
+// write writes or parks each document. It offers the documents that the sink did not take again, after a wait. It parks
+// a document that the sink has refused permanently Config.MaxAttempts times.
 func (w *worker) write(ctx context.Context, version event.Offset, documents []views.Document) error {
 	clear(w.attempts)
 	for len(documents) > 0 {
@@ -243,7 +243,7 @@ func (w *worker) probe(ctx context.Context, version event.Offset, documents []vi
 	if err == nil {
 		return documents[1:], nil
 	}
-	if len(left) == 0 { // it was parked, and what came then failed
+	if len(left) == 0 { // the document was parked, and a later step failed
 		return documents[1:], err
 	}
 	return documents, err
@@ -280,8 +280,8 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 	return w.settle(ctx, version, documents, failures)
 }
 
-// nothingTaken returns why a sink took none of the documents for now. It returns nil if the sink took some or refused a
-// single one.
+// nothingTaken returns the temporary error for which a sink took none of the documents. It returns nil if the sink took
+// some, or if a failure concerns only its own document.
 func nothingTaken(documents []views.Document, failures []Failure, err error) error {
 	if err != nil {
 		if repeatable(err) && !errors.Is(err, ErrBlocked) {
@@ -354,7 +354,7 @@ func (w *worker) settle(ctx context.Context, version event.Offset, documents []v
 	return left, fmt.Errorf("%d of %d documents not written: %w", len(left), len(documents), reason)
 }
 
-// refuse counts a refusal and parks the document when it was the last.
+// refuse counts a permanent refusal, and parks the document after Config.MaxAttempts of them.
 func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Document, err error) (parked bool, _ error) {
 	if Class(err) != Permanent {
 		return false, nil
@@ -373,7 +373,7 @@ func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Docum
 // stops reports whether an error ends the runner or its work on this generation.
 func stops(err error) bool { return Class(err) == Fatal || errors.Is(err, ErrLost) }
 
-// worse returns the more important of two errors: one that stops comes first.
+// worse returns the more serious of two errors. It prefers an error for which stops is true, and otherwise a.
 func worse(a, b error) error {
 	if a == nil || (!stops(a) && stops(b)) {
 		return b
