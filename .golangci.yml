@@ -30,9 +30,9 @@ linters:
     presets:
       - std-error-handling  # Close of what was only read, Flush, Remove of what may be gone
     rules:
-      - path: internal/testing/devstack/
+      - path: test/devstack/
         linters: [noctx]  # servers outlive the context that they are started under
-      - path: internal/testing/devstack/
+      - path: test/devstack/
         linters: [errcheck]  # cleaning up after a server that is gone; what matters is checked by tests of what is left
       - path: _test\.go
         linters: [errcheck, noctx, bodyclose]  # a test's cleanup may fail quietly; its assertions do not
@@ -99,158 +99,158 @@ linters:
       rules:
         engine:
           files:
-            - '${config-path}/{internal/engine}/**'
+            - '${config-path}/{daemon}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         api:
           files:
-            - '${config-path}/{httpapi,internal/cluster/front,internal/cluster/feed,internal/console}/**'
+            - '${config-path}/{httpapi,daemon/front,internal/cluster/feed,httpapi/console}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         delivery:
           files:
-            - '${config-path}/{internal/relay,internal/queue,internal/existing,internal/documents,internal/process,eventstore/decider}/**'
+            - '${config-path}/{projectors/relay,projectors/queue,internal/existing,internal/documents,eventstore/process,eventstore/decider}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         readers:
           files:
-            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,internal/access/viewclaims,internal/text/searchbox,verify}/**'
+            - '${config-path}/{domain,folds,audit,asof,history,httpapi/live,internal/access/viewclaims,views/searchbox,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         views:
           files:
-            - '${config-path}/{projectors,views,internal/access/rules,internal/trust,internal/sinkdiff,internal/typegen,plan}/**'
+            - '${config-path}/{projectors,views,httpapi/access/rules,views/trust,internal/sinkdiff,httpapi/typegen,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/envelopes, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/history, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/verify, desc: readers is a higher layer; see internal/README.md}
         data:
           files:
-            - '${config-path}/{ingest,cdc,journal,mirror,control,internal/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,internal/configtexts,client,eventstore,migrations}/**'
+            - '${config-path}/{ingest,cdc,journal,mirror,control,store/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,internal/configtexts,client,eventstore,migrations}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/eventstore/decider/**'
             - '!${config-path}/internal/cluster/feed/**'
             - '!${config-path}/internal/cluster/front/**'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/envelopes, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/history, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/typegen, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/trust, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/typegen, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/plan, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/verify, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see internal/README.md}
         base:
           files:
-            - '${config-path}/{row,event,internal/expr,internal/access,internal/query,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
+            - '${config-path}/{row,event,internal/expr,httpapi/access,views/query,internal/text,internal/cloud,projectors/tracing,test,internal/base,backoff,suggest}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/internal/access/live/**'
@@ -258,55 +258,55 @@ linters:
             - '!${config-path}/internal/access/viewclaims/**'
             - '!${config-path}/internal/text/searchbox/**'
           deny:
-            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/asof, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/audit, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/bench, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cdc, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/client, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/config, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/consumers, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/control, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/deadletter, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/config, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/control, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/deadletter, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/erasure, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/envelopes, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/e2e, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/erasure, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/folds, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/history, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cdc/identity, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/cdc/ingest, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/configtexts, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/trust, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/typegen, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/searchbox, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/trust, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/typegen, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/journal, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/privacy, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/mirror, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/views/plan, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/privacy, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/schemas, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/verify, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see internal/README.md}

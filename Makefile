@@ -6,7 +6,7 @@ FUZZFLAGS ?=
 
 # Everything is built with the flags of a release, so that all targets and all clones share Go's build cache. Only the
 # race detector needs cgo. The linter has the checks of vet. Package gobuild explains the file of flags.
-RELEASE_FLAGS := $(shell cat internal/base/gobuild/flags)
+RELEASE_FLAGS := $(shell cat test/gobuild/flags)
 export CGO_ENABLED := 0
 export GOFLAGS     := $(strip $(RELEASE_FLAGS) -vet=off $(subst $(RELEASE_FLAGS) -vet=off,,$(shell $(GO) env GOFLAGS)))
 # A failed random test prints its seed, and leaves no file in the tree.
@@ -22,11 +22,11 @@ TEST_TMPDIR = $(or $(TMPDIR),$(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/
 TESTRUN = TMPDIR=$(TEST_TMPDIR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_E2E_BUILD_ID=$$($(GO) tool buildid $(E2E_BINARY) | sed 's,.*/,,') \
 	LANTERNIST_PROGRAMS=$$(.ci/programs hash) $(if $(SIZE),LANTERNIST_SIZE=$(SIZE)) $(if $(SEED),LANTERNIST_SEED=$(SEED) RAPID_SEED=$(SEED)) \
 	$(if $(CI),LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_CASES=$(CASES)) \
-	$(GO) run ./internal/tools/testrun $(if $(CI),-strict) $(if $(SIZE),-timeout 3h) $(TESTFLAGS)
+	$(GO) run ./test/tools/testrun $(if $(CI),-strict) $(if $(SIZE),-timeout 3h) $(TESTFLAGS)
 
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
-RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
-RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./internal/engine/,callers capture confirm kind node schedule sinkreader sinks)
+RACE_WHOLE := ./store/journal ./store/cluster/... ./httpapi/access/...
+RACE_SHORT := ./store/mirror ./projectors ./httpapi ./daemon $(addprefix ./daemon/,callers capture confirm kind node schedule sinkreader sinks)
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 
@@ -92,36 +92,36 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 	done
 
 include .ci/faults.mk
-include internal/tools/site/site.mk
+include test/tools/site/site.mk
 
 engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
 	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
 		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' ./projectors/postgres ./projectors/search
-	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/views/engines.md
+	$(GO) run ./test/tools/doctables engines $(ENGINES) docs/views/engines.md
 
 values: ## compare every type in every use and locale with Postgres; SEED chooses the random values
-	LANTERNIST_VALUES=all LANTERNIST_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./internal/testing/valuetest
+	LANTERNIST_VALUES=all LANTERNIST_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./test/valuetest
 
 relays: ## run the suite on every target of relays, and write down the results in docs/events/targets.md
 	rm -rf build/relays
-	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
-	$(GO) run ./internal/tools/doctables relays build/relays docs/events/targets.md
+	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./projectors/relay/...
+	$(GO) run ./test/tools/doctables relays build/relays docs/events/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
-	$(GO) run ./bench
+	$(GO) run ./test/bench
 
 performance: ## the runs of the benchmark that docs/performance/performance.md has
-	$(GO) run ./bench -runs 3 -traffic 5s -only $(MEASURED)
-	$(GO) run ./bench -runs 3 -traffic 30s -changes 2000 -only live-elasticsearch,live-postgres,live-redis,query
-	$(GO) run ./bench -traffic 5s -only debezium,pgsync
-	$(GO) run ./bench -orders 1000000 -transaction-rows 1000000 -changes 50000 -only random-keys,pgbench,other-views,backfill
+	$(GO) run ./test/bench -runs 3 -traffic 5s -only $(MEASURED)
+	$(GO) run ./test/bench -runs 3 -traffic 30s -changes 2000 -only live-elasticsearch,live-postgres,live-redis,query
+	$(GO) run ./test/bench -traffic 5s -only debezium,pgsync
+	$(GO) run ./test/bench -orders 1000000 -transaction-rows 1000000 -changes 50000 -only random-keys,pgbench,other-views,backfill
 
 idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES='1000 5000', STATE=folders or source
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_IDLE_TABLES='$(or $(TABLES),5000)' LANTERNIST_IDLE_STATE='$(STATE)' \
-		$(GO) test ./e2e -count=1 -timeout=1h -v -run '^TestIdleCost$$'
+		$(GO) test ./test/e2e -count=1 -timeout=1h -v -run '^TestIdleCost$$'
 
 relevance: ## the quality of each engine's ranking on the judged data set or catalogue in the folder DATA; FLAGS=-h lists more
-	$(GO) run ./internal/tools/relevance -data '$(DATA)' $(FLAGS)
+	$(GO) run ./test/tools/relevance -data '$(DATA)' $(FLAGS)
 
 demo: build ## build the program and run its demo: a shop with live traffic, on real services
 	@./lanternist demo
@@ -130,14 +130,14 @@ verify: build ## the demo that checks itself and exits
 	@./lanternist demo --once
 
 release: ## programs, images, chart, clients and checksums in build/release; takes PLATFORMS=linux/amd64 and CLIENTS=false
-	$(GO) run ./internal/tools/release $(if $(PLATFORMS),-targets '$(PLATFORMS)') $(if $(CLIENTS),-clients=$(CLIENTS))
+	$(GO) run ./test/tools/release $(if $(PLATFORMS),-targets '$(PLATFORMS)') $(if $(CLIENTS),-clients=$(CLIENTS))
 
 .PHONY: release-test
 release-test: ARCH = $(shell $(GO) env GOARCH)
 release-test: ## build a release, run its image, and install its chart and clients; needs Linux, root and buildah
 	$(MAKE) --no-print-directory release PLATFORMS=linux/$(ARCH)
 	LANTERNIST_RELEASE=$(abspath build/release) LANTERNIST_E2E_BINARY=$(abspath build/release/bin/linux-$(ARCH)/lanternist) \
-		LANTERNIST_REQUIRE_SERVICES=1 $(GO) test -count=1 -timeout=30m ./internal/tools/release ./examples/kubernetes
+		LANTERNIST_REQUIRE_SERVICES=1 $(GO) test -count=1 -timeout=30m ./test/tools/release ./examples/kubernetes
 
 clean: ## remove what was built
 	rm -f lanternist

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // listed is a package in the output of go list.
@@ -75,7 +75,7 @@ func TestLibrariesAreCompiledOnce(t *testing.T) {
 // Most tests link package devstack, and so all that it imports.
 func TestDevstackImportsNoLargeClient(t *testing.T) {
 	large := regexp.MustCompile(`/(go-redis|franz-go|go-elasticsearch|nats-server|aws-sdk-go-v2|pebble)\b`)
-	for _, p := range dependencies(t, "./internal/testing/devstack") {
+	for _, p := range dependencies(t, "./test/devstack") {
 		if large.MatchString(p.ImportPath) {
 			t.Errorf("devstack depends on %s; move the code that needs it to its own package, as redisstack does", p.ImportPath)
 		}

@@ -13,7 +13,7 @@
 //	schemas/     Keeps the versions of tables and of event types
 //	migrations/  Has the SQL of the outbox and the event store
 //
-// Package internal/engine connects these parts as config describes.
+// Package daemon connects these parts as config describes.
 //
 // Applications may import only client, event, eventstore, eventstore/decider, migrations, schemas/contracts and
 // schemas/contracts/contractstest. The names that the manual offers in them keep working. All other packages belong to

@@ -18,25 +18,25 @@ import (
 // messageReaders has the files that may decide by the text of a message, by whose message it is.
 var messageReaders = map[string]string{
 	"Postgres, its poolers and pgx": `cdc/errors.go cdc/preflight_server.go cdc/slotorder.go cmd/lanternist/status.go
-		internal/cloud/pgconnect/config.go internal/cloud/pgconnect/login.go internal/cloud/pgconnect/pooler.go`,
+		internal/pgconnect/config.go internal/pgconnect/login.go internal/pgconnect/pooler.go`,
 	"Elasticsearch and OpenSearch": `projectors/search/clauselimit.go projectors/search/errors.go projectors/search/negotiate.go
 		projectors/search/outsize.go projectors/search/restrictedsearch.go projectors/search/sign.go`,
-	"Redis and Go's TLS": `internal/relay/redis/errors.go projectors/cache/client.go projectors/cache/fence.go`,
-	"brokers": `internal/cloud/natsconn/size.go internal/relay/nats/target.go internal/relay/rabbitmq/errors.go
-		internal/relay/servicebus/errors.go`,
-	"Pebble": `control/damage.go mirror/config.go mirror/damage.go`,
-	"CEL": `domain/rule_expression.go internal/expr/call.go internal/expr/check.go internal/expr/logic.go
-		internal/expr/program.go internal/process/processfile/compile.go internal/process/processfile/parse.go
+	"Redis and Go's TLS": `projectors/relay/redis/errors.go projectors/cache/client.go projectors/cache/fence.go`,
+	"brokers": `internal/natsconn/size.go projectors/relay/nats/target.go projectors/relay/rabbitmq/errors.go
+		projectors/relay/servicebus/errors.go`,
+	"Pebble": `store/control/damage.go store/mirror/config.go store/mirror/damage.go`,
+	"CEL": `projectors/envelopes/rule_expression.go internal/expr/call.go internal/expr/check.go internal/expr/logic.go
+		internal/expr/program.go eventstore/process/processfile/compile.go eventstore/process/processfile/parse.go
 		schemas/contracts/mapping_compile.go views/cel_program.go views/parse_rules.go`,
-	"the libraries for YAML and JSON Schema": `internal/base/yamlfile/read.go schemas/contracts/version.go`,
-	"any, for a text that a person searches": `deadletter/filter.go internal/process/inspect/list.go`,
+	"the libraries for YAML and JSON Schema": `internal/yamlfile/read.go schemas/contracts/version.go`,
+	"any, for a text that a person searches": `store/deadletter/filter.go eventstore/process/inspect/list.go`,
 
 	// Add none to these.
-	"a stored format, which no error's wording affects":  `mirror/stale.go`,
-	"the stored texts of storedReasons, which are fixed": `deadletter/strip.go`,
+	"a stored format, which no error's wording affects":  `store/mirror/stale.go`,
+	"the stored texts of storedReasons, which are fixed": `store/deadletter/strip.go`,
 }
 
-// storedReasons has the texts that deadletter/strip.go knows to be free of data, by the file that writes them.
+// storedReasons has the texts that store/deadletter/strip.go knows to be free of data, by the file that writes them.
 var storedReasons = map[string][]string{
 	"projectors/worker.go":  {`"compose %s at %s: %w"`},
 	"projectors/vectors.go": {`"the document has no vector: %w"`},
@@ -45,16 +45,16 @@ var storedReasons = map[string][]string{
 		`"the document is not on one line"`, `"the document has %d bytes, more than Elasticsearch takes in one request`,
 		`"elasticsearch had no room for the document: %w"`,
 	},
-	"projectors/search/outsize.go":               {`"the document has %d bytes, more than Elasticsearch takes at once`},
-	"projectors/search/bulkreply.go":             {`"elasticsearch refused the document: %w"`},
-	"projectors/search/errors.go":                {`"answered %d: %s: %s"`},
-	"internal/text/embedding/embedder/client.go": {`"embedder %s: %w"`, `"answered %d"`},
-	"internal/engine/follow/views.go":            {`"stored definition"`},
-	"views/errors.go":                            {`"expression failed"`, `"document too large"`},
-	"views/composer.go":                          {`"view %s, document %s: %w"`, `"%w: its rows have more than %d bytes"`},
-	"views/cel_program.go":                       {`"%w: %s: %s: %w"`, `key + " of "`},
-	"views/compile_fields.go":                    {`"field " +`},
-	"views/compile_merge.go":                     {`"merge of " +`},
+	"projectors/search/outsize.go":   {`"the document has %d bytes, more than Elasticsearch takes at once`},
+	"projectors/search/bulkreply.go": {`"elasticsearch refused the document: %w"`},
+	"projectors/search/errors.go":    {`"answered %d: %s: %s"`},
+	"projectors/vectors/client.go":   {`"embedder %s: %w"`, `"answered %d"`},
+	"daemon/follow/views.go":         {`"stored definition"`},
+	"views/errors.go":                {`"expression failed"`, `"document too large"`},
+	"views/composer.go":              {`"view %s, document %s: %w"`, `"%w: its rows have more than %d bytes"`},
+	"views/cel_program.go":           {`"%w: %s: %s: %w"`, `key + " of "`},
+	"views/compile_fields.go":        {`"field " +`},
+	"views/compile_merge.go":         {`"merge of " +`},
 }
 
 // TestStoredReasonsAreWritten keeps a rewording from shortening the reasons that dead letters keep after an erasure.
@@ -66,7 +66,7 @@ func TestStoredReasonsAreWritten(t *testing.T) {
 		}
 		for _, reason := range reasons {
 			if !strings.Contains(string(code), reason) {
-				t.Errorf("%s no longer writes %s; add the new form to dataFree in deadletter/strip.go, and correct storedReasons", file, reason)
+				t.Errorf("%s no longer writes %s; add the new form to dataFree in store/deadletter/strip.go, and correct storedReasons", file, reason)
 			}
 		}
 	}

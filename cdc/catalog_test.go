@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // A registry gives the same version to what the catalog and the stream say only if both say the same.

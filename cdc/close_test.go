@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/faultproxy"
 )
 
 // A query that is interrupted makes pgconn ask the server to cancel it. A daemon that stops has no time to wait for that.

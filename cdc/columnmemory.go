@@ -12,8 +12,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // ColumnMemory remembers which columns are withheld: those of Config.ExcludeColumns, and those that a column list of

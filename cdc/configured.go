@@ -5,7 +5,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // LoadConfigured is like LoadCatalog for Config.Tables, and leaves out the withheld columns. Unlike LoadCaptured, it does

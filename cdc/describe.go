@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // describe returns the definition of a table that the stream sent, without its excluded columns. It also returns which

@@ -3,7 +3,7 @@ package cdc
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // At a start, the catalog's definition is known before the stream sends rows from between two migrations.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // Errors that callers can distinguish. Of these, a Reader retries only after ErrStandby.

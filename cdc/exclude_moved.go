@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/base/columnname"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // MoveColumns adapts Config.Columns, which was recorded for another database, to the source. It matches tables and

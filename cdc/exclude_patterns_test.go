@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func tenantWithUsers(name string) string {

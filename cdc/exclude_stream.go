@@ -3,7 +3,7 @@ package cdc
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // hiddenColumns has, for each column that the stream sends, whether its values are dropped. nil hides none.

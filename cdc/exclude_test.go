@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // versionedRegistrar is a registrar that also returns the earlier definitions, as the registry does.

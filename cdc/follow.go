@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/lanternist/lanternist/internal/base/highest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // errStreamEnded means that the server ended the stream cleanly, as it does when it shuts down.

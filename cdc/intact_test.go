@@ -3,8 +3,8 @@ package cdc
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // The check follows each range of each table, so a scan of the catalog would make a load quadratic.

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
 // lockWatchEvery is how often work that holds locks on tables checks whether another session waits for them.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // The position of a message outside of a transaction is the end of its record, and a commit may begin there. The server

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // PgBouncer refuses unknown settings of a connection, unless it is configured to ignore them.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/internal/tablename"
 )
 
 // publication checks that the publication sends all changes of all tables, or can be made to.

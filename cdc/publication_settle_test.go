@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestWhichServersRememberTooLong(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Reader follows a replication slot. Run is called once; the other methods may be called from any goroutine,

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/pgconnect"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Select is a query of a user, with the functions that receive its result. An error of these ends the query.

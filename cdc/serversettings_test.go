@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // Stream and copy return the same text in UTF-8, whatever the encoding and the settings of the database are.

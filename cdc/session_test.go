@@ -14,10 +14,10 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func (s *source) catalog(tables ...string) []*row.Schema {

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faultproxy"
-	"github.com/lanternist/lanternist/internal/testing/faults"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/faultproxy"
+	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestFaultShutdownDuringDelivery stops the server while a delivery waits for its restart.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Sieve finds the updates of one table that the receiver does not need, while their transaction is spooled and still

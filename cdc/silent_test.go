@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/faultproxy"
 )
 
 // When a new table comes in the stream, the reader queries the catalog. If the query is lost on its way to the server,

@@ -10,7 +10,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/disk"
 )
 
 const (

@@ -20,9 +20,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // recorder follows a slot like a daemon. It stores each change as a line, acknowledges it, and continues after a crash.

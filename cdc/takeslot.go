@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
 // takeSlot terminates the connection that holds the slot, if Config.TakeSlot allows it. It returns only errors of

@@ -3,7 +3,7 @@ package cdc
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Types of extensions that a server of the tests does not have, as their catalog rows are.

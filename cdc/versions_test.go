@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // The catalogs and the protocol differ between versions of Postgres. The test runs on the oldest and the newest, unless

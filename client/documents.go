@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/docpath"
+	"github.com/lanternist/lanternist/internal/docpath"
 )
 
 // Document is one document of a view.

@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // silenceMax is how long a stream may be silent before the connection is considered lost. The daemon sends a heartbeat

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Synced is what a view holds once it reflects a token.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/harness"
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/test/harness"
+	"github.com/lanternist/lanternist/test/pagetest"
 )
 
 // TestEditedAnswerFails runs a page in which the second of two equal answers has another price.

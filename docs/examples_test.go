@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/harness"
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/test/harness"
+	"github.com/lanternist/lanternist/test/pagetest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // pagesAtOnce is how many pages run at the same time. Each has a Postgres server and a daemon.

@@ -22,7 +22,7 @@ var (
 
 // TestLinks finds links to files and headings that do not exist.
 func TestLinks(t *testing.T) {
-	others := []string{"../ARCHITECTURE.md", "../DECISIONS.md", "../CHANGELOG.md", "../CONTRIBUTING.md", "../internal/RECIPES.md"}
+	others := []string{"../ARCHITECTURE.md", "../DECISIONS.md", "../CHANGELOG.md", "../CONTRIBUTING.md", "../RECIPES.md"}
 	for _, page := range slices.Concat(manualPages(t), others, filesNamed(t, "README.md"), filesNamed(t, "DESIGN.md")) {
 		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
 			target, anchor, _ := strings.Cut(m[1], "#")

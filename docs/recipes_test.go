@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/test/pagetest"
 )
 
 // TestEveryRecipeIsVerified fails unless the page compares each of its views with a query. TestExamples runs these

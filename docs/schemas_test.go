@@ -10,10 +10,10 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
-	"github.com/lanternist/lanternist/internal/cli/editorschema"
-	"github.com/lanternist/lanternist/internal/cli/editorschema/editorschematest"
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/cmd/lanternist/editorschema"
+	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/test/editorschematest"
+	"github.com/lanternist/lanternist/test/pagetest"
 )
 
 // TestExamplesPassSchemas validates the YAML of the manual and of examples/ with the schemas for editors. Then it

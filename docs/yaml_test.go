@@ -15,11 +15,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/internal/process/processfile"
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/eventstore/process/processfile"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/test/pagetest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -50,8 +50,8 @@ var yamlKinds = map[string]func(yamlExample) error{
 	"fields":       parseFields,
 	"process":      parserOf(processfile.Parse),
 	"process-test": parseProcessTests,
-	"rules":        parserOf(domain.ParseRules),
-	"folds":        parserOf(domain.ParseFolds),
+	"rules":        parserOf(envelopes.ParseRules),
+	"folds":        parserOf(envelopes.ParseFolds),
 	"contract":     parseContract,
 	"other":        func(yamlExample) error { return nil },
 }

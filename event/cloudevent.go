@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // CloudEvents 1.0 is a second form of envelopes. In JSON everything is a member ("structured"); otherwise the

@@ -18,7 +18,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Offset is a place in the journal: the sequence of a batch shifted left by 16, plus the index of the event in

@@ -1,6 +1,6 @@
 package event
 
-import "github.com/lanternist/lanternist/row"
+import "github.com/lanternist/lanternist/internal/row"
 
 // Type returns the type of an event that describes a change of kind op of a table: "orders.created", ".updated",
 // ".deleted", ".truncated", or ".existing" for an existing row. A table outside the namespace public has it in front:

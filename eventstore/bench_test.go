@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // BenchmarkAppend measures how many events 32 clients append per second, one at a time, and how many rows plain

@@ -11,8 +11,8 @@ import (
 
 	logged "github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/process/processtest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/processtest"
 )
 
 // The SQL that stores a context must agree with the Go code that reads it from the log.

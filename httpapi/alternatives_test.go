@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/live"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/httpapi/live"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func ruleWithAny(alternatives string) string {

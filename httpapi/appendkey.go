@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // keyMember is the metadata member in which an appended event records the name of the caller's key.

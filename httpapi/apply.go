@@ -13,8 +13,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 // changeRoutes answers requests for the deployment, and applies a changed configuration.

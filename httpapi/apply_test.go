@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 // endlessChanges prepares changes that run until they are canceled.

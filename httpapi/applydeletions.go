@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 // errNoBacklog means that a backlog which is to be deleted does not exist, or is in use.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/journal/archive"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 // Archiver is what the API needs of an *archive.Archiver.

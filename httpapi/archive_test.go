@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/blob"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/archive"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/archive"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestTheArchiveIsAskedFor(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/asof"
+	"github.com/lanternist/lanternist/projectors/asof"
 )
 
 // asofRoutes makes and removes views as of a moment.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // tokenPrincipal is the caller with Config.Token, and every caller if no credential is needed.

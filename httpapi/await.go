@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/trust"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 // goal is what a request waits for.

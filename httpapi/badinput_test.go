@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/test/faults"
 )
 
 // TestFaultAPIBadRequest sends requests with the mistakes that clients make. Each is answered with a problem that names

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/accesstest"
+	"github.com/lanternist/lanternist/test/accesstest"
 )
 
 func TestCertificateFollowsItsFiles(t *testing.T) {

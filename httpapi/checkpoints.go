@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror/checkpoint"
+	"github.com/lanternist/lanternist/store/mirror/copies"
 )
 
 // CheckpointStatus describes a stored copy of the mirror.
@@ -24,7 +24,7 @@ type CheckpointStatus struct {
 }
 
 // CheckpointStatusOf returns the description of a copy.
-func CheckpointStatusOf(m *checkpoint.Manifest) CheckpointStatus {
+func CheckpointStatusOf(m *copies.Manifest) CheckpointStatus {
 	s := CheckpointStatus{Name: m.Name(), Offset: m.Offset, LSN: m.LSN.String(), Made: m.Made, Bytes: m.Size()}
 	if m.Last != nil {
 		s.Committed = m.Last.CommitTime

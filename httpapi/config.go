@@ -12,12 +12,12 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/base/walpage"
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 // Config configures how the API listens, which clients it answers, and its limits. Zero fields have their defaults.

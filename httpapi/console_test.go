@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func TestConsoleFilesAloneNeedNoToken(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 type consumersOutput struct {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/base/lru"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/lru"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -13,11 +13,11 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/starter"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/plan"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/plan"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // Designer is what the API needs of a daemon to design views.

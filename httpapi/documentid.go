@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/base/docpath"
+	"github.com/lanternist/lanternist/internal/docpath"
 )
 
 // describeDocumentID adds the parameter that takes any id to the routes of one document.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/docpath"
+	"github.com/lanternist/lanternist/internal/docpath"
 )
 
 func TestClientsAvoidTheRoutesOfAView(t *testing.T) {

@@ -17,12 +17,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // documentRoutes answers requests for current and past documents.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The sinks can return documents of a new definition before the API knows that the view has it.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/erasure"
-	"github.com/lanternist/lanternist/privacy"
+	"github.com/lanternist/lanternist/store/erasure"
+	"github.com/lanternist/lanternist/store/privacy"
 )
 
 // erasureRoutes answers requests to erase subjects.

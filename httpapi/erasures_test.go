@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/erasure"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/privacy"
-	"github.com/lanternist/lanternist/privacy/keys"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/erasure"
+	"github.com/lanternist/lanternist/store/privacy"
+	"github.com/lanternist/lanternist/store/privacy/keys"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestErasures(t *testing.T) {

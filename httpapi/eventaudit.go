@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/audit"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/audit"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Audit is the audit index, with the projector that writes it.
@@ -49,21 +49,21 @@ func (s *eventRoutes) auditedEvents(ctx context.Context, in *eventsInput, feed *
 		}
 	}
 	page := eventsPage{server: s, feed: feed, limit: limit, next: q.After}
-	var envelopes []event.Envelope
-	if end := domain.Upto(q.Upto); q.After.Place.Offset <= q.Upto && q.After != end {
-		if envelopes, page.next, err = s.audit.Index.Read(ctx, q); err != nil {
+	var events []event.Envelope
+	if end := envelopes.Upto(q.Upto); q.After.Place.Offset <= q.Upto && q.After != end {
+		if events, page.next, err = s.audit.Index.Read(ctx, q); err != nil {
 			return nil, s.auditProblem(ctx, err)
 		}
 		if feed.consumer != nil {
-			envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !feed.translator.Gives(&e, feed.consumer.Wants) })
+			events = slices.DeleteFunc(events, func(e event.Envelope) bool { return !feed.translator.Gives(&e, feed.consumer.Wants) })
 		}
 	}
-	ended := len(envelopes) == 0 && page.next.Place.Offset >= q.Upto
+	ended := len(events) == 0 && page.next.Place.Offset >= q.Upto
 	if ended && !past {
 		in.Cursor = page.next.String()
 		return nil, nil
 	}
-	body := eventsBody{Events: page.fit(envelopes), Done: ended, Source: fromAudit, Refused: s.letters.Count(written.Projector)}
+	body := eventsBody{Events: page.fit(events), Done: ended, Source: fromAudit, Refused: s.letters.Count(written.Projector)}
 	return s.eventsPage(body, &page), nil
 }
 

@@ -12,10 +12,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 type eventChainInput struct {
@@ -163,7 +163,7 @@ func (c *chain) search(ctx context.Context) error {
 		}
 		c.from = min(c.from, before)
 	}
-	reader := domain.NewReader(s.translator, s.journal, stream.Span{After: c.from, Last: stream.Forever}, domain.Filter{})
+	reader := envelopes.NewReader(s.translator, s.journal, stream.Span{After: c.from, Last: stream.Forever}, envelopes.Filter{})
 	for {
 		head := s.journal.Head().Offset
 		envelopes, err := reader.Read(ctx, stream.Bounds{Events: streamReadEvents, Bytes: streamReadBytes, Batches: scanBatches})

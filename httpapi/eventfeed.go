@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -20,9 +20,9 @@ const (
 
 // feed reads events for one client, in the form that the client's consumer receives.
 type feed struct {
-	*domain.Reader
-	translator *domain.Translator
-	filter     domain.Filter
+	*envelopes.Reader
+	translator *envelopes.Translator
+	filter     envelopes.Filter
 	consumer   *consumers.Consumer // nil: events as they are
 	cloud      bool                // they are written as CloudEvents
 	notes      []string            // names in the request that may be mistakes
@@ -32,7 +32,7 @@ type feed struct {
 func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error) {
 	f := &feed{
 		translator: s.translator.Latest(),
-		filter:     domain.Filter{Tables: in.Table, Types: in.Type, Subject: in.Subject, Key: in.Key, CorrelationID: in.CorrelationID},
+		filter:     envelopes.Filter{Tables: in.Table, Types: in.Type, Subject: in.Subject, Key: in.Key, CorrelationID: in.CorrelationID},
 		cloud:      strings.Contains(in.Accept, cloudEvents),
 	}
 	if err := f.filter.Validate(); err != nil {
@@ -59,8 +59,8 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 }
 
 // begin sets the cursor after which the feed begins, and the span of the journal that it reads.
-func (f *feed) begin(s *eventRoutes, from domain.Cursor, span stream.Span) {
-	f.Reader = domain.Resume(s.translator, s.journal, from, span, f.filter)
+func (f *feed) begin(s *eventRoutes, from envelopes.Cursor, span stream.Span) {
+	f.Reader = envelopes.Resume(s.translator, s.journal, from, span, f.filter)
 	var wants func(string) bool
 	if f.consumer != nil {
 		wants = f.consumer.Wants
@@ -68,7 +68,7 @@ func (f *feed) begin(s *eventRoutes, from domain.Cursor, span stream.Span) {
 	f.PassOverNothing(wants)
 }
 
-// Read reads events like domain.Reader, without the types that the consumer does not read.
+// Read reads events like envelopes.Reader, without the types that the consumer does not read.
 func (f *feed) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelope, error) {
 	envelopes, err := f.Reader.Read(ctx, bounds)
 	if f.consumer != nil {

@@ -10,16 +10,16 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // eventQuery selects the event to search for: the first one with the id, or else the first one that passes the filter.
 type eventQuery struct {
 	id     string
-	filter domain.Filter
+	filter envelopes.Filter
 }
 
 // is reports whether an event is the one to search for.
@@ -76,7 +76,7 @@ func isNotFound(err error) bool { return errors.Is(err, errNotFound) || errors.I
 // find searches a span for an event. At the journal's end it waits for the event until the given time; the zero time
 // does not wait.
 func (s *eventRoutes) find(ctx context.Context, want eventQuery, span stream.Span, until time.Time) (event.Envelope, error) {
-	page := eventsPage{server: s, feed: &feed{Reader: domain.NewReader(s.translator, s.journal, span, want.filter)}, until: until}
+	page := eventsPage{server: s, feed: &feed{Reader: envelopes.NewReader(s.translator, s.journal, span, want.filter)}, until: until}
 	lsn, placed := committed(want.id)
 	for {
 		envelopes, err := page.feed.Read(ctx, stream.Bounds{Events: streamReadEvents, Bytes: streamReadBytes, Batches: scanBatches})

@@ -9,8 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
@@ -50,7 +50,7 @@ func (n *eventNames) put(name string, upto event.Offset) {
 
 // checkNames refuses tables and event types that are likely misspelt. Its error is a Problem that names all of them.
 // The notes name types that are similar to a known one but may be correct.
-func (s *eventRoutes) checkNames(ctx context.Context, f *domain.Filter) (notes []string, err error) {
+func (s *eventRoutes) checkNames(ctx context.Context, f *envelopes.Filter) (notes []string, err error) {
 	if s.schemas == nil {
 		return nil, nil
 	}
@@ -118,7 +118,7 @@ func (s *eventRoutes) hasEvents(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, typeScanTime)
 	defer cancel()
 	span := stream.Span{After: max(event.NewOffset(s.journal.First(), 0)-1, s.names.upto("type "+name)), Last: s.journal.Head().Offset}
-	_, err := s.find(ctx, eventQuery{filter: domain.Filter{Types: []string{name}}}, span, time.Time{})
+	_, err := s.find(ctx, eventQuery{filter: envelopes.Filter{Types: []string{name}}}, span, time.Time{})
 	if !isNotFound(err) {
 		return true
 	}

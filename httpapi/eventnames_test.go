@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/schemas/listing"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // namedSchemas knows a table that was renamed, one without events, and a declared type.

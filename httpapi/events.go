@@ -12,12 +12,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // eventRoutes answers requests for events, from the journal and from the index of events.
@@ -33,7 +33,7 @@ type eventRoutes struct {
 	log          *slog.Logger
 	names        eventNames
 	schemas      Schemas
-	translator   *domain.Translator
+	translator   *envelopes.Translator
 	views        *servedViews
 	wait         *waiter
 }
@@ -189,18 +189,18 @@ func (s *eventRoutes) eventsSpan(ctx context.Context, in *eventsInput) (span str
 }
 
 // eventsCursor reads cursor=, or from=.
-func (s *eventRoutes) eventsCursor(ctx context.Context, in *eventsInput) (domain.Cursor, error) {
+func (s *eventRoutes) eventsCursor(ctx context.Context, in *eventsInput) (envelopes.Cursor, error) {
 	if in.Cursor == "" {
 		return s.cursor(ctx, "from", in.From)
 	}
-	if _, err := domain.ParseCursor(in.Cursor); err != nil {
-		return domain.Cursor{}, badQuery("cursor", in.Cursor, "want the value of next in the previous page")
+	if _, err := envelopes.ParseCursor(in.Cursor); err != nil {
+		return envelopes.Cursor{}, badQuery("cursor", in.Cursor, "want the value of next in the previous page")
 	}
 	return s.cursor(ctx, "cursor", in.Cursor)
 }
 
 // cursor parses the place where a request begins: after an event, or at a position or time.
-func (s *eventRoutes) cursor(ctx context.Context, name, from string) (domain.Cursor, error) {
+func (s *eventRoutes) cursor(ctx context.Context, name, from string) (envelopes.Cursor, error) {
 	if c, ok := parseCursor(from); ok {
 		if head := s.journal.Head().Offset; c.Place.Offset > head {
 			return c, badQuery(name, from, "the journal ends at %d", head)
@@ -209,17 +209,17 @@ func (s *eventRoutes) cursor(ctx context.Context, name, from string) (domain.Cur
 	}
 	after, err := s.seek(ctx, from)
 	if err != nil {
-		return domain.Cursor{}, s.replayProblem(ctx, name, from, err)
+		return envelopes.Cursor{}, s.replayProblem(ctx, name, from, err)
 	}
-	return domain.Upto(after), nil
+	return envelopes.Upto(after), nil
 }
 
 // parseCursor reads a cursor, the place of an event, or an offset in the form that status prints.
-func parseCursor(text string) (domain.Cursor, bool) {
+func parseCursor(text string) (envelopes.Cursor, bool) {
 	if offset, err := event.ParseOffset(text); err == nil {
-		return domain.Cursor{Place: event.Place{Offset: offset}}, true
+		return envelopes.Cursor{Place: event.Place{Offset: offset}}, true
 	}
-	c, err := domain.ParseCursor(text)
+	c, err := envelopes.ParseCursor(text)
 	return c, err == nil
 }
 
@@ -252,7 +252,7 @@ type eventsPage struct {
 	feed   *feed
 	limit  int
 	until  time.Time // the deadline for waiting for events
-	next   domain.Cursor
+	next   envelopes.Cursor
 }
 
 // Bounds of what one page reads without finding a matching event.
@@ -303,12 +303,12 @@ func (p *eventsPage) wait(ctx context.Context) bool {
 
 // fit encodes as many envelopes as the page holds, and at least one. The next page begins with the others, even if they
 // are of the same change.
-func (p *eventsPage) fit(envelopes []event.Envelope) []json.RawMessage {
-	page, bytes := make([]json.RawMessage, 0, len(envelopes)), 0
-	for i := range envelopes {
-		text := p.feed.append(nil, &envelopes[i])
+func (p *eventsPage) fit(events []event.Envelope) []json.RawMessage {
+	page, bytes := make([]json.RawMessage, 0, len(events)), 0
+	for i := range events {
+		text := p.feed.append(nil, &events[i])
 		if bytes += len(text); i > 0 && (i == p.limit || bytes > eventsPageBytes) {
-			p.next = domain.Cursor{Place: envelopes[i-1].Place}
+			p.next = envelopes.Cursor{Place: events[i-1].Place}
 			break
 		}
 		page = append(page, text)

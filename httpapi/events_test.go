@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 var commitTime = time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC)

@@ -15,11 +15,11 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/eventstore/folds"
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // eventStoreRoutes appends to streams and reads them.
@@ -28,7 +28,7 @@ type eventStoreRoutes struct {
 	documents  *documentRoutes
 	log        *slog.Logger
 	store      *eventstore.Store
-	translator *domain.Translator
+	translator *envelopes.Translator
 	views      *servedViews
 }
 

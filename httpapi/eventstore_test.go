@@ -8,13 +8,13 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func (w *world) post(path, body string) reply {
@@ -171,7 +171,7 @@ func TestAppendKeepsContracts(t *testing.T) {
 	pool, err := pgxpool.New(t.Context(), db.URL())
 	must(t, err)
 	t.Cleanup(pool.Close)
-	w := newDeclaredWorld(t, domain.Config{Contracts: types}, func(_ *Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
+	w := newDeclaredWorld(t, envelopes.Config{Contracts: types}, func(_ *Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
 	const kept = `{"type": "order.placed", "data": {"order_id": 1, "customer_id": 2, "total": 3.5}}`
 	refused := w.post("/v1/streams/order-1", `{"events": [`+kept+`, {"type": "order.placed", "data": {"order_id": "1"}}, {"type": "order.placed", "type_version": 9}]}`).want(t, 422).code(t, "contract_violated").problem(t)
 	for _, want := range []string{"event 2 for stream order-1: data breaks the contract", "event 3 for stream order-1: version 9 of order.placed is not declared"} {

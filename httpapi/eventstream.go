@@ -9,8 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -68,7 +68,7 @@ func (s *eventRoutes) streamEvents(ctx context.Context, in *eventStreamInput) (*
 
 // streamFrom returns the place where a stream begins. since is the time that the request names, if any: earlier events
 // are left out.
-func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (from domain.Cursor, since time.Time, err error) {
+func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (from envelopes.Cursor, since time.Time, err error) {
 	switch {
 	case in.Last != "":
 		if from, err = s.cursor(ctx, "", in.Last); err != nil {
@@ -80,7 +80,7 @@ func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (fro
 		since = asTime(in.From)
 		from, err = s.cursor(ctx, "from", in.From)
 	default:
-		from = domain.Upto(s.journal.Head().Offset)
+		from = envelopes.Upto(s.journal.Head().Offset)
 	}
 	return from, since, err
 }
@@ -91,7 +91,7 @@ type eventStream struct {
 	sseWriter
 	server *eventRoutes
 	feed   *feed
-	sent   domain.Cursor // the last id that was sent
+	sent   envelopes.Cursor // the last id that was sent
 }
 
 // Limits on the memory that a stream uses, and the delay before a client reconnects after its stream ends.
@@ -150,12 +150,12 @@ func (st *eventStream) wait(ctx context.Context, atMost time.Duration) error {
 }
 
 // write writes events, a block for each.
-func (st *eventStream) write(envelopes []event.Envelope) error {
-	for i := range envelopes {
-		st.sent = domain.Cursor{Place: envelopes[i].Place}
+func (st *eventStream) write(events []event.Envelope) error {
+	for i := range events {
+		st.sent = envelopes.Cursor{Place: events[i].Place}
 		st.buf = fmt.Appendf(st.buf, "id: %s\ndata: ", st.sent)
 		begin := len(st.buf)
-		st.buf = st.feed.append(st.buf, &envelopes[i])
+		st.buf = st.feed.append(st.buf, &events[i])
 		oneLine(st.buf[begin:])
 		st.buf = append(st.buf, "\n\n"...)
 		if len(st.buf) >= streamWriteBytes {
@@ -168,7 +168,7 @@ func (st *eventStream) write(envelopes []event.Envelope) error {
 }
 
 // progress writes a block without data. It shows that the stream is alive, and from where the client can resume.
-func (st *eventStream) progress(at domain.Cursor) {
+func (st *eventStream) progress(at envelopes.Cursor) {
 	st.sent = at
 	st.buf = fmt.Appendf(st.buf, ": at %s\nid: %s\n\n", at, at)
 }

@@ -16,12 +16,12 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // block has the fields of a server-sent event.
@@ -135,9 +135,9 @@ const severalRules = `
 // every event once, in order. So do clients that read pages.
 func TestEventStreamIsResumed(t *testing.T) {
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
-	rules, err := domain.ParseRules("rules.yaml", []byte(severalRules))
+	rules, err := envelopes.ParseRules("rules.yaml", []byte(severalRules))
 	must(t, err)
-	w := newDeclaredWorld(t, domain.Config{Rules: rules}, nil)
+	w := newDeclaredWorld(t, envelopes.Config{Rules: rules}, nil)
 	f := follow(t, w.http.URL+"/v1/events/stream")
 	const batches, events = 15, 15 * 3 * 3 // each change makes three events
 	appended := make(chan struct{})

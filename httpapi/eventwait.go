@@ -8,11 +8,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 type eventWaitInput struct {
@@ -102,7 +102,7 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 
 // awaitEvent finds the event in the journal, or waits until it comes.
 func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until time.Time) (found event.Envelope, err error) {
-	want := eventQuery{id: in.EventID, filter: domain.Filter{CorrelationID: in.CorrelationID}}
+	want := eventQuery{id: in.EventID, filter: envelopes.Filter{CorrelationID: in.CorrelationID}}
 	if in.Type != "" {
 		want.filter.Types = []string{in.Type}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // FuzzCursor checks that the text of a cursor is refused, or is read as a cursor that this server could have made.

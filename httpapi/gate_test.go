@@ -16,15 +16,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
 
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/base/disk"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/queue"
-	"github.com/lanternist/lanternist/internal/testing/accesstest"
-	"github.com/lanternist/lanternist/internal/testing/openapitest"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/queue"
 	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/test/accesstest"
+	"github.com/lanternist/lanternist/test/openapitest"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // guarded is a world with the section access.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/console"
 	"github.com/lanternist/lanternist/internal/access/limit"
-	"github.com/lanternist/lanternist/internal/console"
 )
 
 // gate answers or refuses requests before a route does, and counts them.

@@ -19,19 +19,19 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/openapitest"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/openapitest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -199,7 +199,7 @@ type world struct {
 	registry *schemas.Registry
 	letters  *deadletter.Store
 	control  control.Store
-	declared domain.Config // of events
+	declared envelopes.Config // of events
 }
 
 // longWait replaces the default of Config.Wait, which can expire on a busy machine. A request whose wait must expire
@@ -208,11 +208,11 @@ const longWait = 30 * time.Second
 
 func newWorld(t *testing.T, change func(*Config, *Parts)) *world {
 	t.Helper()
-	return newDeclaredWorld(t, domain.Config{}, change)
+	return newDeclaredWorld(t, envelopes.Config{}, change)
 }
 
 // newDeclaredWorld returns a world with declarations about events.
-func newDeclaredWorld(t *testing.T, declared domain.Config, change func(*Config, *Parts)) *world {
+func newDeclaredWorld(t *testing.T, declared envelopes.Config, change func(*Config, *Parts)) *world {
 	t.Helper()
 	w := &world{
 		t: t, declared: declared, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
@@ -257,7 +257,7 @@ func (w *world) parts() Parts {
 	m, err := mirror.Open(mirror.Config{Dir: filepath.Join(dir, "mirror")}, w.registry, quiet)
 	must(t, err)
 	t.Cleanup(func() { must(t, m.Close()) })
-	translator, err := domain.New(w.declared, event.Source{SystemID: "7301234567890123456", Database: "shop"}, w.journal)
+	translator, err := envelopes.New(w.declared, event.Source{SystemID: "7301234567890123456", Database: "shop"}, w.journal)
 	must(t, err)
 	return Parts{
 		Views: []*View{

@@ -6,8 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
 )
 

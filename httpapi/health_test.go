@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The daemon is ready when every view can be read and is kept up to date.

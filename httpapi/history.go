@@ -10,11 +10,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 type historyInput struct {

@@ -12,13 +12,13 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // quietSource is a source at which nothing happens any more.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // askHolders calls use with the answer of each other node that runs views. It returns the views of nodes that have not

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func TestLettersOfAReplacedGenerationAreNoProblem(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 // linkedTickets is the view of tickets with a hidden number, a nested list, JSON, parts of words and an

@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 type changesInput struct {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // LetterFilter selects the dead letters that match all fields that are set.

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/asof"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func withStatus(t ticket, status string) ticket {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/livetest"
 )
 
 func TestLiveClientsThatVanishFreeTheirPlaces(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/access/live"
+	"github.com/lanternist/lanternist/httpapi/live"
 )
 
 // emptiedHash ends the event id of a result that was sent without a subscription. No query resumes from that id.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access/live"
+	"github.com/lanternist/lanternist/httpapi/live"
 )
 
 // liveEventID is the id of the event current. Its text is "offset.hash", and a window with documents adds ".edge".

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access/live"
+	"github.com/lanternist/lanternist/httpapi/live"
 )
 
 // The delays before a client reconnects.

@@ -1,8 +1,8 @@
 package httpapi
 
 import (
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/access/rules"
 )
 
 // grantedEqualities returns the caller's conditions as the Equalities and the Alternatives of a live.Query.

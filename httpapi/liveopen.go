@@ -11,9 +11,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/live"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/live"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // authorize checks the credential against the present keys and rules, and returns the caller's reader of the view. It

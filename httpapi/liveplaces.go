@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 const (

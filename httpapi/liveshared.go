@@ -13,7 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/test/livetest"
 )
 
 // sharedClient reads a shared connection. The key of each query is its index.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/lanternist/lanternist/internal/access/live"
+	"github.com/lanternist/lanternist/httpapi/live"
 )
 
 // lastWriteTimeout bounds the writes to a client after its subscription has ended.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/livetest"
 )
 
 func TestTicketOpensOnlyItsQuery(t *testing.T) {

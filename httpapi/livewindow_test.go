@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -20,18 +20,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/accesstest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/livetest"
-	"github.com/lanternist/lanternist/internal/testing/openapitest"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/accesstest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/livetest"
+	"github.com/lanternist/lanternist/test/openapitest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // livePatience bounds every wait of a test for a stream.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/internal/disk"
 )
 
 // lobbyWait is how long a request waits for the next Server before it is answered with 503, unless its wait is longer.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // marshalJSON writes the body of an answer. It writes the usual page of a lookup without encoding/json, which would

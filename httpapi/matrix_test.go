@@ -15,7 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/testing/accesstest"
+	"github.com/lanternist/lanternist/test/accesstest"
 )
 
 var updateMatrix = flag.Bool("update-matrix", false, "write testdata/matrix.txt")

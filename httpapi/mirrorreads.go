@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/internal/process/locks"
-	"github.com/lanternist/lanternist/internal/testing/openapitest"
+	"github.com/lanternist/lanternist/test/openapitest"
 )
 
 var openAPI struct {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // parkingProjector is a Projector that knows its dead letters.

@@ -15,12 +15,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/lanternist/lanternist/asof"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // A query parameter is declared once, as a field of an operation's input. Its type and tags become the schema that
@@ -72,7 +72,7 @@ func checkMoment(text string) error {
 }
 
 func checkPosition(text string) error {
-	if _, err := domain.ParseCursor(text); err == nil {
+	if _, err := envelopes.ParseCursor(text); err == nil {
 		return nil
 	}
 	_, err := stream.ParsePosition(text)

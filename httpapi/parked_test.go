@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestProblemOfAParkedDocumentWithoutAnOlderVersion(t *testing.T) {

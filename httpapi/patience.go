@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // How long a failed read is retried, counted from its first failure. That failure can come late, because a client needs

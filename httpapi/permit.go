@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/internal/access/limit"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestPrefixOfAProxy(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

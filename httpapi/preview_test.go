@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

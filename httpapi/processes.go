@@ -10,12 +10,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/internal/base/duration"
-	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/process/executor"
-	"github.com/lanternist/lanternist/internal/process/inspect"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Processes is what the API needs of processes. The zero value has no processes.

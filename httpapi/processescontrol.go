@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/internal/base/duration"
-	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/process/executor"
 )
 
 // InstanceRequest is an operator's request to an instance.

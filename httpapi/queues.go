@@ -9,8 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/projectors/queue"
 	"github.com/lanternist/lanternist/suggest"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/projectors/queue"
 )
 
 // LeaseList names leased messages.

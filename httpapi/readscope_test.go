@@ -3,8 +3,8 @@ package httpapi
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 type withStale struct {

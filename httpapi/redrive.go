@@ -12,8 +12,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // Redriver is a projector whose dead letters can be tried again. It is a *projectors.Runner or a *stream.Projector.

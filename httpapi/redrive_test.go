@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/faults"
 )
 
 // parkMany parks letters of documents 1 to n, and returns their ids.

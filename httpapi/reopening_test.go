@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 func TestLobbyRepeatsEachKindOfWaitingRead(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // ProjectorInput names a projector.

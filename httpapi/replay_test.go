@@ -12,14 +12,14 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 const replayed = "/v1/projectors/orders.cache/replay"

@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/lanternist/lanternist/internal/console"
+	"github.com/lanternist/lanternist/httpapi/console"
 )
 
 const description = `Query API of Lanternist: documents that follow a Postgres database.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // findRowVersion returns a document that shows at least the version of its root row that the request names. Such a

@@ -12,16 +12,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/embedtest"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // marker is part of every text that a member or a guest must not see.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestStatisticsKeepTheirDigits(t *testing.T) {

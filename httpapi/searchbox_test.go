@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/embedtest"
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/embedtest"
+	"github.com/lanternist/lanternist/views/embedding"
 )
 
 const ticketDimensions = 16

@@ -5,9 +5,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 type searchInput struct {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // contextSearcher hands over the context of each search.

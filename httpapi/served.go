@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // servedViews finds views and projectors by name. It is safe for concurrent use.

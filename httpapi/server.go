@@ -12,24 +12,24 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/deadletter/alert"
-	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/internal/base/disk"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/mirror/checkpoint"
+	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/projectors/verify"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/erasure"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/store/mirror/copies"
 )
 
 // Source is what the API needs of a *cdc.Reader.
@@ -57,7 +57,7 @@ type Parts struct {
 	// Warnings returns Status.Warnings. It may be nil.
 	Warnings func() []string
 	// Translator makes envelopes of the journal's events.
-	Translator *domain.Translator
+	Translator *envelopes.Translator
 	// Consumers are the configured consumers of events. Optional.
 	Consumers *consumers.Set
 	// Metrics is the registry that /metrics shows. The API adds its own metrics.
@@ -79,7 +79,7 @@ type Parts struct {
 	// History returns documents as of earlier moments. Optional, as Verify is.
 	History *history.Service
 	// Checkpoints makes copies of the mirror. Optional, as Verify is.
-	Checkpoints *checkpoint.Keeper
+	Checkpoints *copies.Keeper
 	// Alert sends notices of dead letters; nil if no webhook is configured.
 	Alert *alert.Alert
 	// Changes applies a changed configuration. Optional: without it, requests for that are answered 501.
@@ -166,7 +166,7 @@ type Server struct {
 	personal     func(*row.Schema) []string
 	archiver     Archiver
 	changes      *changeRoutes
-	keeper       *checkpoint.Keeper
+	keeper       *copies.Keeper
 	alert        *alert.Alert
 	waitingDisks func() []disk.Waiting
 	slotStatus   func() *SlotStatus

@@ -23,11 +23,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestValidate(t *testing.T) {

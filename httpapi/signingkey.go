@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // An issuer removes a signing key without notice, and its keys are fetched only when a token is verified. So a request

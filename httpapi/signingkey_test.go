@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // rotatingIssuer accepts every token until its key is removed. Like a real issuer, it does not announce that.

@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
-	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/test/devstack"
+	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
 )
 

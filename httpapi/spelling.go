@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // findIDs takes results of View.StoredID, and returns each as the row with an equal key spells it. That spelling

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/process/executor"
-	"github.com/lanternist/lanternist/internal/process/inspect"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 )
 
 // sqlRoutes is a group of routes that use Lanternist's tables in the source. They share a time limit and the

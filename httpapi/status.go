@@ -8,13 +8,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/disk"
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 )
 

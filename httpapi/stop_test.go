@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/process/locks"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // run runs the world's server on a port of its own. stop returns when Run has.

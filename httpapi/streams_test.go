@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // relay records the events that it gets, live and in replays.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // admission records how a restricted caller was authenticated.

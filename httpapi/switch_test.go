@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // switching has the API's access to keys, and the context of an end user's request.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestSyncDocuments(t *testing.T) {

@@ -13,12 +13,12 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/base/walpage"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/internal/pgconnect"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Outcome is the state of a transaction.

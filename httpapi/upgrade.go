@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // upgradedProjector is a Projector whose live generation may be from an earlier version. A *projectors.Runner is one.

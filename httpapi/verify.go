@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/projectors/verify"
 )
 
 // Verify compares a view's documents in all its sinks with what they should be. See verify.Run.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/projectors/verify"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestVerify(t *testing.T) {

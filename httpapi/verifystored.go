@@ -11,10 +11,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/projectors/verify"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // idsPerEvent is how many ids an event of the list has at most.

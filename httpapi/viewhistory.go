@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/lanternist/lanternist/asof"
-	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/history"
 )
 
 // past returns the service from which the caller may read the earlier states of one document. For a restricted caller,

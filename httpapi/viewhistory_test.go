@@ -12,14 +12,14 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // pastTicketsYAML has a hidden field that fails for the revision 0.

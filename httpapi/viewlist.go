@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // listViews lists the views that the caller may read, inspect or operate.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // readView is readViewAfter for a request without a token.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // viewReader reads one view for one caller. It is the only place that applies rules: every document for a restricted

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // failed returns a ticket that cannot be composed.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 // searchSink returns the sink that answers searches. Its error is a Problem.

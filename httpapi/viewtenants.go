@@ -3,8 +3,8 @@ package httpapi
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // tenantProjector is a Projector that knows which schemas of its documents still exist.

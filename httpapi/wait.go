@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Freshness has the parameters that set how new an answer must be.

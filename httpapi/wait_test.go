@@ -12,9 +12,9 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // anything returns a document for every id.

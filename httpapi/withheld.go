@@ -3,9 +3,9 @@ package httpapi
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 // A restricted caller never gets the older version of a dead letter, because the newer one may be granted to other

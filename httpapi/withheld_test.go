@@ -3,7 +3,7 @@ package httpapi
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func (w *liveWorld) Unwritten() (deadletter.Unwritten, error) {

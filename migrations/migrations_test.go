@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestNumbersHaveNoHoles(t *testing.T) {

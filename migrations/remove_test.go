@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestRemove(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // TestSetEventTypes: a type without a contract is refused wherever an event is written, and allowed when no types are

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // aloneShare is how many times per Store.Remembers the runner checks that this process is still the journal's writer. A

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // blockedPauseMax is the longest pause between two attempts of an operation that another client of the sink blocks.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
 // ErrUnanswered in the chain of an error means that the sink gave no answer: it could not be reached, took too long, or

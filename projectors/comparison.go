@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/sinkdiff"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

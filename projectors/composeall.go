@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sinkdiff"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // composeAll writes the document of every root row of the snapshot, once in a round. A TRUNCATE needs this, because no

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/views"
 )
 

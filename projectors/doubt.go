@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/trust"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 // doubted returns a table whose differences a view may still lack at a position, or nil. Call it after reading that

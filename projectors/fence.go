@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // errLeaseLost means that the lease itself is lost. A refusal by the sink or the dead letter store is not final,

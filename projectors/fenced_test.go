@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // replace simulates that another process appends to the journal, and so replaces this one.

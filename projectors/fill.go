@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Lease is the right to write a view in a cluster. One process holds it at a time. It is safe for concurrent use.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // liveLoop does the work of phaseFollowing and phasePaused.

@@ -5,7 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
 // mailbox connects other goroutines with the one that runs a runner. It is safe for concurrent use.

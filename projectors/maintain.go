@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // maintained is implemented by a Store that offers its documents in a second form, which users can damage.

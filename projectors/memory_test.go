@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/embedding"
 )
 
 // memory is a sink with scripted faults. Its documents remain when the runner that wrote them ends.

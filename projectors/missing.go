@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // MissingError means that a generation was not promoted, because readers would lose documents. The live generation has

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

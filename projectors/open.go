@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // errBuild is the reason why no generation can be continued, so that one must be built.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
 // pacer limits how many pieces of a new generation are written at once, so that live generations are not delayed.

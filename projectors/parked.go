@@ -1,6 +1,6 @@
 package projectors
 
-import "github.com/lanternist/lanternist/deadletter"
+import "github.com/lanternist/lanternist/store/deadletter"
 
 // Unwritten returns the documents of the live generation whose newest versions are dead letters. It does no I/O.
 func (r *Runner) Unwritten() (deadletter.Unwritten, error) {

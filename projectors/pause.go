@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
 // errPaused ends a round of a live updater that must not continue.

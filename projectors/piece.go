@@ -1,6 +1,6 @@
 package projectors
 
-import "github.com/lanternist/lanternist/mirror"
+import "github.com/lanternist/lanternist/store/mirror"
 
 // piece is a limited list of documents to compose and write. It has root keys, and the ids of documents to delete
 // because they match no key of the view. It copies what is added to it, and reuses the memory.

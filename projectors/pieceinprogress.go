@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // errNoRoom means that a piece cannot take a row: the transaction is too large for one piece, or the row of the key is

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // pieceRows has the rows of a piece whose documents are each made of one row from an event. If a row changes again,

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
 

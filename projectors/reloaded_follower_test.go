@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // endWatch is another source's log. It reports each call of Bounds.

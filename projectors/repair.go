@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/cloud/blob"
-	"github.com/lanternist/lanternist/internal/cloud/bloburl"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/archive"
+	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 // attach connects the source's journal to the archive in a folder.

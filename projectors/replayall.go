@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/sinkdiff"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // composeAll writes every document: those of all root rows, and those whose root row is missing. The rest of the range

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // repeatable reports whether an operation that failed with err is repeated unchanged.

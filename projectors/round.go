@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // round processes the events between the updater's position and an end. The end is the mirror's progress when the

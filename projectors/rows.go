@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // rowRound is the state of a round whose documents are each made of one row (views.View.ByRow). The documents are

@@ -11,10 +11,10 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/faultpoint"
 )
 
 // saver saves a generation's checkpoints in a goroutine of its own, so that neither the watermark nor the next round

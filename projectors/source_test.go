@@ -11,13 +11,13 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

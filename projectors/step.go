@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/faultpoint"
 )
 
 // Kind is the way in which another generation becomes the live one.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/internal/base/broadcast"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -15,16 +15,16 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // used if there is no redis-server
-	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/devstack"
+	_ "github.com/lanternist/lanternist/test/devstack/imitation" // used if there is no redis-server
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // Two definitions of a view that differ in what a reader must know: how status is indexed, and in which order lookups

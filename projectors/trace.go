@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/tracing"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/tracing"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Tracer receives the spans of traced transactions. Its methods must not block.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/tracing"
+	"github.com/lanternist/lanternist/projectors/tracing"
 	"github.com/lanternist/lanternist/views"
 )
 

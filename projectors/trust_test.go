@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/trust"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 // facts are those of a view of the tenants ta and tb. Only the table of ta, whose OID is 1, is ever disturbed.

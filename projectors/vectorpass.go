@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
+	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors/vectors"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 const (
@@ -148,7 +148,7 @@ func (p *vectorPass) run(ctx context.Context) error {
 	}
 	var failed error // may be an error of p.wait, which must not cause a retry
 	err := p.repeat(ctx, func() error {
-		if failed = p.sweep(ctx); errors.Is(failed, embedder.ErrPostponed) {
+		if failed = p.sweep(ctx); errors.Is(failed, vectors.ErrPostponed) {
 			return failed
 		}
 		return nil
@@ -165,7 +165,7 @@ func (p *vectorPass) sweep(ctx context.Context) (postponed error) {
 			if ids, err = p.holder.Pending(ctx, after, passPage); err != nil {
 				return fmt.Errorf("list pending documents: %w", err)
 			}
-			if err = p.page(ctx, ids); errors.Is(err, embedder.ErrPostponed) {
+			if err = p.page(ctx, ids); errors.Is(err, vectors.ErrPostponed) {
 				postponed, err = err, nil
 			}
 			return err
@@ -320,7 +320,7 @@ func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[stri
 }
 
 // embed calls the embedder. The store remembers the vectors, also those that came before an error.
-func (p *vectorPass) embed(ctx context.Context, texts []string) ([]embedder.Result, error) {
+func (p *vectorPass) embed(ctx context.Context, texts []string) ([]vectors.Result, error) {
 	probed, err := p.Embedders.Probe(ctx, p.settings)
 	if err != nil {
 		return nil, err
@@ -333,7 +333,7 @@ func (p *vectorPass) embed(ctx context.Context, texts []string) ([]embedder.Resu
 		return nil, err
 	}
 	results, err := p.Embedders.Documents(ctx, p.settings, texts)
-	if errors.Is(err, embedder.ErrChanged) { // any of the vectors may be of the other model
+	if errors.Is(err, vectors.ErrChanged) { // any of the vectors may be of the other model
 		return nil, err
 	}
 	shortened := 0

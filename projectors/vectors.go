@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
+	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/embedding"
 )
 
 // Vectors has what the runners of a process need to keep the vectors of documents current.
@@ -19,7 +19,7 @@ import (
 // an embedder. The marks in the sink are the work queue of a vectorPass.
 type Vectors struct {
 	Store     *vectorstore.Store
-	Embedders *embedder.Set
+	Embedders *vectors.Set
 }
 
 // updaterVectors is the part of an updater whose generation has vectors.
@@ -39,7 +39,7 @@ type updaterVectors struct {
 
 // freshVector is the embedder's result for a text.
 type freshVector struct {
-	embedder.Result
+	vectors.Result
 	digest vectorstore.Digest
 }
 

@@ -13,11 +13,11 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/projectors/vectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -56,8 +56,8 @@ type vectorSource struct {
 func newVectorSource(t *testing.T, definition string) *vectorSource {
 	s := &vectorSource{view: compile(t, definition), sink: newMemory(), embedder: embedtest.New(t, 8)}
 	s.source = newSource(t, s.view)
-	s.vectors = &Vectors{Store: vectorstore.New(t.TempDir(), nil, s.log), Embedders: embedder.NewSet(func(string) (embedder.Config, bool) {
-		return embedder.Config{URL: s.embedder.URL(), Batch: 4, Concurrency: 2}, true
+	s.vectors = &Vectors{Store: vectorstore.New(t.TempDir(), nil, s.log), Embedders: vectors.NewSet(func(string) (vectors.Config, bool) {
+		return vectors.Config{URL: s.embedder.URL(), Batch: 4, Concurrency: 2}, true
 	})}
 	t.Cleanup(func() { check(t, s.vectors.Store.Close()) })
 	s.start()

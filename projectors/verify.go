@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
 	"github.com/lanternist/lanternist/internal/sinkdiff"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Watermark is the position that readers of one projector can rely on. Every transaction that committed before LSN

@@ -3,7 +3,7 @@ package schemas
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // sameDetails reports whether two identical definitions also agree in what decides how values compare: the bases of

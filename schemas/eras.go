@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // ErrNotRegistered means that a registry that follows another process does not have a definition as the latest one.

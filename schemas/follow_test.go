@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 func TestFollow(t *testing.T) {

@@ -22,9 +22,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // The keys of the registry in the control store.

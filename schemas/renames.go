@@ -3,7 +3,7 @@ package schemas
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // TableName is the name of a table, with its schema.

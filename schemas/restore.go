@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // ErrOtherSchema means that an ID that is to be restored has been given to something else.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Use returns a function that selects the used columns of a table, or nil if all are needed. partial reports that an

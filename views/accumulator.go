@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/expr/total"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // distinctBytes is the approximate size of an entry in the set of a distinct count, without its text.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Affected calls emit with the encoded key of every root row whose document ev may change. The snapshot must be of ev

@@ -4,9 +4,9 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/expr/total"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // aggregate is a compiled count, sum, avg, min or max over the rows of a join that match its where, ignoring its limit.

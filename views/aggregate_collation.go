@@ -2,8 +2,8 @@ package views
 
 import (
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // collateInput gives a computed text the collation of the texts that it is made of, as Postgres does. Without such texts, it

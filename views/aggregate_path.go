@@ -8,7 +8,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // copiesInputs reports whether the aggregate is a value or a list, which show their inputs unchanged. In every one

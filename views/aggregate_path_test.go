@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 func TestValuesAndListsEqualSQL(t *testing.T) {

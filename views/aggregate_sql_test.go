@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // sqlCase is a view, and a query that returns the id and the JSON of each of its documents.

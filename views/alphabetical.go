@@ -7,8 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // alphabetDef is one entry of the section alphabetical: searches order a field by the alphabet of a language.

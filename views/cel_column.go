@@ -10,7 +10,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // columnPath is an expression that only names a Postgres value, such as row.price or doc.author.born_on.

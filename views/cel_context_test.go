@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // endlessLoop returns a condition that takes minutes to reach the cost limit.

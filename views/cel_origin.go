@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // exprColumns describes the columns of the view to its expressions.

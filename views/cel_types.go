@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // celTypes provides the types of the variables doc and row to CEL. Each object of a view has two types: one with the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // appendCEL appends the JSON of an expression's result.

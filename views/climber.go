@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // climber walks from a changed row up to the root rows, through the mirror. Its memory is reused.

@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 var ignoringCase = row.Collation{Locale: "und-u-ks-level2", ICU: true, Nondeterministic: true}

@@ -6,8 +6,8 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // aggregateField compiles an aggregate over a join declared beside it.

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Precedent is the state that one compilation of a view passes to the next, so that the view survives migrations.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // joinField compiles a join and everything below it. It returns nil if the joined table is unknown.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 var update = flag.Bool("update", false, "write what was found into testdata")

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // branchesMax is the maximum number of branches of a union, and of schemas that a pattern may match.

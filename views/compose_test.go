@@ -9,8 +9,8 @@ import (
 	"unsafe"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // openShop returns a world with a few rows.

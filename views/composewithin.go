@@ -3,7 +3,7 @@ package views
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // ComposeWithin composes the documents of ids from one snapshot, in their order. rows and bytes limit their total size.

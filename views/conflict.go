@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/suggest"
 )
 

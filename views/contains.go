@@ -3,7 +3,7 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // containsMax is how many fields contains may list. Each has an index, which makes writes slower.
@@ -23,7 +23,7 @@ func (c *compiler) contains(paths []word) {
 		if path.text == "" || c.scalarField("contains", path) == nil {
 			continue
 		}
-		if !slices.ContainsFunc(texts, func(f terms.Field) bool { return f.Path == path.text }) {
+		if !slices.ContainsFunc(texts, func(f words.Field) bool { return f.Path == path.text }) {
 			c.failf(path.line, `contains: %q is not indexed as a text or a keyword; give it "as: keyword", or leave it out`, path.text)
 		}
 		v.contains = append(v.contains, path.text)

@@ -3,8 +3,8 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Continuation reports whether the documents of an earlier compilation can be updated to those of v one by one, while

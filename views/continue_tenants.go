@@ -3,7 +3,7 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Tenants returns the schemas of a view with schemas. Any other view counts as one tenant with the name "".

@@ -3,8 +3,8 @@ package views
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Finder visits the rows that an index of the mirror would have for some encoded values, in the order of their encoded

@@ -7,9 +7,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/views/embedding"
 )
 
 // embeddingDef is the embedding section.

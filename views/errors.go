@@ -3,7 +3,7 @@ package views
 import (
 	"errors"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // ErrEvaluate is wrapped by the error of Compose when a CEL expression failed on this document, for example because it

@@ -3,7 +3,7 @@ package views
 import (
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // field is one compiled field of an object.

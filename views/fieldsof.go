@@ -3,7 +3,7 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // FieldsOf returns the paths of the fields that may show the value of certain columns. columns returns their names for

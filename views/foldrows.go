@@ -3,7 +3,7 @@ package views
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // These repeat names of the packages folds and domain, which import this one.

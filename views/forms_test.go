@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // formTables have a column for each form. The key of links has two columns, and that of names is citext.

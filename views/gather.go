@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // gathering is the state of the join that a composer is reading.

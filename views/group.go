@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // group has the roots of a view with group_by. A root is a virtual row that has the keys of one group as its columns.

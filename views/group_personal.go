@@ -3,8 +3,8 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // CheckPersonal returns Problems if the id of a document would be made of a personal column. Ids are in logs and dead

@@ -8,8 +8,8 @@ import (
 	"hash"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // hashFormat must change when this package begins to compose different documents from the same definition.
@@ -66,7 +66,7 @@ func (h hasher) view(v *View, def *Definition) string {
 		h.json("postgres", v.postgres)
 	}
 	if v.text != nil {
-		h.json("text", terms.Settings{Language: v.text.Language, Fields: v.text.Fields}) // the layout has the format
+		h.json("text", words.Settings{Language: v.text.Language, Fields: v.text.Fields}) // the layout has the format
 	}
 	if v.embedding != nil {
 		h.json("embedding", v.embedding)

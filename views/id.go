@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 func (t *tableRoots) id(rootKey []byte) string {

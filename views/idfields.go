@@ -3,9 +3,9 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // IDFields describes how the id of a document follows from its fields. It works without the compiled view.

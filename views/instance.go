@@ -3,7 +3,7 @@ package views
 import (
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // instance is one row of one object, while a document is composed.

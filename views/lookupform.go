@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Lookup is a declared way to find documents in the cache by the value of one or more fields.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/base/tablename"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 )
 
 // MayRead reports whether the definition names a column in a place that refers to its table. It needs no compilation,

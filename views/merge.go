@@ -1,6 +1,6 @@
 package views
 
-import "github.com/lanternist/lanternist/row"
+import "github.com/lanternist/lanternist/internal/row"
 
 // merge is a compiled merge: one field that combines the rows of a join, where each writer has rows of its own. As for
 // an aggregate, these are the rows that match the join's where, ignoring its limit. The result depends only on those

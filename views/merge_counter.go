@@ -3,9 +3,9 @@ package views
 import (
 	"bytes"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/expr/total"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // counter merges counts that each source keeps for itself and never lowers. The result is the sum of the highest known

@@ -10,7 +10,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // trials is how many times a merge function is tested. The test values are the same in every process, so a view that
@@ -56,7 +56,7 @@ type trial struct {
 
 func newTrial(ctx context.Context, m *merge) *trial {
 	t := &trial{ctx: ctx, merge: m}
-	words := wordsOf(m.function.program.Tree())
+	words := vocabularyOf(m.function.program.Tree())
 	target := m.join.target
 	if m.result == evaluated {
 		t.used = []int{m.slot}

@@ -10,19 +10,19 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
-// words has the names and literals of an expression. Near these values, its result may change.
-type words struct {
+// vocabulary has the names and literals of an expression. Near these values, its result may change.
+type vocabulary struct {
 	members  map[string]bool // selected from anything
 	texts    []string
 	integers []int64
 	numbers  []float64
 }
 
-func wordsOf(root ast.Expr) *words {
-	w := &words{members: map[string]bool{}}
+func vocabularyOf(root ast.Expr) *vocabulary {
+	w := &vocabulary{members: map[string]bool{}}
 	ast.PreOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
 		switch e.Kind() {
 		case ast.CallKind:
@@ -46,7 +46,7 @@ func wordsOf(root ast.Expr) *words {
 }
 
 // domain returns a few values of a type in text form, the simplest first.
-func (w *words) domain(t *row.Type) []row.Value {
+func (w *vocabulary) domain(t *row.Type) []row.Value {
 	var list []row.Value
 	for _, text := range w.samples(t) {
 		list = append(list, row.Value{Kind: row.Text, Text: []byte(text)})
@@ -54,7 +54,7 @@ func (w *words) domain(t *row.Type) []row.Value {
 	return list
 }
 
-func (w *words) samples(t *row.Type) []string {
+func (w *vocabulary) samples(t *row.Type) []string {
 	switch t.Class {
 	case row.Int:
 		return w.integerTexts([]string{"1", "2", "0"})
@@ -85,7 +85,7 @@ func (w *words) samples(t *row.Type) []string {
 }
 
 // integerTexts adds the integers of the expression and their neighbours.
-func (w *words) integerTexts(list []string) []string {
+func (w *vocabulary) integerTexts(list []string) []string {
 	for _, n := range w.integers {
 		list = append(list, strconv.FormatInt(n, 10), strconv.FormatInt(n-1, 10), strconv.FormatInt(n+1, 10))
 	}
@@ -93,7 +93,7 @@ func (w *words) integerTexts(list []string) []string {
 }
 
 // times adds the times that the expression names, and the days after them.
-func (w *words) times(list []string, layout string) []string {
+func (w *vocabulary) times(list []string, layout string) []string {
 	for _, text := range w.texts {
 		if at, err := time.Parse(time.RFC3339, text); err == nil {
 			list = append(list, at.UTC().Format(layout), at.UTC().AddDate(0, 0, 1).Format(layout))
@@ -103,7 +103,7 @@ func (w *words) times(list []string, layout string) []string {
 }
 
 // arrays returns the empty array, and some arrays of one and two elements.
-func (w *words) arrays(elem *row.Type) []string {
+func (w *vocabulary) arrays(elem *row.Type) []string {
 	quoted := func(texts ...string) string {
 		for i := range texts {
 			texts[i] = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(texts[i]) + `"`
@@ -120,7 +120,7 @@ func (w *words) arrays(elem *row.Type) []string {
 
 // documents returns JSON objects with the members that the expression names and one more, and some values of other
 // kinds.
-func (w *words) documents() []string {
+func (w *vocabulary) documents() []string {
 	list := []string{"1", "2", `"a"`, `["a"]`, `["b"]`, "{}"}
 	members := make([]string, 0, len(w.members))
 	for name := range w.members {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/base/ident"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // IsName reports whether name can be the name of a view: it is used unchanged in index names, key prefixes and URLs.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // NamesOfAllTenants is Names with the tenants that have no branch, for example while their root table is created again.

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // join reads a one, many or ancestors join. The result has no table if it cannot be compiled.

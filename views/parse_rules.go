@@ -8,9 +8,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/ident"
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/userexpr"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // Limits of an access section. Each request of an end user may evaluate all of it.

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/duration"
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // search reads the search section. Empty means defaults.

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/text/stem"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // PostgresOptions is a view's postgres section.

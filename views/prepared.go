@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // accessPrepared is an access section without rules. The sinks store the view as if it had some. Source has it in place

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Preview composes documents of a view that is not deployed. Where the mirror lacks an index for a join, it scans the

@@ -2,8 +2,8 @@ package views
 
 import (
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/expr/keyform"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/keyform"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Reads records the values by which a Composer has looked up rows, including lookups that found none. A change that

@@ -3,7 +3,7 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // maxHeldRows is the number of rows of a join that the composer holds and sorts. It reduces a larger join while it

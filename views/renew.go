@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Renews reports whether all documents of an earlier compilation are also valid for v. Unlike Same, it allows new

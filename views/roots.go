@@ -3,8 +3,8 @@ package views
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // roots are the sources of a view's documents: the rows of a table, the groups of its rows, or the roots of the

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // ByRow reports whether the view has no joins, so that each document is made of one root row. It is false for a union

@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // sourceMax is the maximum size of a definition's Source, in bytes. Views that people write are far smaller.

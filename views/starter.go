@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/starter"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // ForeignKey is a foreign key of the source: Columns of Table reference RefColumns of RefTable, in order.

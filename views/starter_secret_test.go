@@ -3,7 +3,7 @@ package views
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 func TestIsSecret(t *testing.T) {

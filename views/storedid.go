@@ -3,9 +3,9 @@ package views
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // StoredID returns the id of the document whose key equals that of id: 7 for 7.0, a uuid in lower case, a character(n)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/expr/total"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // maxSummaryLimit is the largest limit of a join that has summaries. Each change writes that number of keys.

@@ -8,9 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // textDef is the text section.
@@ -27,7 +27,7 @@ type weightDef struct {
 }
 
 // Text returns how the words of documents are analyzed in a new generation; nil if the view has no text section.
-func (v *View) Text() *terms.Settings { return v.text }
+func (v *View) Text() *words.Settings { return v.text }
 
 // textSection reads the text section. Empty means defaults.
 func (p *parser) textSection(def *Definition, key, n *yaml.Node) {
@@ -71,7 +71,7 @@ func (p *parser) weights(n *yaml.Node) (list []weightDef) {
 	p.Pairs(n, "text.fields", nil, func(key, value *yaml.Node) {
 		weight := 1
 		if !yamlfile.IsNull(value) {
-			weight = p.whole(value, "text.fields: the weight of "+quoteName(key.Value), terms.WeightMax)
+			weight = p.whole(value, "text.fields: the weight of "+quoteName(key.Value), words.WeightMax)
 		}
 		list = append(list, weightDef{word{key.Value, key.Line}, weight})
 	})
@@ -97,10 +97,10 @@ func (c *compiler) text(def *textDef) {
 	if own := c.def.postgres; own != nil && own.language != "" {
 		c.failf(def.line, "text and postgres.language both decide how words are found; move the language to text.language")
 	}
-	settings := &terms.Settings{Format: terms.Format, Language: def.language}
+	settings := &words.Settings{Format: words.Format, Language: def.language}
 	for _, w := range def.fields {
 		if c.searchable(w.path) {
-			settings.Fields = append(settings.Fields, terms.Field{Path: w.path.text, Weight: w.weight})
+			settings.Fields = append(settings.Fields, words.Field{Path: w.path.text, Weight: w.weight})
 		}
 	}
 	if def.fields == nil {
@@ -108,7 +108,7 @@ func (c *compiler) text(def *textDef) {
 			c.failf(def.line, "text: the document has no text or keyword; name the searched fields in text.fields")
 		}
 	}
-	slices.SortStableFunc(settings.Fields, func(a, b terms.Field) int { return b.Weight - a.Weight })
+	slices.SortStableFunc(settings.Fields, func(a, b words.Field) int { return b.Weight - a.Weight })
 	for _, f := range settings.Fields {
 		c.refuseAnalyzers(def.line, f.Path)
 	}
@@ -177,7 +177,7 @@ func (c *compiler) scalarField(section string, path word) *Field {
 }
 
 // textFields adds the fields that are indexed as texts or keywords.
-func (c *compiler) textFields(list []terms.Field, fields []Field) []terms.Field {
+func (c *compiler) textFields(list []words.Field, fields []Field) []words.Field {
 	for i := range fields {
 		f := &fields[i]
 		mapping := c.mappingOf(f.Path)
@@ -188,7 +188,7 @@ func (c *compiler) textFields(list []terms.Field, fields []Field) []terms.Field 
 				list = c.textFields(list, f.Children)
 			}
 		case c.hasWords(f):
-			list = append(list, terms.Field{Path: f.Path, Weight: 1})
+			list = append(list, words.Field{Path: f.Path, Weight: 1})
 		}
 	}
 	return list
@@ -241,7 +241,7 @@ func (c *compiler) refuseAnalyzers(line int, path string) {
 }
 
 // text adds the text section. Weights stand on one line, because their order is part of the hash.
-func (o *outliner) text(settings *terms.Settings) {
+func (o *outliner) text(settings *words.Settings) {
 	o.add("text", "yes")
 	if settings.Language != "" {
 		o.add("text.language", settings.Language)

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // Tuning has the settings of the sections text and embedding that concern only queries. Like rules, they are not part

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // A column that the table has and the stream does not send is refused with the reason, wherever a view names it.

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // View is a compiled definition. It is immutable and safe for concurrent use; documents are composed by a
@@ -52,7 +52,7 @@ type View struct {
 	aliases Names
 	unfit   map[string]string
 
-	text      *terms.Settings
+	text      *words.Settings
 	embedding *embedding.Settings
 	contains  []string
 

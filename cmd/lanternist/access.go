@@ -9,17 +9,17 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/cmd/lanternist/check"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/follow"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/engine/healing"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -86,7 +86,7 @@ func (c *accessExplainCmd) Run(a *app) error {
 
 // definitionNamed returns one view of a configuration.
 func definitionNamed(cfg *config.Config, name string) (*views.Definition, error) {
-	defs, err := engine.ParseViews(cfg)
+	defs, err := daemon.ParseViews(cfg)
 	if err != nil {
 		return nil, err
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/testing/jwttest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/jwttest"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
 )
 

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/issuer"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/access/issuer"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -95,7 +95,7 @@ func tokenUser(ctx context.Context, cfg *config.Config, file string) (*access.Pr
 	if len(settings) == 0 {
 		return nil, nil, badInput(fmt.Errorf("%s has no access.issuers, so every JWT is refused; add the token's issuer", cfg.File))
 	}
-	issuers, err := issuer.NewSet(settings, limits, nil, engine.Quiet)
+	issuers, err := issuer.NewSet(settings, limits, nil, daemon.Quiet)
 	if err != nil {
 		return nil, nil, badInput(err)
 	}

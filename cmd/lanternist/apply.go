@@ -11,15 +11,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/shared"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 type applyCmd struct {
@@ -107,7 +107,7 @@ func (c *applyCmd) start(a *app, cfg *config.Config, client *remote.Client) (app
 		if c.Prepare && planned.Plan.Stage != plan.StagePrepare { // it would apply the files
 			return planned, errors.New("nothing was changed: the daemon has an older version, without --prepare; upgrade it first")
 		}
-		if lost := engine.StillConfigured(cfg, planned.Plan); len(lost) > 0 {
+		if lost := daemon.StillConfigured(cfg, planned.Plan); len(lost) > 0 {
 			return planned, badInput(fmt.Errorf("nothing was changed: the daemon applies its own file, %s, which would remove %s; "+
 				"%[3]s still has %[2]s; make the two files agree, and apply again", escape.Line(planned.File), strings.Join(lost, ", "), c.File))
 		}

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/cmd/lanternist/check"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 func TestApplySaysWhenOnlyARestartHelps(t *testing.T) {

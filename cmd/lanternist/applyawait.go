@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
 // awaitFilesInterval is the pause between two dry runs. Each reads the catalog of the source.

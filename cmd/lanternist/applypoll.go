@@ -9,9 +9,9 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 const (

@@ -8,13 +8,13 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/lanternist/lanternist/asof"
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/past"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/past"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/asof"
 )
 
 // asofAnswer is the API's status of a view that is being built as of a moment.
@@ -103,7 +103,7 @@ func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, b
 	if err := hasRun(a.ctx, cfg); err != nil {
 		return nil, err
 	}
-	return engine.MakeAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, moment, c.Into,
+	return daemon.MakeAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, moment, c.Into,
 		func(p asof.Progress) { bar.Set(string(p.Phase), p.Done, p.Total) })
 }
 

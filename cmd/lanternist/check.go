@@ -7,9 +7,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/cmd/lanternist/check"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type checkCmd struct {

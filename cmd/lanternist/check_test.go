@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/cmd/lanternist/check"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/plan"
 )
 
 func TestCheckEndsWithItsVerdict(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/daemon/kind"
 )
 
 // groupNotes groups the notes that have the same advice, and drops repeated ones.

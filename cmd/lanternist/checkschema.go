@@ -5,23 +5,23 @@ import (
 	"io"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/cmd/lanternist/check"
+	"github.com/lanternist/lanternist/daemon"
 )
 
 // reasonsShown is how many reasons of one effect, or cases of one note, are printed. The JSON has all.
 const reasonsShown = 10
 
-var outcomeTexts = map[engine.Outcome]string{
-	engine.ViewContinues: "continues", engine.ViewRebuilt: "is rebuilt", engine.ViewPauses: "pauses",
-	engine.ViewAdded: "is added", engine.ViewRemoved: "is removed", engine.ViewRefused: "is refused",
-	engine.ViewUnknown: "cannot be predicted",
+var outcomeTexts = map[daemon.Outcome]string{
+	daemon.ViewContinues: "continues", daemon.ViewRebuilt: "is rebuilt", daemon.ViewPauses: "pauses",
+	daemon.ViewAdded: "is added", daemon.ViewRemoved: "is removed", daemon.ViewRefused: "is refused",
+	daemon.ViewUnknown: "cannot be predicted",
 }
 
 // printSchemaReport prints the result of --schema-only.
 func printSchemaReport(out io.Writer, r *check.Report) {
-	printEffects(out, "After the migration:", r.Views, func(p engine.Prediction) *engine.Effect { return p.Migration })
-	printEffects(out, "Then, with `lanternist apply`:", r.Views, func(p engine.Prediction) *engine.Effect { return p.Apply })
+	printEffects(out, "After the migration:", r.Views, func(p daemon.Prediction) *daemon.Effect { return p.Migration })
+	printEffects(out, "Then, with `lanternist apply`:", r.Views, func(p daemon.Prediction) *daemon.Effect { return p.Apply })
 	next := ""
 	if r.Saved != "" {
 		next = " Next: migrate, and run: lanternist check --schema-only --before " + r.Saved
@@ -30,7 +30,7 @@ func printSchemaReport(out io.Writer, r *check.Report) {
 }
 
 // printEffects prints one step of all predictions, unless it affects no view.
-func printEffects(out io.Writer, heading string, predictions []engine.Prediction, step func(engine.Prediction) *engine.Effect) {
+func printEffects(out io.Writer, heading string, predictions []daemon.Prediction, step func(daemon.Prediction) *daemon.Effect) {
 	var text []byte
 	for _, p := range predictions {
 		e := step(p)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 const purpose = `Lanternist joins Postgres tables into JSON documents and keeps them up to date. To begin, run "lanternist demo", or "lanternist init" for your own database.`

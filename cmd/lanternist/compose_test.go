@@ -11,11 +11,11 @@ import (
 	"github.com/compose-spec/compose-go/v2/cli"
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // TestComposeFile loads compose.yaml as Docker Compose would, and the configuration that it mounts.
@@ -87,7 +87,7 @@ func TestComposeConfiguration(t *testing.T) {
 	if !slices.Equal(cfg.Source.Tables, shop.Tables()) {
 		t.Errorf("tables = %v", cfg.Source.Tables)
 	}
-	defs, err := engine.ParseViews(cfg)
+	defs, err := daemon.ParseViews(cfg)
 	if err != nil || len(defs) != len(shop.Views()) {
 		t.Errorf("%d views, want %d: %v", len(defs), len(shop.Views()), err)
 	}

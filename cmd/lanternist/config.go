@@ -8,12 +8,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/base/logsafe"
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/pgconnect"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // configFlag is the one flag that every command with a configuration has.

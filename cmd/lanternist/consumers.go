@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 type schemasUsageCmd struct {

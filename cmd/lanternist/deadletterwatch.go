@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 type deadlettersWatchCmd struct {

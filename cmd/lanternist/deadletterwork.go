@@ -13,12 +13,12 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // letterChoice selects the letters that a command changes.

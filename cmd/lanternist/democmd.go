@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/demo"
-	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/cmd/lanternist/demo"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type demoCmd struct {

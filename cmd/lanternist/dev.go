@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 
-	"github.com/lanternist/lanternist/internal/cli/dev"
+	"github.com/lanternist/lanternist/cmd/lanternist/dev"
 )
 
 type devCmd struct {

@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/editorschema"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/cli/editorschema"
 )
 
 type editorsCmd struct {

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cluster/erasing"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type eraseCmd struct {

@@ -8,9 +8,9 @@ import (
 	"os"
 	"strings"
 
+	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/engine/events"
 )
 
 type eventsMatchCmd struct {

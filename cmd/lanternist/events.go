@@ -11,16 +11,16 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cli/causes"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -43,8 +43,8 @@ type eventsFilter struct {
 	Consumer      string   `help:"Only the events of this configured consumer, in its versions." placeholder:"NAME"`
 }
 
-func (f *eventsFilter) filter() domain.Filter {
-	return domain.Filter{Tables: f.Table, Types: f.Type, Subject: f.Subject, Key: f.Key, CorrelationID: f.CorrelationID}
+func (f *eventsFilter) filter() envelopes.Filter {
+	return envelopes.Filter{Tables: f.Table, Types: f.Type, Subject: f.Subject, Key: f.Key, CorrelationID: f.CorrelationID}
 }
 
 // query returns the filter as parameters of the API.
@@ -189,7 +189,7 @@ func (c *eventsExportCmd) ask(a *app, client *remote.Client, r stream.Range, out
 // setFrom makes the API begin with the event at an offset. The API itself begins after the position that it is given.
 func setFrom(query url.Values, from string) {
 	if o, err := event.ParseOffset(from); err == nil && o > 0 {
-		from = domain.Upto(o - 1).String()
+		from = envelopes.Upto(o - 1).String()
 	}
 	if from != "" && from != stream.Beginning().String() {
 		query.Set("from", from)
@@ -226,7 +226,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 				return err
 			}
 		}
-		reader := domain.NewReader(translator, s.Journal, span, c.filter())
+		reader := envelopes.NewReader(translator, s.Journal, span, c.filter())
 		reader.PassOverNothing(wants)
 		var line []byte
 		for found := false; ; {
@@ -256,7 +256,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 
 // consumer returns a function that appends an event as the consumer receives it. It appends nothing if the consumer
 // does not read the event.
-func (f *eventsFilter) consumer(cfg *config.Config, t *domain.Translator) (write func(dst []byte, e *event.Envelope) []byte, wants func(string) bool, err error) {
+func (f *eventsFilter) consumer(cfg *config.Config, t *envelopes.Translator) (write func(dst []byte, e *event.Envelope) []byte, wants func(string) bool, err error) {
 	all, err := storedConsumers(cfg)
 	if err != nil {
 		return nil, nil, err

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // TestStrictEventTypes: `migrations apply` makes the database refuse types without a contract, and allows them when the

@@ -8,10 +8,10 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type existingRowsCmd struct {

@@ -14,12 +14,12 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/asof"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/docpath"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/docpath"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/asof"
 )
 
 type historyCmd struct {

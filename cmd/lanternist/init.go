@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/demo"
+	"github.com/lanternist/lanternist/cmd/lanternist/editorschema"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/demo"
-	"github.com/lanternist/lanternist/internal/cli/editorschema"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
 

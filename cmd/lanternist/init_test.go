@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // TestInit runs init on databases like those of applications. It checks which tables are captured or left out, and what

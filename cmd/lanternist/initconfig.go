@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/starter"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // defaultListen is where the API listens unless the port is in use.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // largeShop has the tables of a shop, as a web framework would create them.

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/journal/archive"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 type journalArchiveCmd struct {
@@ -119,8 +119,8 @@ func (c *journalArchiveCmd) drain(ctx context.Context, r *archive.Archiver, bar 
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
-	stop(engine.ErrStop)
-	if err := <-done; !errors.Is(err, engine.ErrStop) && failed == nil {
+	stop(daemon.ErrStop)
+	if err := <-done; !errors.Is(err, daemon.ErrStop) && failed == nil {
 		failed = err
 	}
 	return httpapi.ArchiveStatusOf(r.Status()), failed

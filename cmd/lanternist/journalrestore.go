@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/archive"
-	"github.com/lanternist/lanternist/journal/segments"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/archive"
+	"github.com/lanternist/lanternist/store/journal/segments"
 )
 
 type journalRestoreCmd struct {
@@ -142,7 +142,7 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 	if err := os.RemoveAll(half); err != nil { // of an earlier attempt
 		return r, fmt.Errorf("restore journal: %w", err)
 	}
-	entries, err := segments.Open(half, segments.Config{}, engine.Quiet)
+	entries, err := segments.Open(half, segments.Config{}, daemon.Quiet)
 	if err != nil {
 		return r, err
 	}

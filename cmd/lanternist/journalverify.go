@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cloud/blob"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/archive"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 type journalVerifyCmd struct {
@@ -105,7 +105,7 @@ func (c *journalVerifyCmd) archive(ctx context.Context, cfg *config.Config, id j
 		return stored, store.Close, nil
 	}
 	empty := blob.NewMemory()
-	none := archive.New(func(context.Context) (*blob.Bucket, error) { return empty, nil }, id, engine.Quiet)
+	none := archive.New(func(context.Context) (*blob.Bucket, error) { return empty, nil }, id, daemon.Quiet)
 	return none, empty.Close, none.Load(ctx)
 }
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type keysCmd struct {

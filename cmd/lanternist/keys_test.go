@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // TestKeysNew checks that the printed settings are valid, and belong to the printed key.

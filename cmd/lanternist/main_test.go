@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 func readFile(t *testing.T, name string) []byte {

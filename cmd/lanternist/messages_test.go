@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/projectors/verify"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestHistoryWithoutChanges(t *testing.T) {

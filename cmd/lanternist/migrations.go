@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/migrations"
 )
 

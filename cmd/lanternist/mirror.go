@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/mirror/checkpoint"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/mirror/copies"
 )
 
 type mirrorCmd struct {
@@ -80,7 +80,7 @@ func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, ba
 }
 
 func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Progress) (status *httpapi.CheckpointStatus, err error) {
-	err = engine.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *checkpoint.Keeper) error {
+	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
 		stored, err := k.Make(a.ctx, bar.Set)
 		if err == nil {
 			told := httpapi.CheckpointStatusOf(stored.Manifest)
@@ -136,7 +136,7 @@ func (c *mirrorListCmd) Run(a *app) error {
 
 func (c *mirrorListCmd) alone(a *app, cfg *config.Config) (answer checkpointsAnswer, err error) {
 	answer.Checkpoints = []httpapi.CheckpointStatus{}
-	err = engine.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *checkpoint.Keeper) error {
+	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
 		list, err := k.List(a.ctx)
 		for _, m := range list.Manifests {
 			answer.Checkpoints = append(answer.Checkpoints, httpapi.CheckpointStatusOf(m))

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 )
 
 // Commands report the daemon of another deployment, and do not use it.

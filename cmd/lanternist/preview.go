@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/cmd/lanternist/preview"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/follow"
+	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/preview"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/follow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/process/inspect"
-	"github.com/lanternist/lanternist/internal/process/processfile"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/eventstore/process/processfile"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type processesCmd struct {

@@ -10,9 +10,9 @@ import (
 	"os"
 	"slices"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/process/inspect"
 )
 
 // instanceRequest has the arguments of an operator's request.

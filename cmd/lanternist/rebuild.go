@@ -10,16 +10,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 type rebuildCmd struct {
@@ -102,7 +102,7 @@ func (c *rebuildCmd) warnOfConsumers(a *app, cfg *config.Config, client *remote.
 	}
 }
 
-func (c *rebuildCmd) print(a *app, outcomes []engine.RebuildOutcome) error {
+func (c *rebuildCmd) print(a *app, outcomes []daemon.RebuildOutcome) error {
 	var failed []string
 	var refusals []*projectors.MissingError
 	for _, o := range outcomes {
@@ -174,7 +174,7 @@ func stepsOf(answer rebuildAnswer) string {
 }
 
 // ask starts a rebuild in the daemon and follows it. If this command ends early, the daemon continues.
-func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([]engine.RebuildOutcome, error) {
+func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([]daemon.RebuildOutcome, error) {
 	ctx, path, query := a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), url.Values{}
 	if c.AllowMissing {
 		query.Set("allow_missing", "true")
@@ -210,10 +210,10 @@ func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([
 			return nil, err
 		}
 	}
-	var outcomes []engine.RebuildOutcome
+	var outcomes []daemon.RebuildOutcome
 	for _, sink := range slices.Sorted(maps.Keys(answer.Sinks)) {
 		s := answer.Sinks[sink]
-		o := engine.RebuildOutcome{Sink: sink, Seconds: answer.Finished.Sub(answer.Started).Seconds(), Error: s.Error}
+		o := daemon.RebuildOutcome{Sink: sink, Seconds: answer.Finished.Sub(answer.Started).Seconds(), Error: s.Error}
 		o.Refused, o.DeadLetters = s.Refused, s.DeadLetters
 		o.SetDone(c.Rollback, s.Done)
 		outcomes = append(outcomes, o)
@@ -237,10 +237,10 @@ func hasRun(ctx context.Context, cfg *config.Config) error {
 }
 
 // alone runs a daemon in this process until the rebuild is done.
-func (c *rebuildCmd) alone(a *app, cfg *config.Config, bar *output.Progress) ([]engine.RebuildOutcome, error) {
+func (c *rebuildCmd) alone(a *app, cfg *config.Config, bar *output.Progress) ([]daemon.RebuildOutcome, error) {
 	if err := hasRun(a.ctx, cfg); err != nil {
 		return nil, err
 	}
-	o := engine.RebuildOptions{Rollback: c.Rollback, AllowMissing: c.AllowMissing, AllowAccessChange: c.AllowAccessChange}
-	return engine.RebuildView(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, o, bar)
+	o := daemon.RebuildOptions{Rollback: c.Rollback, AllowMissing: c.AllowMissing, AllowAccessChange: c.AllowAccessChange}
+	return daemon.RebuildView(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, o, bar)
 }

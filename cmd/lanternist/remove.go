@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/lanternist/lanternist/internal/cli/removal"
+	"github.com/lanternist/lanternist/cmd/lanternist/removal"
 )
 
 type removeCmd struct {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type replayCmd struct {

@@ -8,13 +8,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/node"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/cli/profile"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/node"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type runCmd struct {
@@ -25,7 +25,7 @@ type runCmd struct {
 
 // Run runs the daemon until the first signal, or until an error that needs a person.
 func (c *runCmd) Run(a *app) (err error) {
-	hangUps, stop := engine.CatchHangUps()
+	hangUps, stop := daemon.CatchHangUps()
 	defer stop()
 	cfg, err := c.load()
 	if err != nil {
@@ -40,11 +40,11 @@ func (c *runCmd) Run(a *app) (err error) {
 	for _, p := range slices.Concat(cfg.Warnings(), cfg.Overlooked()) {
 		log.Warn(p.Error())
 	}
-	serve := engine.Serve
+	serve := daemon.Serve
 	if cfg.Cluster != nil {
 		serve = node.Serve
 	}
-	err = serve(a.ctx, cfg, log, engine.Options{
+	err = serve(a.ctx, cfg, log, daemon.Options{
 		Version: version, Adopt: c.Adopt, HangUps: hangUps, Load: output.LogProgress(a.stderr, log, "load tables", "rows"),
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {

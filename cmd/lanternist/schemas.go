@@ -10,17 +10,17 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/base/tablename"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
@@ -224,7 +224,7 @@ func storedSchemas(ctx context.Context, cfg *config.Config) (tables []httpapi.Ta
 	tables = []httpapi.TableSchema{}
 	err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) error {
 		for _, s := range captured {
-			tables = append(tables, engine.SchemaOf(registry, s))
+			tables = append(tables, daemon.SchemaOf(registry, s))
 		}
 		return nil
 	})

@@ -10,8 +10,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 

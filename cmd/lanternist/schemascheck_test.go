@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // repository returns a user's repository with the shop's contracts and a configuration. The configuration's secrets are

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 

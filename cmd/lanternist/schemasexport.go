@@ -1,7 +1,7 @@
 package main
 
 import (
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 

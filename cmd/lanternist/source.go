@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/cdc/identity"
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type sourceCmd struct {
@@ -93,7 +93,7 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 	if err := acceptInDaemon(a, cfg); !errors.Is(err, remote.ErrNoDaemon) {
 		return err
 	}
-	gap, err := engine.AcceptMissing(a.ctx, cfg, a.logger(config.Log{Level: "warn"}))
+	gap, err := daemon.AcceptMissing(a.ctx, cfg, a.logger(config.Log{Level: "warn"}))
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/daemon/capture"
 )
 
 type sourcePrepareUpgradeCmd struct {

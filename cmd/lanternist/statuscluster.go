@@ -8,8 +8,8 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/cluster"
 )
 
 // printCluster prints the nodes with their duties, followed by an empty line. It prints nothing without a cluster.

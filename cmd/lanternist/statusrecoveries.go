@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // shownRecoveries and shownTables limit the text of the status. Its JSON has more.

@@ -14,22 +14,21 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
-
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/front"
+	"github.com/lanternist/lanternist/eventstore/folds"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/cluster"
-	"github.com/lanternist/lanternist/internal/cluster/front"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/process/executor"
-	"github.com/lanternist/lanternist/internal/queue"
-	"github.com/lanternist/lanternist/internal/tracing"
-	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/projectors/queue"
+	"github.com/lanternist/lanternist/projectors/tracing"
+	"github.com/lanternist/lanternist/store/cluster"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 var update = flag.Bool("update", false, "add what is new to testdata/surface.txt, and write docs/reference/commands.md")
@@ -147,21 +146,21 @@ func (noMember) Reachable() bool          { return false }
 // api adds the metrics and the API's description of itself.
 func (s *surface) api(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	server, err := httpapi.New(httpapi.Config{Epoch: "1-1"}, httpapi.Parts{Metrics: registry}, engine.Quiet)
+	server, err := httpapi.New(httpapi.Config{Epoch: "1-1"}, httpapi.Parts{Metrics: registry}, daemon.Quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, err := range []error{
 		projectors.Register(registry, nil, nil, nil), projectors.RegisterSinks(registry, nil), deadletter.Register(registry, &deadletter.Store{}),
-		archive.Register(registry, &archive.Archiver{}), domain.Register(registry, &domain.Translator{}), folds.Register(registry, &folds.Set{}),
-		queue.Register(registry, nil), executor.New(executor.Config{}, nil, engine.Quiet).Register(registry), tracing.Register(registry, tracing.New(tracing.Config{}, engine.Quiet)),
-		engine.RegisterSummaries(registry, nil),
+		archive.Register(registry, &archive.Archiver{}), envelopes.Register(registry, &envelopes.Translator{}), folds.Register(registry, &folds.Set{}),
+		queue.Register(registry, nil), executor.New(executor.Config{}, nil, daemon.Quiet).Register(registry), tracing.Register(registry, tracing.New(tracing.Config{}, daemon.Quiet)),
+		daemon.RegisterSummaries(registry, nil),
 	} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	node, err := front.Listen(t.Context(), httpapi.Config{Listen: "127.0.0.1:0"}, front.Options{Member: noMember{}}, engine.Quiet)
+	node, err := front.Listen(t.Context(), httpapi.Config{Listen: "127.0.0.1:0"}, front.Options{Member: noMember{}}, daemon.Quiet)
 	if err != nil {
 		t.Fatal(err)
 	}

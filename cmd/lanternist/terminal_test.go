@@ -12,8 +12,8 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // forged is a value that colors the terminal, reverses the text and begins a line.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/httpapi/typegen"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/internal/typegen"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -87,7 +87,7 @@ func (c *typesCmd) printReplacement(a *app, cfg *config.Config) error {
 
 // definitions returns the views that the arguments and the rule choose, sorted by name.
 func (c *typesCmd) definitions(cfg *config.Config) ([]*views.Definition, error) {
-	defs, err := engine.ParseViews(cfg)
+	defs, err := daemon.ParseViews(cfg)
 	if err != nil {
 		return nil, err
 	}

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/verify"
 )
 
 type verifyCmd struct {

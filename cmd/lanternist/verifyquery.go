@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/verify"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/verify"
 )
 
 // compareWithQuery runs the user's query on a connection of this command, and compares its rows with the documents that

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/lanternist/lanternist/internal/base/buildversion"
+	"github.com/lanternist/lanternist/internal/buildversion"
 )
 
 // version is the version of this program, such as "1.2.3". The linker may set it.

@@ -19,12 +19,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/outgoing"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // Config has the thresholds of alerts, and where notices are sent.

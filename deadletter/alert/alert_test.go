@@ -16,11 +16,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/faults"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -3,7 +3,7 @@ package alert
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func TestReplacedGenerationRaisesNoAlert(t *testing.T) {

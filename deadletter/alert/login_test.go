@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cloud/outgoing/outgoingtest"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/test/outgoingtest"
 )
 
 func TestRotation(t *testing.T) {

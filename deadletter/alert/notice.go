@@ -17,8 +17,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
+	"github.com/lanternist/lanternist/internal/outgoing"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // What a notice is about.

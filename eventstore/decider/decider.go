@@ -11,8 +11,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Decider is a kind of aggregate: S is its state, and C its commands.

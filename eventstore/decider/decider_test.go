@@ -12,8 +12,8 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/decider"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func open(t testing.TB) *eventstore.Store {

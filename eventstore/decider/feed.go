@@ -11,12 +11,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 const (

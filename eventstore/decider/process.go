@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/eventstore/process"
 )
 
 // Process is a process manager or saga in Go. S is the data of an instance, which is stored as JSON. Instances, timers,

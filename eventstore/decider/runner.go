@@ -14,8 +14,8 @@ import (
 
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/eventstore/process/executor"
 )
 
 // Service is an HTTP service that a process calls. Its fields are those of processes.services in the configuration:

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/goleak"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/pagetest"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/pagetest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

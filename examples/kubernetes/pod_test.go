@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/test/harness"
 )
 
 func must(t *testing.T, err error) {

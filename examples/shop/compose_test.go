@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/base/starter"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // findInFile searches a file for a pattern, and returns the match and its groups. The test fails if nothing matches.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 const (

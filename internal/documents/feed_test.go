@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/row"
 )
 
 var ledgerTable = &row.Schema{Namespace: "views", Name: "_v_lanternist_ledger", Key: []int{0}, Columns: make([]row.Column, 5)}

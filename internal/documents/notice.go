@@ -6,9 +6,9 @@ import (
 	"encoding/hex"
 	"strconv"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // The endings of the types of events, after the name of the view.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // TestTheCopyEqualsTheTable changes a table in every way while its rows are sent to a receiver that fails, rejects

@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/trust"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 // StartHistory begins a run with the events of the event store that are older than the consumer's first event in the
@@ -31,7 +31,7 @@ func (s *Sender) SendsRows() bool {
 }
 
 func (r *run) isHistory() bool {
-	return len(r.Tables) == 1 && r.Tables[0].Name == domain.EventStoreTable
+	return len(r.Tables) == 1 && r.Tables[0].Name == envelopes.EventStoreTable
 }
 
 // lastBefore returns a position that divides the transactions up to an offset from the later ones.

@@ -18,17 +18,17 @@ import (
 	"github.com/jackc/pglogrepl"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/stream"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 const typeDefinitions = `CREATE EXTENSION citext; CREATE DOMAIN email AS citext; CREATE TYPE level AS ENUM ('low', 'normal', 'high');

@@ -9,7 +9,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // comparer compares the operands of one call as Postgres compares values of their type. A nil comparer compares as CEL does.

@@ -10,7 +10,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"github.com/cockroachdb/apd/v3"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // maxDigits is how many digits an exact number may have when it is written out. A longer one is binary.

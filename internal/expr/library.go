@@ -14,7 +14,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/ext"
 
-	"github.com/lanternist/lanternist/internal/base/unicode15"
+	"github.com/lanternist/lanternist/internal/unicode15"
 )
 
 // Functions that this package inserts. Users cannot write their names.

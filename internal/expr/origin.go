@@ -6,8 +6,8 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Columns describes a place whose values come from columns. Its expressions compare them by their types in Postgres.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // typedNumber is a value of a column. Its text is "" for null.

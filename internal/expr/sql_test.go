@@ -13,9 +13,9 @@ import (
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // forms has expressions in CEL and in SQL, by their kind: I an integer, D a decimal, B a condition, S a text, and N any

@@ -13,7 +13,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr/celtime"
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // longDuration is a duration beyond the 292 years of a types.Duration. It is the time that long after the Unix epoch,

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 func TestAllTimes(t *testing.T) {

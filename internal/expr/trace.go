@@ -11,8 +11,8 @@ import (
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/base/unicode15"
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
+	"github.com/lanternist/lanternist/internal/unicode15"
 )
 
 // Findings lists where an expression cannot give the result of SQL, and the comparison rules that it uses.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
 func TestLiveLookupsAgree(t *testing.T) {
-	storetest.RunLookups(t, func(t *testing.T, view *views.View) (projectors.Store, storetest.Lookup) {
+	sinktest.RunLookups(t, func(t *testing.T, view *views.View) (projectors.Store, sinktest.Lookup) {
 		s := testClient(t, nil).Store(view)
 		return s, func(ctx context.Context, lookup, value string, limit int) (ids []string, err error) {
 			page, err := s.Lookup(ctx, lookup, value, "", limit)

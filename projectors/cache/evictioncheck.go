@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // evictionCheckAge is how long readers rely on an evictionCheck.

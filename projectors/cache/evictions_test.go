@@ -10,9 +10,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func privateClient(t *testing.T) *Client {

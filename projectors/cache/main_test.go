@@ -11,9 +11,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/event"
-	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
-	"github.com/lanternist/lanternist/internal/testing/devstack/redisstack"
 	"github.com/lanternist/lanternist/projectors"
+	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
 )
 

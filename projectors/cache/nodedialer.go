@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
+	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
 // nodeDialer returns the dialer for the TLS configuration that the URL asks for. Without one it returns nil, which

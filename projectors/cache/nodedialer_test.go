@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 )
 
 // The server's certificate is only for 127.0.0.1. The URL's first host is never dialed.

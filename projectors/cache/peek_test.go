@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // A reader in another process must not combine a checkpoint with the documents of an older copy of Redis.

@@ -10,9 +10,9 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // State is what Redis knows of a document.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // Compose composes documents from the mirror, in the order of ids. It composes all of them from one snapshot, and

@@ -3,26 +3,26 @@ package cache
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
 // runSuite runs the suite of all sinks on the clients that connect returns.
 func runSuite(t *testing.T, connect func(t *testing.T) *Client) {
-	storetest.Run(t, func(t *testing.T, view *views.View) storetest.Sink {
+	sinktest.Run(t, func(t *testing.T, view *views.View) sinktest.Sink {
 		t.Helper()
 		return sinkOf(connect(t).Store(view))
 	})
-	storetest.RunFences(t, func(t *testing.T, view *views.View) func() storetest.Sink {
+	sinktest.RunFences(t, func(t *testing.T, view *views.View) func() sinktest.Sink {
 		t.Helper()
 		c := connect(t) // a client has no state of a view
-		return func() storetest.Sink { return sinkOf(c.Store(view)) }
+		return func() sinktest.Sink { return sinkOf(c.Store(view)) }
 	})
 }
 
-func sinkOf(s *Store) storetest.Sink {
-	return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
+func sinkOf(s *Store) sinktest.Sink {
+	return sinktest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 		t.Helper()
 		doc, state, err := s.Get(t.Context(), id)
 		if err != nil {

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/base/sharedread"
+	"github.com/lanternist/lanternist/projectors/sharedread"
 )
 
 // viewState is what this process knows about a view in Redis. The stores of all definitions of the view share it.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestReaderThatLeavesAffectsNoOther(t *testing.T) {

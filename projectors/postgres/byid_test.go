@@ -5,13 +5,13 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
 // The shared statement is called directly, because reads hide its failure by making their own.
 func TestSharedStatementEqualsSingleOnes(t *testing.T) {
-	s := testClient(t, nil).Store(storetest.Shop(t))
+	s := testClient(t, nil).Store(sinktest.Shop(t))
 	const odd = `{"a,\`
 	g := createdWith(t, s, 1, "1", `{"id":1}`)
 	if _, err := g.Write(t.Context(), 9, []views.Document{{ID: odd, Body: []byte(`{"id":2}`)}, {ID: "deleted"}}); err != nil {

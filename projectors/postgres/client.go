@@ -11,9 +11,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // Client is a pool of connections to the schema that holds the views. It is safe for concurrent use.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
 

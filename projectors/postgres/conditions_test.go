@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/period"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -93,7 +93,7 @@ func TestNULIsNotDropped(t *testing.T) {
 		"filter=tenant:a\x00": "", "filter=tenant:a\x00b,a": "1", "filter=tenant:a\x00*": "", "filter=tags:a\x00": "", "filter=attrs.k:a\x00": "",
 		"filter=tenant>=a\x00": "3", "filter=tenant<a\x00z": "1", "filter=attrs.k\x00:a": "422 cannot store",
 	})
-	s := testClient(t, nil).Store(storetest.View(t))
+	s := testClient(t, nil).Store(sinktest.View(t))
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // A field that the view lists in contains has two more columns, which count as keys. The first has the results of
-// terms.Fold, and decides what ~ finds. The second has checksums of their shortest parts, and a GIN index that finds the
+// words.Fold, and decides what ~ finds. The second has checksums of their shortest parts, and a GIN index that finds the
 // candidates. An array has no limit that a value could reach, unlike a tsvector.
 
 // partsRules is column.KeyRules of both columns.
@@ -46,9 +46,9 @@ func partSum(part string) string { return strconv.Itoa(int(crc32.ChecksumIEEE([]
 
 // addFolded enters a value of a listed field. i is column.Folded.
 func (e *extractor) addFolded(i int, value string) {
-	folded := terms.Fold(value)
+	folded := words.Fold(value)
 	e.add(i, folded, true)
-	for _, part := range terms.ShortestParts(folded) {
+	for _, part := range words.ShortestParts(folded) {
 		e.lists[i+1], e.row.columns[i+1].set = append(e.lists[i+1], partSum(part)), true
 	}
 }
@@ -68,7 +68,7 @@ func (c *condition) contains(s *statement, value string) string {
 // short, and for a negated condition. Overlapping parts are left out, or the planner would expect too few matches.
 func (c *condition) partSums() (sums []string) {
 	covered := 0
-	for from, part := range terms.ShortestParts(c.Values[0]) {
+	for from, part := range words.ShortestParts(c.Values[0]) {
 		if end := from + len(part); !c.Not && (from >= covered || end == len(c.Values[0])) {
 			sums, covered = append(sums, partSum(part)), end
 		}
@@ -81,7 +81,7 @@ func (c *condition) partSums() (sums []string) {
 const partTokensBytesMax = 40_000
 
 // addParts enters the tokens by which a typed text finds parts of words. They follow all words of the document.
-func (e *extractor) addParts(values []terms.Value) {
+func (e *extractor) addParts(values []words.Value) {
 	for field, tokens := range e.record.Text.PartTokens(values) {
 		whole, size := true, 0
 		for i, token := range tokens {
@@ -94,7 +94,7 @@ func (e *extractor) addParts(values []terms.Value) {
 			whole = e.words.addTokens(ownMark(field), tokens) && whole
 		}
 		if e.fieldWords != nil {
-			whole = e.fieldWords.addTokens(terms.FieldMark(field), tokens) && whole
+			whole = e.fieldWords.addTokens(words.FieldMark(field), tokens) && whole
 		}
 		if !whole {
 			e.row.ignore(e.record.Text.Fields[field].Path)

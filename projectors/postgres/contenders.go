@@ -6,7 +6,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/views/match"
 )
 
 // A frequent word has too many matches to score them all. So a search first ranks a sample: the matches among the documents

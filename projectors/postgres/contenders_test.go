@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 const weightedText = "text: {language: english, fields: {name: 3, brand: 2, description: 1}}\n"
@@ -37,7 +37,7 @@ func generatedProducts(t *testing.T, view View, n int, body func(id int) string)
 }
 
 func TestBestHitsAmongManyMatches(t *testing.T) {
-	view := searchboxtest.View(t, weightedText)
+	view := searchtest.View(t, weightedText)
 	p := generatedProducts(t, view, totalMax+130, func(id int) string {
 		if id < totalMax+100 {
 			return `{"name":"Plain case","description":"For a phone","price":1}`
@@ -81,7 +81,7 @@ func TestContendersHaveThePage(t *testing.T) {
 		}
 		return strings.Join(list, " ")
 	}
-	view := searchboxtest.View(t, weightedText+"access: prepared\npostgres: {indexes: [[price]]}\n")
+	view := searchtest.View(t, weightedText+"access: prepared\npostgres: {indexes: [[price]]}\n")
 	p := generatedProducts(t, view, 2*sampledMin, func(id int) string {
 		return fmt.Sprintf(`{"id":%d,"name":%q,"brand":%q,"description":%q,"price":%d}`,
 			random.IntN(50)-5, words(3-id/1500, 6), words(0, 1), words(2, 6), int(1/(random.Float64()+1e-6)))

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestIsCopy(t *testing.T) {
@@ -46,7 +46,7 @@ func TestUpgradeAndFailoverMakeNoCopy(t *testing.T) {
 	ctx := t.Context()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"})
 	db := server.Database()
-	s := storeIn(t, db, storetest.View(t))
+	s := storeIn(t, db, sinktest.View(t))
 	g, err := s.Create(ctx, projectors.Info{Number: 1, Deployment: "other"})
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestUpgradeAndFailoverMakeNoCopy(t *testing.T) {
 	}
 	standby := server.Standby(t)
 	standby.Promote()
-	c := storeIn(t, db.Same(standby), storetest.View(t)).client
+	c := storeIn(t, db.Same(standby), sinktest.View(t)).client
 	if got := ask(t, c.pool, `SELECT (checkpoint ->> 'home' = `+thisHome+`)::text FROM `+c.table(generationsTable)); got != "true" {
 		t.Errorf("the home is this database: %s", got)
 	}

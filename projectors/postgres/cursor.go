@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // cursor is where a page ended. Readers get it as opaque text. It holds nothing on the server.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestCursorExpiresWithTheTypeOfItsSortField(t *testing.T) {

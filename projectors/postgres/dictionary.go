@@ -10,10 +10,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // The dictionary of a generation is a table with the number of documents that have each term and each spelling. Scores
@@ -92,9 +92,9 @@ func (c *Client) countedDocuments(ctx context.Context, tx *pgx.Conn, r *record) 
 func (c *Client) countWords(r *record, counted string) string {
 	counts, kept := "true", "count(*) > 1"
 	if r.Text != nil {
-		counts = "NOT starts_with(w.word, " + literal(terms.WeightMark) + ")"
+		counts = "NOT starts_with(w.word, " + literal(words.WeightMark) + ")"
 		kept = fmt.Sprintf("CASE WHEN starts_with(w.word, %s) THEN octet_length(w.word) >= %d AND w.word !~ '[0-9]' ELSE count(*) > 1 END",
-			literal(terms.SpellingMark), len(terms.SpellingMark)+typed.TypoLettersMin-1)
+			literal(words.SpellingMark), len(words.SpellingMark)+typed.TypoLettersMin-1)
 	}
 	return fmt.Sprintf(`SET LOCAL work_mem = '32MB';
 INSERT INTO %[1]s SELECT '%[5]s', coalesce(sum(writes), 0) FROM %[6]s WHERE identity = %[7]s;

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestDropSchemaLimitsItsLockWait(t *testing.T) {

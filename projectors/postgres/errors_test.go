@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 )
 
 // Only an error that can end by waiting counts for the circuit that all views share.
@@ -31,8 +31,8 @@ func TestClassesOfErrors(t *testing.T) {
 
 func TestReadBackWithFieldsNamedLikeAliases(t *testing.T) {
 	schema := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "t", Key: []int{0}, Identity: 'd',
-		Columns: []row.Column{storetest.Column("id", "integer", row.Int)}}
-	s := testClient(t, nil).Store(storetest.Compile(t,
+		Columns: []row.Column{sinktest.Column("id", "integer", row.Int)}}
+	s := testClient(t, nil).Store(sinktest.Compile(t,
 		"view: t\nfrom: public.t\npostgres:\nfields: {id: , n: {column: id}, t: {column: id}, wanted: {column: id}}", schema))
 	const body = `{"id":1,"n":1,"t":1,"wanted":1}`
 	held, err := createdWith(t, s, 1, "1", body).Documents(t.Context(), []string{"2", "1"})
@@ -44,7 +44,7 @@ func TestReadBackWithFieldsNamedLikeAliases(t *testing.T) {
 // An open transaction of a reader blocks a change for as long as it likes, so the change gives up and names it.
 func TestBlockedChanges(t *testing.T) {
 	db := devstack.Postgres(t)
-	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(storetest.Shop(t))
+	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(sinktest.Shop(t))
 	createdWith(t, s, 1, "1", `{"id":1}`)
 	promote(t, s, 1)
 	createdWith(t, s, 2, "1", `{"id":2}`)

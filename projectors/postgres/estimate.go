@@ -6,8 +6,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // estimateMatches returns the number of documents in the dictionary, and about how many of them match the words at most.
@@ -35,7 +35,7 @@ func (q *request) estimateMatches(ctx context.Context, c *Client, r *record) (do
 		if word := leaf.Words[0]; len(word) <= 2 || strings.ContainsAny(word, "0123456789") {
 			return documents, most, nil // the dictionary lacks such spellings
 		}
-		prefixes = append(prefixes, storable(terms.SpellingMark+leaf.Words[0]))
+		prefixes = append(prefixes, storable(words.SpellingMark+leaf.Words[0]))
 	}
 	var begun float64
 	err = c.pool.QueryRow(ctx, fmt.Sprintf(`SELECT coalesce(max((SELECT sum(documents) FROM %s WHERE word >= p AND word < p || $2)), 0)::float8

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // rowValues is what the table stores of one document besides the document itself.
@@ -35,7 +35,7 @@ type extractor struct {
 	tree       *fieldTree
 	words      *wordList              // nil when the view is not searched
 	fieldWords *fieldWords            // nil unless the table has them
-	terms      *terms.Reader          // nil without a text section
+	terms      *words.Reader          // nil without a text section
 	comparers  []*fieldvalue.Comparer // by column; nil for one without keys
 	lists      [][]string
 	row        rowValues // of the last document
@@ -51,7 +51,7 @@ func newExtractor(r *record) *extractor {
 		e.fieldWords = r.newFieldWords()
 	}
 	if r.Text != nil {
-		e.terms = terms.NewReader(r.Text)
+		e.terms = words.NewReader(r.Text)
 	}
 	return e
 }

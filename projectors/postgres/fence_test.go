@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // storeIn returns a store with a client of its own.
@@ -24,11 +24,11 @@ func storeIn(t *testing.T, db *devstack.Database, view *views.View) *Store {
 }
 
 func TestFences(t *testing.T) {
-	storetest.RunFences(t, func(t *testing.T, view *views.View) func() storetest.Sink {
+	sinktest.RunFences(t, func(t *testing.T, view *views.View) func() sinktest.Sink {
 		db := devstack.Postgres(t)
-		return func() storetest.Sink {
+		return func() sinktest.Sink {
 			s := storeIn(t, db, view)
-			return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
+			return sinktest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 				doc, err := s.Documents().Get(t.Context(), id)
 				if err != nil && !errors.Is(err, query.ErrNotFound) {
 					t.Fatal(err)
@@ -51,7 +51,7 @@ func fenced(t *testing.T, s *Store, term uint64) *Store {
 // A write that has compared its term may still commit, so Fence must not return before that.
 func TestFenceWaitsForOpenWrite(t *testing.T) {
 	t.Parallel()
-	db, view, ctx := devstack.Postgres(t), storetest.View(t), t.Context()
+	db, view, ctx := devstack.Postgres(t), sinktest.View(t), t.Context()
 	old, now := fenced(t, storeIn(t, db, view), 1), storeIn(t, db, view)
 	g, err := old.Create(ctx, projectors.Info{Number: 1})
 	if err != nil {
@@ -76,7 +76,7 @@ func TestFenceWaitsForOpenWrite(t *testing.T) {
 func TestFenceAfterLostTerms(t *testing.T) {
 	t.Parallel()
 	db, ctx := devstack.Postgres(t), t.Context()
-	s := storeIn(t, db, storetest.View(t))
+	s := storeIn(t, db, sinktest.View(t))
 	for name, damage := range map[string]string{
 		"copy from before the cluster": `DROP TABLE lanternist_views._terms; ALTER TABLE lanternist_views._writers DROP term`,
 		"copy with an older term":      `UPDATE lanternist_views._terms SET term = 1; UPDATE lanternist_views._writers SET term = 1`,
@@ -87,7 +87,7 @@ func TestFenceAfterLostTerms(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		db.Exec(damage)
-		if _, err := g.Write(ctx, 1, []views.Document{storetest.Order(1, "7", "")}); !errors.Is(err, projectors.ErrLost) {
+		if _, err := g.Write(ctx, 1, []views.Document{sinktest.Order(1, "7", "")}); !errors.Is(err, projectors.ErrLost) {
 			t.Errorf("%s: write: %v", name, err)
 		}
 		if err := s.Promote(ctx, 1); !errors.Is(err, projectors.ErrLost) {

@@ -1,6 +1,6 @@
 package postgres
 
-import "github.com/lanternist/lanternist/internal/text/terms"
+import "github.com/lanternist/lanternist/views/words"
 
 // _words has the words of all fields together. A reader that must not see some of them searches _field_words instead.
 // There, each word begins with the number of its column, as in "3:lamp", and each column counts its own positions. So a
@@ -40,7 +40,7 @@ func (w *fieldWords) add(i int, c *column, value string) bool {
 
 // inField calls add to enter words of the column with index i, or of that field of the text section.
 func (w *fieldWords) inField(i int, add func() bool) bool {
-	w.prefix, w.at = terms.FieldMark(i), w.ends[i]
+	w.prefix, w.at = words.FieldMark(i), w.ends[i]
 	whole := add()
 	w.ends[i] = w.at
 	return whole

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // groupBytesMax limits the keys and statistics that one search reads. A text in Postgres can have any length.

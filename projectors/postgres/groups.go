@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // conditionOf finds the columns of a filter.

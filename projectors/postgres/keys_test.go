@@ -7,20 +7,20 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestComparesAsSQL(t *testing.T) {
-	engine := func(s *Store) storetest.Engine { return storetest.Engine{Store: s, Searcher: s.Searcher()} }
+	engine := func(s *Store) sinktest.Engine { return sinktest.Engine{Store: s, Searcher: s.Searcher()} }
 	comparedtest.Run(t, comparedtest.Sink{
 		Engine: filter.Postgres,
-		Open:   func(t *testing.T, view *views.View) storetest.Engine { return engine(testClient(t, nil).Store(view)) },
-		Redefined: func(e storetest.Engine, view *views.View) storetest.Engine {
+		Open:   func(t *testing.T, view *views.View) sinktest.Engine { return engine(testClient(t, nil).Store(view)) },
+		Redefined: func(e sinktest.Engine, view *views.View) sinktest.Engine {
 			return engine(e.Store.(*Store).Redefined(view))
 		},
 	})
@@ -29,13 +29,13 @@ func TestComparesAsSQL(t *testing.T) {
 // Keys work in a nested list, and if the table has no room for them. The SQL view has none.
 func TestPackedKeys(t *testing.T) {
 	table := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{
-		storetest.Column("id", "integer", row.Int), storetest.Column("mail", "public.citext", row.String),
+		sinktest.Column("id", "integer", row.Int), sinktest.Column("mail", "public.citext", row.String),
 	}}
 	var more strings.Builder
 	for i := range tableColumnsMax - 6 {
 		fmt.Fprintf(&more, "n%d: {column: id}, ", i)
 	}
-	view := storetest.Compile(t, "view: users\nfrom: users\nsearch: {mappings: {friends: {type: nested}}}\nfields: {"+more.String()+
+	view := sinktest.Compile(t, "view: users\nfrom: users\nsearch: {mappings: {friends: {type: nested}}}\nfields: {"+more.String()+
 		"id: , friends: {many: users, on: {id: id}, fields: {id: , mail: }}, mail: , last: {column: mail}}", table)
 	s := testClient(t, nil).Store(view)
 	if last := s.layout.Columns[len(s.layout.Columns)-1]; !last.isKey() || !last.Packed || len(Omissions(view)) > 0 {

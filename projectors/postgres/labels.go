@@ -1,6 +1,6 @@
 package postgres
 
-import "github.com/lanternist/lanternist/internal/text/terms"
+import "github.com/lanternist/lanternist/views/words"
 
 // _words also has the field of each word. A position has one of four labels, which Postgres calls
 // weights. Three of them stand for the last fields of the lowest weight, which usually have most of the words. All other
@@ -20,7 +20,7 @@ const (
 )
 
 // labelOf returns the label of the field with index i. Labels descend in the order of the fields.
-func labelOf(settings *terms.Settings, i int) label {
+func labelOf(settings *words.Settings, i int) label {
 	if settings.IsWeighted(i) {
 		return sharedLabel
 	}
@@ -31,7 +31,7 @@ func labelOf(settings *terms.Settings, i int) label {
 func (l label) letter() string { return "DCBA"[l : l+1] }
 
 // ownMark precedes the lexemes of one field in _words. The dictionary leaves them out.
-func ownMark(i int) string { return terms.WeightMark + terms.FieldMark(i) }
+func ownMark(i int) string { return words.WeightMark + words.FieldMark(i) }
 
 // keepLabel makes sure that an entry has the current label, if the list has labels. A lexeme without positions would
 // match every label. entry has reserved the bytes.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/stem"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // layoutFormat is the format of new generations: their row in _generations, and what their table stores. For earlier
@@ -35,7 +35,7 @@ type layout struct {
 	// HasFieldWords reports that the table has the column _field_words.
 	HasFieldWords bool `json:"has_field_words,omitempty"`
 	// Text is nil without a text section; see terms.go.
-	Text *terms.Settings `json:"text,omitempty"`
+	Text *words.Settings `json:"text,omitempty"`
 	// Embedding is nil without an embedding section; see vectors.go.
 	Embedding *embedding.Settings `json:"embedding,omitempty"`
 	// VectorSchema is the schema of pgvector, if there are vectors.

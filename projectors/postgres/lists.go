@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // selectedFirst is how many documents the rarest words of a text should select before the others are left out.

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // After a failover to a server without the last commits, no reader may see an older document than before.
@@ -23,8 +23,8 @@ func TestLostWrites(t *testing.T) {
 		t.Skip("needs a server of its own; run without -short")
 	}
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
-	s := testClient(t, func(cfg *Config) { cfg.URL = server.Database().URL() }).Store(storetest.View(t))
-	first, second := storetest.Order(1, "7", "first"), storetest.Order(1, "7", "second")
+	s := testClient(t, func(cfg *Config) { cfg.URL = server.Database().URL() }).Store(sinktest.View(t))
+	first, second := sinktest.Order(1, "7", "first"), sinktest.Order(1, "7", "second")
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -81,12 +81,12 @@ func TestLostWrites(t *testing.T) {
 // The number of connections can change between two starts, and a generation that was removed is not lost.
 func TestNothingIsLost(t *testing.T) {
 	db := devstack.Postgres(t)
-	few := testClient(t, func(cfg *Config) { cfg.URL, cfg.Connections = db.URL(), 2 }).Store(storetest.View(t))
+	few := testClient(t, func(cfg *Config) { cfg.URL, cfg.Connections = db.URL(), 2 }).Store(sinktest.View(t))
 	createdWith(t, few, 1, "0", `{"id":0}`)
 	promote(t, few, 1)
 
 	c := testClient(t, func(cfg *Config) { cfg.URL, cfg.Connections = db.URL(), 16 })
-	s := c.Store(storetest.View(t))
+	s := c.Store(sinktest.View(t))
 	g, err := s.Open(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestNothingIsLost(t *testing.T) {
 	var writers errgroup.Group
 	for i := range 50 {
 		writers.Go(func() error {
-			_, err := g.Write(t.Context(), 2, []views.Document{storetest.Order(i, "7", "note")})
+			_, err := g.Write(t.Context(), 2, []views.Document{sinktest.Order(i, "7", "note")})
 			return err
 		})
 	}
@@ -116,7 +116,7 @@ func TestNothingIsLost(t *testing.T) {
 // Deletions are removed in pieces when they are old enough.
 func TestOldDeletions(t *testing.T) {
 	c := testClient(t, func(cfg *Config) { cfg.Tombstones = time.Nanosecond })
-	g, err := c.Store(storetest.View(t)).Create(t.Context(), projectors.Info{Number: 1})
+	g, err := c.Store(sinktest.View(t)).Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -31,9 +31,9 @@ func testClient(t testing.TB, change func(*Config)) *Client {
 }
 
 func TestStore(t *testing.T) {
-	storetest.Run(t, func(t *testing.T, view *views.View) storetest.Sink {
+	sinktest.Run(t, func(t *testing.T, view *views.View) sinktest.Sink {
 		s := testClient(t, nil).Store(view)
-		return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
+		return sinktest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 			doc, err := s.Documents().Get(t.Context(), id)
 			if errors.Is(err, query.ErrNotFound) {
 				return "", false

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // _packed also has the JSON numbers at each path of a flattened object. Its texts cannot tell 9 from "9",

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 )
 
 // The column _packed has the values that have no column of their own. It is a jsonb object:

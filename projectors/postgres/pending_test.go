@@ -7,13 +7,13 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
 func TestCheckpointMergesPendingLists(t *testing.T) {
 	c := testClient(t, nil)
-	s := c.Store(storetest.Shop(t, "postgres:"))
+	s := c.Store(sinktest.Shop(t, "postgres:"))
 	g := createdWith(t, s, 1, "1", `{"id":1}`)
 	promote(t, s, 1)
 	table := tableName(s.view, 1)

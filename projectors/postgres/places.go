@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/geo"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // A field with the type geo_point outside lists is a column of the type point, with the longitude as x. It needs no

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // plan checks a query and translates it. current is the layout that a new generation would get.

@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // alterDatabase gives a database settings for its new sessions.
@@ -33,7 +33,7 @@ func useStore(t *testing.T, c *Client) {
 	if err := c.Check(ctx); err != nil {
 		t.Fatal(err)
 	}
-	s := c.Store(storetest.Shop(t))
+	s := c.Store(sinktest.Shop(t))
 	for number := 1; number <= 2; number++ {
 		g, err := s.Create(ctx, projectors.Info{Number: number})
 		if err != nil {
@@ -155,7 +155,7 @@ func TestReadOnlyDatabaseIsNotWritten(t *testing.T) {
 	db := devstack.Postgres(t)
 	admin := db.Conn(t.Context())
 	alterDatabase(db, "default_transaction_read_only = on")
-	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(storetest.Shop(t))
+	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(sinktest.Shop(t))
 	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); code(err) != codeReadOnly || projectors.Class(err) != projectors.Transient {
 		t.Fatalf("want a transient error of a read-only transaction: %v", err)
 	}
@@ -176,7 +176,7 @@ func TestEncodingOfTheDatabase(t *testing.T) {
 	useStore(t, clientOf("SQL_ASCII"))
 
 	c := clientOf("LATIN1")
-	_, err := c.Store(storetest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
+	_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
 	for _, err := range []error{err, c.Check(t.Context())} {
 		if projectors.Hint(err) != hintEncoding || !strings.Contains(err.Error(), "LATIN1") {
 			t.Errorf("a database in LATIN1: %v", err)
@@ -189,7 +189,7 @@ func TestEncodingOfTheDatabase(t *testing.T) {
 		CREATE TABLE lanternist_views._writers (identity text, slot integer, writes bigint DEFAULT 0)`); err != nil {
 		t.Fatal(err)
 	}
-	s := c.Store(storetest.Shop(t))
+	s := c.Store(sinktest.Shop(t))
 	const body = `{"id":1,"note":"città 公司"}`
 	createdWith(t, s, 1, "1", body)
 	promote(t, s, 1)
@@ -206,7 +206,7 @@ func TestEncodingOfTheDatabase(t *testing.T) {
 func TestLostWritesBehindAPooler(t *testing.T) {
 	db := devstack.Postgres(t)
 	pooled := devstack.PgBouncer(t, db.URL(), "transaction")
-	s := testClient(t, func(cfg *Config) { cfg.URL = pooled }).Store(storetest.Shop(t))
+	s := testClient(t, func(cfg *Config) { cfg.URL = pooled }).Store(sinktest.Shop(t))
 	g := createdWith(t, s, 1, "1", `{"id":1}`)
 	promote(t, s, 1)
 	db.Exec("DELETE FROM lanternist_views._orders_1; UPDATE lanternist_views._writers SET writes = 0",

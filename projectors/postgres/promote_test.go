@@ -10,10 +10,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -74,7 +74,7 @@ func connected(t *testing.T, db *devstack.Database) *pgx.Conn {
 // waits for this transaction.
 func TestPromotionUnderReaders(t *testing.T) {
 	db := devstack.Postgres(t)
-	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(storetest.Shop(t))
+	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(sinktest.Shop(t))
 	createdWith(t, s, 1, "1", `{"id":1}`)
 	promote(t, s, 1)
 	createdWith(t, s, 2, "1", `{"id":2}`)
@@ -129,7 +129,7 @@ func TestLongNames(t *testing.T) {
 	c := testClient(t, nil)
 	long := strings.Repeat("n", 62)
 	schema := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "orders", Key: []int{0}, Identity: 'd', Columns: []row.Column{
-		storetest.Column("id", "integer", row.Int), storetest.Column(long+"a", "text", row.String), storetest.Column(long+"b", "text", row.String),
+		sinktest.Column("id", "integer", row.Int), sinktest.Column(long+"a", "text", row.String), sinktest.Column(long+"b", "text", row.String),
 	}}
 	stores := map[string]*Store{}
 	for _, last := range []string{"a", "b"} {
@@ -144,7 +144,7 @@ fields:
   LONGb: {as: keyword}
   other: {one: public.orders, on: {id: id}, fields: {LONGa: , LONGb: }}
 `)
-		s := c.Store(storetest.Compile(t, definition, schema))
+		s := c.Store(sinktest.Compile(t, definition, schema))
 		stores[last] = s
 		for _, number := range []int{1, 12} {
 			createdWith(t, s, number, "1", strings.NewReplacer("LONG", long, "LAST", last).Replace(`{"id":1,"LONGa":"LAST","LONGb":"x","other":{"LONGa":"y","LONGb":"z"}}`))

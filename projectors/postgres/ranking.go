@@ -7,10 +7,10 @@ import (
 	"math"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // ranking is a match.Score, or that of a view without a text section.
@@ -163,7 +163,7 @@ func (r *ranking) weight(st *statement, i int) string {
 	weight := once(st.typed(inputText(r.mostOfTerm(i)), sqlFloat))
 	if spelling, ok := r.spellings[r.terms[i]]; ok {
 		weight += fmt.Sprintf(" * CASE WHEN %s @@ %s THEN %v::float8 ELSE 1 END",
-			r.words(), once(st.typed(quoteLexeme(terms.SpellingMark+spelling), "tsquery")), 1+match.SpellingShare)
+			r.words(), once(st.typed(quoteLexeme(words.SpellingMark+spelling), "tsquery")), 1+match.SpellingShare)
 	}
 	if r.inScope != nil {
 		weight += " * (" + hasWords(st, r.inScope[i]) + ")::int"

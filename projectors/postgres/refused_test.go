@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // manyWords returns n different words.
@@ -25,7 +25,7 @@ func manyWords(n int) string {
 // refuses is parked.
 func TestRefusedValues(t *testing.T) {
 	t.Parallel()
-	s := testClient(t, nil).Store(storetest.Shop(t, "postgres: {indexes: [note]}"))
+	s := testClient(t, nil).Store(sinktest.Shop(t, "postgres: {indexes: [note]}"))
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func TestRefusedValues(t *testing.T) {
 
 // Readers can ask for any text.
 func TestUnusualRequests(t *testing.T) {
-	s := testClient(t, nil).Store(storetest.View(t))
+	s := testClient(t, nil).Store(sinktest.View(t))
 	createdWith(t, s, 1, "1", `{"id":1,"status":"new"}`)
 	promote(t, s, 1)
 	for _, odd := range []string{"1\x00", "\xff", "\x00"} {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // searchedColumns returns the indexes of the columns whose words a reader may search, and reports whether those are all.

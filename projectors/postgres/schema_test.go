@@ -7,9 +7,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -19,7 +19,7 @@ func TestNothingIsCreatedUnderAPublicationOfAllTables(t *testing.T) {
 		db := devstack.Postgres(t)
 		db.Exec("CREATE SCHEMA lanternist_views", "CREATE PUBLICATION theirs "+publication)
 		c := testClient(t, func(cfg *Config) { cfg.URL = db.URL() })
-		_, err := c.Store(storetest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
+		_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
 		for _, err := range []error{err, c.Check(t.Context())} {
 			if projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "its subscribers would stop") {
 				t.Errorf("%s: %v", publication, err)
@@ -58,7 +58,7 @@ func TestCheckOfRights(t *testing.T) {
 // A view names the indexes that it needs. Long values do not fit into them, and are found by a scan of the documents.
 func TestOwnIndexes(t *testing.T) {
 	c := testClient(t, nil)
-	s := c.Store(storetest.Shop(t, "postgres: {indexes: [note, [status, total], items.sku]}"))
+	s := c.Store(sinktest.Shop(t, "postgres: {indexes: [note, [status, total], items.sku]}"))
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -4,36 +4,36 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestSearch(t *testing.T) {
-	storetest.RunSearch(t, func(t *testing.T, view *views.View) storetest.Engine {
+	sinktest.RunSearch(t, func(t *testing.T, view *views.View) sinktest.Engine {
 		s := testClient(t, nil).Store(view)
-		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+		return sinktest.Engine{Store: s, Searcher: s.Searcher()}
 	})
 }
 
 func TestRestrictedSuite(t *testing.T) {
-	restrictedtest.Run(t, func(t *testing.T, view *views.View) storetest.Engine {
+	restrictedtest.Run(t, func(t *testing.T, view *views.View) sinktest.Engine {
 		s := testClient(t, nil).Store(view)
-		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+		return sinktest.Engine{Store: s, Searcher: s.Searcher()}
 	})
 }
 
 func TestDifferences(t *testing.T) {
-	storetest.RunDifferences(t, "postgres", func(t *testing.T, view *views.View) storetest.Engine {
+	sinktest.RunDifferences(t, "postgres", func(t *testing.T, view *views.View) sinktest.Engine {
 		t.Helper()
 		s := testClient(t, nil).Store(view)
-		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+		return sinktest.Engine{Store: s, Searcher: s.Searcher()}
 	})
 }
 
 func TestSearchWithLanguage(t *testing.T) {
-	s := testClient(t, nil).Store(storetest.Shop(t, "postgres: {language: english}"))
+	s := testClient(t, nil).Store(sinktest.Shop(t, "postgres: {language: english}"))
 	createdWith(t, s, 1, "1", `{"id":1,"note":"She renamed the red shoes"}`)
 	promote(t, s, 1)
 	for text, want := range map[string]string{

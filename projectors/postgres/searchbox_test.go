@@ -9,38 +9,38 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
-func openIn(options ...devstack.DatabaseOption) searchboxtest.Open {
-	return func(t *testing.T, view *views.View) storetest.Engine {
+func openIn(options ...devstack.DatabaseOption) searchtest.Open {
+	return func(t *testing.T, view *views.View) sinktest.Engine {
 		s := testClient(t, func(c *Config) {
 			if len(options) > 0 {
 				c.URL = devstack.Postgres(t, options...).URL()
 			}
 		}).Store(view)
-		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+		return sinktest.Engine{Store: s, Searcher: s.Searcher()}
 	}
 }
 
-func TestSearchBox(t *testing.T) { searchboxtest.Run(t, openIn()) }
+func TestSearchBox(t *testing.T) { searchtest.Run(t, openIn()) }
 
 func TestSearchBoxInOtherEncoding(t *testing.T) {
 	testplan.Subject(t, "search")
-	searchboxtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
+	searchtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
 }
 
 func TestMeaning(t *testing.T) {
 	testplan.Subject(t, "search")
-	searchboxtest.RunMeaning(t, openIn(devstack.WithVectors()))
+	searchtest.RunMeaning(t, openIn(devstack.WithVectors()))
 }
 
 // namedProducts is a live generation of products that have only names.
@@ -52,7 +52,7 @@ type namedProducts struct {
 }
 
 func newNamedProducts(t *testing.T, sections string, names ...string) *namedProducts {
-	p := &namedProducts{T: t, store: testClient(t, nil).Store(searchboxtest.View(t, sections))}
+	p := &namedProducts{T: t, store: testClient(t, nil).Store(searchtest.View(t, sections))}
 	var err error
 	p.generation, err = p.store.Create(t.Context(), projectors.Info{Number: 1})
 	p.check(err)
@@ -151,7 +151,7 @@ func TestDictionaryIsDue(t *testing.T) {
 
 func TestEmbeddingNamesTheMissingExtension(t *testing.T) {
 	c := testClient(t, func(c *Config) { c.URL = devstack.Postgres(t, devstack.Version("14")).URL() })
-	view := searchboxtest.View(t, "text: {}\nembedding: {embedder: e, model: m, dimensions: 3, document: '{name}'}")
+	view := searchtest.View(t, "text: {}\nembedding: {embedder: e, model: m, dimensions: 3, document: '{name}'}")
 	_, err := c.Store(view).Create(t.Context(), projectors.Info{Number: 1})
 	if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) != hintVectors {
 		t.Errorf("got %v", err)

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // A lock keeps the searches of one view from ending. Everything else uses another view.
@@ -18,7 +18,7 @@ func TestSlowSearchesDelayNoOtherWork(t *testing.T) {
 	db := devstack.Postgres(t)
 	slow := liveIn(t, db, tableView(t, "id integer, name text", "fields: {name: }\npostgres: {}"), `{"name":"a"}`)
 	slow.client.cfg.Timeout = time.Hour
-	other := slow.client.Store(storetest.Shop(t))
+	other := slow.client.Store(sinktest.Shop(t))
 	g := createdWith(t, other, 1, "1", `{"id":1}`)
 	promote(t, other, 1)
 	_, err := db.Conn(t.Context()).Exec(t.Context(), "BEGIN; LOCK "+slow.client.table(tableName("t", 1)))

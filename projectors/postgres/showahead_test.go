@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/sinktest"
 )
 
 func TestShowAhead(t *testing.T) {
@@ -14,7 +14,7 @@ func TestShowAhead(t *testing.T) {
 	v.define("{qty: }", "qty integer")
 	v.build(`{"qty":1}`)
 	v.complete(`{"qty":2}`)
-	orders := v.client.Store(storetest.Shop(t))
+	orders := v.client.Store(sinktest.Shop(t))
 	createdWith(t, orders, 1, "1", `{"id":1}`)
 	promote(t, orders, 1)
 	createdWith(t, orders, 2, "1", `{"id":2}`)

@@ -3,7 +3,7 @@ package postgres
 import (
 	"strings"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // changingView is the view t, whose definition and table a test changes.
@@ -38,9 +38,9 @@ func (v *changingView) define(fields string, columns ...string) {
 	schema := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "t", Key: []int{0}, Identity: 'd'}
 	for _, column := range append([]string{"id integer"}, columns...) {
 		name, typ, _ := strings.Cut(column, " ")
-		schema.Columns = append(schema.Columns, storetest.Column(name, typ, classOfType[typ]))
+		schema.Columns = append(schema.Columns, sinktest.Column(name, typ, classOfType[typ]))
 	}
-	view := storetest.Compile(v.t, "view: t\nfrom: public.t\npostgres:\nfields: "+fields, schema)
+	view := sinktest.Compile(v.t, "view: t\nfrom: public.t\npostgres:\nfields: "+fields, schema)
 	if v.store == nil {
 		v.store = v.client.Store(view)
 	}
@@ -168,7 +168,7 @@ func TestSQLViewOfAnOlderVersion(t *testing.T) {
 		}
 		v := newChangingView(t)
 		v.db.Exec(string(dump), "CREATE VIEW public.report AS SELECT * FROM lanternist_views.orders")
-		v.store, v.number = v.client.Store(storetest.Shop(t, "postgres: {indexes: [id]}", "cache: {lookups: [status]}")), 1
+		v.store, v.number = v.client.Store(sinktest.Shop(t, "postgres: {indexes: [id]}", "cache: {lookups: [status]}")), 1
 		const definition = "SELECT pg_get_viewdef('lanternist_views.orders')"
 		wantDefinition := ask(t, v.client.pool, definition)
 		if err := v.store.Maintain(t.Context(), func(projectors.Info) error { return query.ErrUpgrading }); err != nil {

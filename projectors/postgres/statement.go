@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // request is a query.Plan, translated to the columns of the live generation.

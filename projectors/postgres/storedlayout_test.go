@@ -4,9 +4,9 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 )
 
 // The fixtures are dumps of live generations that releases have written. Their documents and lookups survive a copy.
@@ -28,11 +28,11 @@ func TestEarlierFormatsAreCopied(t *testing.T) {
 			}
 			db := devstack.Postgres(t)
 			db.Exec(string(dump), "CREATE VIEW public.report AS SELECT * FROM lanternist_views.orders")
-			view := storetest.Shop(t, c.sections...)
+			view := sinktest.Shop(t, c.sections...)
 			l := liveTable{t, testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(view)}
 			const shown = "SELECT _id, document::text, id::text FROM public.report ORDER BY _id"
 			before := ask(t, l.client.pool, shown)
-			storetest.UpgradeFilled(t, view, l.Store)
+			sinktest.UpgradeFilled(t, view, l.Store)
 			l.want(c.found)
 			if after := ask(t, l.client.pool, shown); after != before {
 				t.Errorf("a view on the SQL view has %s, and had %s", after, before)

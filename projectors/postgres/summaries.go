@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // summaryParts returns the parts of a search statement for facets, statistics, ranges and groups, in this order.

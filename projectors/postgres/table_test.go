@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // tableView compiles a view of the table t. columns has names and types, as in "id integer, tags text[]".
@@ -29,14 +29,14 @@ func tableView(t *testing.T, columns, definition string) *views.View {
 	for text := range strings.SplitSeq(columns, ", ") {
 		name, typ, _ := strings.Cut(text, " ")
 		element, list := strings.CutSuffix(typ, "[]")
-		c := storetest.Column(name, element, classes[element])
+		c := sinktest.Column(name, element, classes[element])
 		if list {
 			elem := c.Type
 			c.Type = row.Type{Mod: -1, Name: typ, Class: row.Array, Elem: &elem}
 		}
 		schema.Columns = append(schema.Columns, c)
 	}
-	return storetest.Compile(t, "view: t\nfrom: public.t\n"+definition, schema)
+	return sinktest.Compile(t, "view: t\nfrom: public.t\n"+definition, schema)
 }
 
 // liveTable is a live generation under test.

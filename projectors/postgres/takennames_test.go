@@ -4,14 +4,14 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 )
 
 func TestUsersTableIsNotDropped(t *testing.T) {
 	db := devstack.Postgres(t)
-	s := storeIn(t, db, storetest.View(t))
+	s := storeIn(t, db, sinktest.View(t))
 	table := s.client.table(tableName(s.view, 2024))
 	db.Exec("CREATE SCHEMA "+s.client.Schema(), "CREATE TABLE "+table+" AS SELECT 'theirs' AS name")
 	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); !errors.Is(err, projectors.ErrNameTaken) {

@@ -1,17 +1,17 @@
 package postgres
 
 import (
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // In a view with a text section, the words are those of package terms, and not those of the columns. _words has each
 // term with its positions, and the spellings. labels.go describes how it has their fields.
 
 // sectionsOf returns views.View.Text and views.View.Embedding, which the interface View lacks.
-func sectionsOf(view View) (*terms.Settings, *embedding.Settings) {
+func sectionsOf(view View) (*words.Settings, *embedding.Settings) {
 	v, ok := view.(interface {
-		Text() *terms.Settings
+		Text() *words.Settings
 		Embedding() *embedding.Settings
 	})
 	if !ok {
@@ -29,7 +29,7 @@ func (e *extractor) addSearched(document []byte) {
 			e.words.addTokens(ownMark(field), tokens)
 		}
 		if e.fieldWords != nil {
-			e.fieldWords.addTokens(terms.FieldMark(field), tokens)
+			e.fieldWords.addTokens(words.FieldMark(field), tokens)
 		}
 	}
 	for _, value := range values {
@@ -59,7 +59,7 @@ func (l *wordList) addTokens(mark string, tokens []string) bool {
 }
 
 // addOfField enters a value for _words, and returns the result of addSpelled.
-func (l *wordList) addOfField(settings *terms.Settings, value terms.Value) bool {
+func (l *wordList) addOfField(settings *words.Settings, value words.Value) bool {
 	start := l.at
 	l.prefix, l.labelled, l.label = "", true, labelOf(settings, value.Field)
 	whole := l.addSpelled(value.Words)
@@ -76,7 +76,7 @@ func (l *wordList) addOfField(settings *terms.Settings, value terms.Value) bool 
 }
 
 // addSpelled enters the terms and the spellings of a value. It reports false if a search can miss a word or a phrase.
-func (l *wordList) addSpelled(words []*terms.Forms) bool {
+func (l *wordList) addSpelled(words []*words.Forms) bool {
 	whole := l.addTerms(words)
 	for _, forms := range words {
 		if e := l.entry(forms.Spelled); e == nil {
@@ -89,7 +89,7 @@ func (l *wordList) addSpelled(words []*terms.Forms) bool {
 }
 
 // addTerms enters the terms of a value, and reports whether all of them fit.
-func (l *wordList) addTerms(words []*terms.Forms) bool {
+func (l *wordList) addTerms(words []*words.Forms) bool {
 	stored, placed := true, true
 	for _, forms := range words {
 		l.at++

@@ -3,10 +3,10 @@ package postgres
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // termsQuery translates q or text for a generation with a text section. It returns nil if the query has neither.
@@ -98,7 +98,7 @@ func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string 
 	for _, field := range fields {
 		switch own := labelOf(q.scope.Settings, field); {
 		case vector == fieldWordsColumn:
-			parts = append(parts, lexemesOf(n, terms.FieldMark(field), ""))
+			parts = append(parts, lexemesOf(n, words.FieldMark(field), ""))
 		case own == sharedLabel || n.Kind == match.Token || n.Kind == match.TokenPrefix || n.Kind == match.Part:
 			parts = append(parts, lexemesOf(n, ownMark(field), ""))
 		default:

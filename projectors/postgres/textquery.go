@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // textQuery is what a reader searches for, translated for one generation.
@@ -57,7 +57,7 @@ func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction)
 		}
 		q.vector, q.fields = fieldWordsColumn, nil
 		for _, i := range searched {
-			q.fields = append(q.fields, terms.FieldMark(i))
+			q.fields = append(q.fields, words.FieldMark(i))
 		}
 	}
 	if tree != nil {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/typed"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // visibleWords implements typed.Index for one query.
@@ -48,7 +48,7 @@ FROM pg_catalog.unnest(%s) WITH ORDINALITY AS w (query, n) ORDER BY w.n`, visibl
 func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]typed.Candidate, error) {
 	var spellings, rights, slack, incomplete []string
 	for _, typo := range typos {
-		spellings, rights = append(spellings, terms.SpellingMark+typo.Spelling), append(rights, terms.SpellingMark+typo.Right())
+		spellings, rights = append(spellings, words.SpellingMark+typo.Spelling), append(rights, words.SpellingMark+typo.Right())
 		_, letterBytes := utf8.DecodeRuneInString(typo.Spelling)
 		slack, incomplete = append(slack, strconv.Itoa(typo.Mistakes*letterBytes)), append(incomplete, strconv.FormatBool(typo.Incomplete))
 	}
@@ -72,14 +72,14 @@ FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY 
 	var n int
 	var c typed.Candidate
 	_, err = pgx.ForEachRow(rows, []any{&n, &c.Spelling, &c.Documents}, func() error {
-		c.Spelling = strings.TrimPrefix(c.Spelling, terms.SpellingMark)
+		c.Spelling = strings.TrimPrefix(c.Spelling, words.SpellingMark)
 		candidates[n-1] = append(candidates[n-1], c)
 		return nil
 	})
 	return candidates, err
 }
 
-// beginningsOf returns the beginnings of typos with terms.SpellingMark. None of them begins with another.
+// beginningsOf returns the beginnings of typos with words.SpellingMark. None of them begins with another.
 func beginningsOf(typos []typed.Typo) (list []string) {
 	var all []string
 	for _, typo := range typos {
@@ -87,7 +87,7 @@ func beginningsOf(typos []typed.Typo) (list []string) {
 	}
 	slices.Sort(all)
 	for _, beginning := range all {
-		if beginning = terms.SpellingMark + beginning; len(list) == 0 || !strings.HasPrefix(beginning, list[len(list)-1]) {
+		if beginning = words.SpellingMark + beginning; len(list) == 0 || !strings.HasPrefix(beginning, list[len(list)-1]) {
 			list = append(list, beginning)
 		}
 	}
@@ -129,6 +129,6 @@ SELECT word, count(*) AS documents FROM (
   ) AS u (lexeme) WHERE lexeme LIKE '%%' || %[1]s || '%%' OFFSET 0) AS s
 WHERE CASE WHEN left(word, 2) IN (SELECT left(first, 2) FROM b WHERE length(first) < 4) OR left(word, 4) IN (SELECT left(first, 4) FROM b)
   THEN split_part(lexeme, %[1]s, 1) = ANY (%[5]s) END GROUP BY 1`,
-		literal(terms.SpellingMark), v.text.vector, visible.sql(), st.list(queries, "tsquery"), st.list(marks, sqlText),
+		literal(words.SpellingMark), v.text.vector, visible.sql(), st.list(queries, "tsquery"), st.list(marks, sqlText),
 		st.list(beginnings, sqlText), v.client.table(v.record.table)), nil
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The vectors of a generation are in a table of their own, so that a change of a price does not write a vector and its

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // differentWords returns words of eight letters for a text of a size. No stem is shorter than its word, or shared.

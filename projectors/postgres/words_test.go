@@ -12,26 +12,26 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/base/unicode15"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/unicode15"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
-// corpus is a live generation of storetest.Shop. The ids of its documents count from 1.
-type corpus struct{ storetest.Engine }
+// corpus is a live generation of sinktest.Shop. The ids of its documents count from 1.
+type corpus struct{ sinktest.Engine }
 
 // postgresCorpus stores documents in a generation.
 func postgresCorpus(t *testing.T, section string, bodies ...string) corpus {
 	t.Helper()
-	s := testClient(t, nil).Store(storetest.Shop(t, section))
-	return newCorpus(t, storetest.Engine{Store: s, Searcher: s.Searcher()}, bodies)
+	s := testClient(t, nil).Store(sinktest.Shop(t, section))
+	return newCorpus(t, sinktest.Engine{Store: s, Searcher: s.Searcher()}, bodies)
 }
 
 func elasticsearchCorpus(t *testing.T, bodies ...string) corpus {
@@ -42,11 +42,11 @@ func elasticsearchCorpus(t *testing.T, bodies ...string) corpus {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close(context.Background()) })
-	s := client.Store(storetest.Shop(t))
-	return newCorpus(t, storetest.Engine{Store: s, Searcher: s}, bodies)
+	s := client.Store(sinktest.Shop(t))
+	return newCorpus(t, sinktest.Engine{Store: s, Searcher: s}, bodies)
 }
 
-func newCorpus(t *testing.T, e storetest.Engine, bodies []string) corpus {
+func newCorpus(t *testing.T, e sinktest.Engine, bodies []string) corpus {
 	t.Helper()
 	g, err := e.Store.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func statsName(i int) string  { return "s" + strconv.Itoa(i) }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // searchAnswer is the part of Elasticsearch's answer that is read here.

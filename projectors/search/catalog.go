@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // newCatalog returns the fields of a mapping that readers can use.

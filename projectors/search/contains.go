@@ -4,17 +4,17 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // The companion of a field that the view lists in contains has the trigrams of its folded values, in their order. A text
 // contains a value if it has the phrase of the value's trigrams. This needs no limit of length, and no module of the server.
 
 // trigramPadding follows each stored text, so that a trigram begins at each character, and an empty text has one too. The
-// results of terms.Fold have no capitals.
+// results of words.Fold have no capitals.
 const trigramPadding = "EEE"
 
 // containsCompanions prepares the store for the operator ~ on some fields.
@@ -50,7 +50,7 @@ func trigrams(text string) (list []byte) {
 
 func appendTrigrams(dst, values []byte) []byte {
 	jsonscan.Any(values, "", func(value []byte) bool {
-		text := withoutSpaces(terms.Fold(string(jsonscan.Text(value))))
+		text := withoutSpaces(words.Fold(string(jsonscan.Text(value))))
 		dst = append(row.AppendJSONString(dst, trigrams(text+trigramPadding)), ',')
 		return false
 	})

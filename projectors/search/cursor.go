@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // cursor is where a page ended. Readers get it as opaque text.

@@ -1,7 +1,7 @@
 // Package search keeps documents of views in Elasticsearch and reads them.
 //
 // It implements projectors.Store and projectors.Generation for Elasticsearch, and translates the plans of package
-// internal/query into its searches.
+// views/query into its searches.
 //
 // A generation of view v is the index <prefix>v-g<N>. Readers use the alias <prefix>v. Writers use the alias <index>-w
 // with require_alias, so that writing to a deleted index is an error and never creates it again. The index's _meta

@@ -6,17 +6,17 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
 // TestDifferences records the answers of Elasticsearch 8, which the other tests of the package use too.
-func TestDifferences(t *testing.T) { storetest.RunDifferences(t, "elasticsearch-8", engineOf(open)) }
+func TestDifferences(t *testing.T) { sinktest.RunDifferences(t, "elasticsearch-8", engineOf(open)) }
 
 // TestEngines runs the suites on the other servers that support the API of Elasticsearch.
 func TestEngines(t *testing.T) {
@@ -53,18 +53,18 @@ func TestEngines(t *testing.T) {
 
 func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.View) *search.Store) {
 	t.Helper()
-	t.Run("store", func(t *testing.T) { storetest.Run(t, sinkOf(open)) })
-	t.Run("fences", func(t *testing.T) { storetest.RunFences(t, processesOf(open)) })
-	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
-	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
+	t.Run("store", func(t *testing.T) { sinktest.Run(t, sinkOf(open)) })
+	t.Run("fences", func(t *testing.T) { sinktest.RunFences(t, processesOf(open)) })
+	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, sinktest.View(t))) })
+	t.Run("search", func(t *testing.T) { sinktest.RunSearch(t, engineOf(open)) })
 	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
 	t.Run("compared as in SQL", func(t *testing.T) { comparedtest.Run(t, comparedIn(open)) })
 	t.Run("groups", func(t *testing.T) { compareGroups(t, engineOf(open)) })
 	t.Run("parts and numbers", func(t *testing.T) { compareParts(t, engineOf(open)) })
 	t.Run("parts in text", func(t *testing.T) { findParts(t, engineOf(open)) })
-	t.Run("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
+	t.Run("search box", func(t *testing.T) { searchtest.Run(t, engineOf(open)) })
 	if engine != "opensearch-2" { // no kNN plugin is published for it
-		t.Run("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })
+		t.Run("meaning", func(t *testing.T) { searchtest.RunMeaning(t, engineOf(open)) })
 	}
-	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
+	t.Run("differences", func(t *testing.T) { sinktest.RunDifferences(t, engine, engineOf(open)) })
 }

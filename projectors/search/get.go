@@ -6,7 +6,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // After Get has read a document of more than sharedBytesMax, it sends a separate request for each of the next readsAlone

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // Groups are a tree of aggregations. A key is a level of it, with one branch for its values and one for null. Several such

@@ -16,15 +16,15 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The times lie around the changes of the clocks in Berlin, New York and Lord Howe, and around the turn of a year.
@@ -49,13 +49,13 @@ const salesDocuments = `SELECT id::text, (to_jsonb(s) || jsonb_build_object('ite
 
 func salesView(t *testing.T) *views.View {
 	t.Helper()
-	column := storetest.Column
+	column := sinktest.Column
 	of := func(name string, typ row.Type) row.Column { return row.Column{Name: name, Type: typ} }
 	list := func(c row.Column) row.Column {
 		return of(c.Name, row.Type{Name: c.Type.Name + "[]", Class: row.Array, Elem: &c.Type})
 	}
 	id, time := column("id", "integer", row.Int), func(name string) row.Column { return column(name, "timestamp with time zone", row.TimestampTZ) }
-	return storetest.Compile(t, `
+	return sinktest.Compile(t, `
 view: sales
 from: public.sales
 fields: {id: , country: , name: , mail: , priority: , paid: , votes: , total: , host: {as: ip}, sold_at: , seen_at: , due: , visits: , tags: , sizes: ,
@@ -219,7 +219,7 @@ func (want sqlGroup) differs(got query.GroupRow) string {
 }
 
 // compareGroups compares the groups of generated requests with those of SQL on the source.
-func compareGroups(t *testing.T, open func(*testing.T, *views.View) storetest.Engine) {
+func compareGroups(t *testing.T, open func(*testing.T, *views.View) sinktest.Engine) {
 	t.Helper()
 	seed, conn := testseed.Get(t), devstack.Postgres(t).Conn(t.Context())
 	if _, err := conn.Exec(t.Context(), fmt.Sprintf("SELECT setseed(%d / 1e6); %s", seed%1e6, salesScript)); err != nil {
@@ -276,7 +276,7 @@ type idAndBody struct {
 }
 
 // publish makes documents the live generation.
-func publish(t *testing.T, engine storetest.Engine, view *views.View, list []idAndBody) {
+func publish(t *testing.T, engine sinktest.Engine, view *views.View, list []idAndBody) {
 	t.Helper()
 	generation, err := engine.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	if err != nil {
@@ -294,7 +294,7 @@ func publish(t *testing.T, engine storetest.Engine, view *views.View, list []idA
 	}
 }
 
-func searchGroups(t *testing.T, engine storetest.Engine, r *groupRequest) (*query.Grouped, error) {
+func searchGroups(t *testing.T, engine sinktest.Engine, r *groupRequest) (*query.Grouped, error) {
 	t.Helper()
 	filters, err := query.ParseFilters(r.filter)
 	grouping, groupErr := query.ParseGrouping(strings.Join(r.keys, ","), r.order, r.stats, r.size)
@@ -309,7 +309,7 @@ func searchGroups(t *testing.T, engine storetest.Engine, r *groupRequest) (*quer
 	return result.Grouped, nil
 }
 
-func inPostgres(t *testing.T, view *views.View) storetest.Engine {
+func inPostgres(t *testing.T, view *views.View) sinktest.Engine {
 	t.Helper()
 	client, err := postgres.NewClient(postgres.Config{URL: devstack.Postgres(t).URL()}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -321,7 +321,7 @@ func inPostgres(t *testing.T, view *views.View) storetest.Engine {
 		}
 	})
 	store := client.Store(view)
-	return storetest.Engine{Store: store, Searcher: store.Searcher()}
+	return sinktest.Engine{Store: store, Searcher: store.Searcher()}
 }
 
 func TestGroupsEqualSQL(t *testing.T) {
@@ -337,7 +337,7 @@ func TestManyGroups(t *testing.T) {
 		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"name":"n%[1]d","votes":%[1]d,"paid":true,"tags":["a","b","c"],"items":[{"qty":1}]}`, i)})
 	}
 	docs = append(docs, idAndBody{"long", fmt.Appendf(nil, `{"country":%q,"data":{"k":%[1]q},"sold_at":"1947-07-15T12:00:00Z"}`, strings.Repeat("x", 9000))})
-	for name, open := range map[string]func(*testing.T, *views.View) storetest.Engine{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
+	for name, open := range map[string]func(*testing.T, *views.View) sinktest.Engine{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
 		t.Run(name, func(t *testing.T) {
 			view := salesView(t)
 			engine := open(t, view)

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // aggregations are those of an answer, by name.

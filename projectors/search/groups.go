@@ -1,6 +1,6 @@
 package search
 
-import "github.com/lanternist/lanternist/internal/query"
+import "github.com/lanternist/lanternist/views/query"
 
 // allClauses returns the clauses of filters that must hold, and of those that must not. inElement reports that they are
 // applied to an element of a nested list, and not to the document.

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/base/sharedread"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors/sharedread"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // sharedState has the state that the stores of one view share. Each store has its own definition of the view.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestHoursOfAZoneThatChangesByHalfAnHourAreRefused(t *testing.T) {

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 // languageCases have the names of products, whose ids count from 1, and what texts find; see nameShop.want.
@@ -86,7 +86,7 @@ func longestTurkishText() string {
 }
 
 func TestLanguages(t *testing.T) {
-	for engine, open := range map[string]searchboxtest.Open{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
+	for engine, open := range map[string]searchtest.Open{"postgres": inPostgres, "elasticsearch": engineOf(open)} {
 		for _, c := range languageCases {
 			t.Run(engine+"/"+c.language, func(t *testing.T) {
 				view := namesView(t, c.language, c.sections)
@@ -107,13 +107,13 @@ func namesView(t *testing.T, language, sections string) *views.View {
 	if language != "" {
 		language = "language: " + language + ", "
 	}
-	return searchboxtest.View(t, sections+"access: prepared\ntext: {"+language+"fields: {name: 3, secret: 2, description: 1}}\n")
+	return searchtest.View(t, sections+"access: prepared\ntext: {"+language+"fields: {name: 3, secret: 2, description: 1}}\n")
 }
 
 // nameShop is an engine with products that have a name, which is also their brand.
 type nameShop struct {
 	*testing.T
-	storetest.Engine
+	sinktest.Engine
 	view     *views.View
 	synonyms [][]string
 	version  event.Offset // of the last write

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // granting returns a clause that also has the conditions of the query's restriction.

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
+	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
 // loginTransport adds the login to each request, and renews it after a refusal. It gets the request after the node is

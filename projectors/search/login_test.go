@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/cloud/outgoing/outgoingtest"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/outgoingtest"
 )
 
 func TestRotation(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestValuesOfAnotherTypeAreNotIndexed(t *testing.T) {

@@ -1,8 +1,8 @@
 package search
 
 import (
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // kindTypes has the widest type of each kind. query.KindAny has none.

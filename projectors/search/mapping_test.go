@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 var update = flag.Bool("update", false, "write the golden files again")

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/base/geo"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // centre returns the place as Elasticsearch reads it.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // testNodes are three servers that imitate the nodes of a cluster.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The companion of a flattened object is a nested list, with one element for each path that has JSON numbers. A field for

@@ -12,7 +12,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // product is the server behind the URL. Requests are written for Elasticsearch, and translated for OpenSearch.

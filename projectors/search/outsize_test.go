@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestNever(t *testing.T) {

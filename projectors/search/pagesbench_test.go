@@ -13,14 +13,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 const benchedOrders = 1_000_000
@@ -56,8 +56,8 @@ func partCase(part string) pageCase {
 
 func benchedView(b *testing.B, sections string) *views.View {
 	b.Helper()
-	column := storetest.Column
-	return storetest.Compile(b, `
+	column := sinktest.Column
+	return sinktest.Compile(b, `
 view: orders
 from: public.orders
 fields: {id: , tenant: , customer: , country: {as: keyword}, email: {as: keyword}, total: , placed_at: }

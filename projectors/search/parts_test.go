@@ -12,14 +12,14 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 // The functions has and compares state in SQL what ~ and a comparison with a number mean.
@@ -51,10 +51,10 @@ const contactsDocuments = `SELECT id::text, (to_jsonb(c) || jsonb_build_object('
 
 func contactsView(t *testing.T, sections string) *views.View {
 	t.Helper()
-	text := func(name string) row.Column { return storetest.Column(name, "text", row.String) }
-	integer := func(name string) row.Column { return storetest.Column(name, "integer", row.Int) }
-	data, tags := storetest.Column("data", "jsonb", row.JSON), row.Column{Name: "tags", Type: row.Type{Name: "text[]", Class: row.Array, Elem: new(text("").Type)}}
-	return storetest.Compile(t, `
+	text := func(name string) row.Column { return sinktest.Column(name, "text", row.String) }
+	integer := func(name string) row.Column { return sinktest.Column(name, "integer", row.Int) }
+	data, tags := sinktest.Column("data", "jsonb", row.JSON), row.Column{Name: "tags", Type: row.Type{Name: "text[]", Class: row.Array, Elem: new(text("").Type)}}
+	return sinktest.Compile(t, `
 view: contacts
 from: public.contacts
 fields: {id: , name: , email: {as: keyword}, tags: , data: {as: flattened},
@@ -73,7 +73,7 @@ type contacts struct {
 	random *rand.Rand
 	conn   *pgx.Conn
 	view   *views.View
-	engine storetest.Engine
+	engine sinktest.Engine
 	docs   []idAndBody
 }
 
@@ -272,7 +272,7 @@ ORDER BY data ->> 'score' COLLATE "C", id`))
 }
 
 // compareParts compares ~ and the numbers in JSON with SQL.
-func compareParts(t *testing.T, open func(*testing.T, *views.View) storetest.Engine) {
+func compareParts(t *testing.T, open func(*testing.T, *views.View) sinktest.Engine) {
 	t.Helper()
 	seed := testseed.Get(t)
 	c := &contacts{T: t, random: rand.New(rand.NewPCG(seed, 0)), conn: devstack.Postgres(t).Conn(t.Context())}
@@ -300,7 +300,7 @@ func TestPartsAndNumbersEqualSQL(t *testing.T) {
 }
 
 // findParts checks the parts of words in a typed text.
-func findParts(t *testing.T, open func(*testing.T, *views.View) storetest.Engine) {
+func findParts(t *testing.T, open func(*testing.T, *views.View) sinktest.Engine) {
 	t.Helper()
 	c := &contacts{T: t, view: contactsView(t, "contains: [name, email]\naccess: prepared\ntext: {language: german, fields: {name: 3, email: 1, tags: 1}}")}
 	for id, body := range []string{

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // object is a JSON object of a request.

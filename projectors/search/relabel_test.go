@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // The field that orders ids keeps the first hash in its name: for this process, for another one, and in a rebuild.

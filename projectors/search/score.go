@@ -3,8 +3,8 @@ package search
 import (
 	"math"
 
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 func constantScore(clause object, score float64) object {
@@ -42,7 +42,7 @@ func (p *plan) termClauses(score *match.Score) (clauses []object) {
 		}
 		add(1)
 		if spelling, ok := score.Spellings[term]; ok {
-			add(match.SpellingShare, object{"term": object{spellingsField: terms.SpellingMark + spelling}})
+			add(match.SpellingShare, object{"term": object{spellingsField: words.SpellingMark + spelling}})
 		}
 	}
 	return clauses

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // A search waits while its caller's part is in use, and that of another caller does not.

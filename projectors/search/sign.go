@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 )
 
 const (
@@ -43,7 +43,7 @@ func signed(next http.RoundTripper, region string) (http.RoundTripper, error) {
 	if region == "" {
 		return next, nil
 	}
-	cfg, err := awsconfig.Load(context.Background(), awsconfig.Options{Region: region})
+	cfg, err := cloudauth.Load(context.Background(), cloudauth.Options{Region: region})
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
@@ -68,7 +68,7 @@ func (t *signingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	if err = errors.Join(err, answer.Body.Close()); err != nil {
 		return nil, fmt.Errorf("read answer: %w", err)
 	}
-	if bytes.Contains(refusal, []byte(expiredToken)) && awsconfig.Discard(t.credentials) {
+	if bytes.Contains(refusal, []byte(expiredToken)) && cloudauth.Discard(t.credentials) {
 		return t.send(req, body)
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(refusal))

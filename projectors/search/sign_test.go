@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/awstest"
 )
 
 func TestExpiredCredentialsAreRenewed(t *testing.T) {

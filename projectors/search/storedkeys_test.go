@@ -6,34 +6,34 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
-	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 // comparedIn opens stores for the suite of comparisons as in SQL.
 func comparedIn(open func(*testing.T, *views.View) *search.Store) comparedtest.Sink {
-	return comparedtest.Sink{Engine: filter.Elasticsearch, Open: engineOf(open), Redefined: func(e storetest.Engine, view *views.View) storetest.Engine {
+	return comparedtest.Sink{Engine: filter.Elasticsearch, Open: engineOf(open), Redefined: func(e sinktest.Engine, view *views.View) sinktest.Engine {
 		s := e.Store.(*search.Store).Redefined(view)
-		return storetest.Engine{Store: s, Searcher: s}
+		return sinktest.Engine{Store: s, Searcher: s}
 	}}
 }
 
 func TestComparesAsSQL(t *testing.T) { comparedtest.Run(t, comparedIn(open)) }
 
 func TestKeysOfNestedListBesideTerms(t *testing.T) {
-	view := storetest.Compile(t, `
+	view := sinktest.Compile(t, `
 view: users
 from: users
 fields: {mail: , friends: {many: users, on: {id: id}, fields: {id: , mail: }}}
 search: {mappings: {friends: {type: nested}}}
 text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{
-		storetest.Column("id", "integer", row.Int), storetest.Column("mail", "public.citext", row.String),
+		sinktest.Column("id", "integer", row.Int), sinktest.Column("mail", "public.citext", row.String),
 	}})
 	s := open(t, view)
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash()})

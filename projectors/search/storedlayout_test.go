@@ -8,14 +8,14 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 // The fixtures are live generations that releases have written. Each query needs the present words or numbers.
@@ -27,12 +27,12 @@ func TestEarlierFormatsAreCopied(t *testing.T) {
 		query       query.Query
 		want        string
 	}{
-		{"format4", "firstterms", searchboxtest.View(t, german), query.Query{Typed: &typed.Input{Text: "9783161484100"}}, "[2]"},
+		{"format4", "firstterms", searchtest.View(t, german), query.Query{Typed: &typed.Input{Text: "9783161484100"}}, "[2]"},
 		{"format6", "secondterms", namesView(t, "arabic", ""), query.Query{Typed: &typed.Input{Text: "salt and pepper"}}, "[1 2]"},
 		{"textnumbers", "textnumbers", contactsView(t, ""), query.Query{Filters: []query.Filter{{Field: "data.score", Op: query.Gte, Values: []string{"9"}}}}, "[1 2]"},
 	} {
-		check := func(t *testing.T, e storetest.Engine) {
-			storetest.UpgradeFilled(t, c.view, e.Store)
+		check := func(t *testing.T, e sinktest.Engine) {
+			sinktest.UpgradeFilled(t, c.view, e.Store)
 			result, err := e.Searcher.Search(t.Context(), c.query)
 			if err != nil {
 				t.Fatal(err)
@@ -55,12 +55,12 @@ func TestEarlierFormatsAreCopied(t *testing.T) {
 			}
 			defer client.Close()
 			store := client.Store(c.view)
-			check(t, storetest.Engine{Store: store, Searcher: store.Searcher()})
+			check(t, sinktest.Engine{Store: store, Searcher: store.Searcher()})
 		})
 		t.Run("elasticsearch/"+c.index, func(t *testing.T) {
 			store := open(t, c.view)
 			search.LoadIndex(t, store, "testdata/"+c.index+".json")
-			check(t, storetest.Engine{Store: store, Searcher: store})
+			check(t, sinktest.Engine{Store: store, Searcher: store})
 		})
 	}
 }

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/text/embedding"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/embedding"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Each document of a view with a text section has its terms and its vector in a member before the id, which reads also
@@ -19,7 +19,7 @@ const (
 
 	termsField     = termsMember + ".terms"     // each value of each field, as often as the field weighs
 	spellingsField = termsMember + ".spellings" // with their marks
-	perFieldField  = termsMember + ".fields"    // all tokens with terms.FieldMark
+	perFieldField  = termsMember + ".fields"    // all tokens with words.FieldMark
 	vectorField    = termsMember + ".vector"
 	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
 )
@@ -32,21 +32,21 @@ const (
 
 // termsWriter adds the member to documents. It is safe for concurrent use.
 type termsWriter struct {
-	settings  *terms.Settings
+	settings  *words.Settings
 	embedding *embedding.Settings // may be nil
 	readers   sync.Pool
 }
 
-func newTermsWriter(view *views.View, settings *terms.Settings) *termsWriter {
+func newTermsWriter(view *views.View, settings *words.Settings) *termsWriter {
 	w := &termsWriter{settings: settings, embedding: view.Embedding()}
-	w.readers.New = func() any { return &termsReader{Reader: terms.NewReader(w.settings), seen: map[*terms.Forms]bool{}} }
+	w.readers.New = func() any { return &termsReader{Reader: words.NewReader(w.settings), seen: map[*words.Forms]bool{}} }
 	return w
 }
 
 // termsReader is the state of one call of appendMember.
 type termsReader struct {
-	*terms.Reader
-	seen map[*terms.Forms]bool
+	*words.Reader
+	seen map[*words.Forms]bool
 	text []byte
 }
 
@@ -83,7 +83,7 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 	values := r.Read(d.Body)
 	dst = append(dst, termsStart+`{"terms":[`...)
 	for _, v := range values {
-		r.join("", v, func(f *terms.Forms) string { return f.Term })
+		r.join("", v, func(f *words.Forms) string { return f.Term })
 		for range w.settings.Fields[v.Field].Weight {
 			dst = r.appendElement(dst)
 		}
@@ -91,9 +91,9 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 	dst = row.AppendJSONString(append(dst, `],"spellings":`...), r.spellings(values))
 	dst = append(dst, `,"fields":[`...)
 	for _, v := range values {
-		r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Term })
+		r.join(words.FieldMark(v.Field), v, func(f *words.Forms) string { return f.Term })
 		dst = r.appendElement(dst)
-		r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
+		r.join(words.FieldMark(v.Field), v, func(f *words.Forms) string { return f.Spelled })
 		dst = r.appendElement(dst)
 	}
 	dst = r.appendTokens(r.appendTokens(dst, w.settings.NameTokens(values)), w.settings.PartTokens(values))
@@ -109,7 +109,7 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 }
 
 // spellings returns the distinct spellings with their marks. The fields with higher weights come first in values.
-func (r *termsReader) spellings(values []terms.Value) []byte {
+func (r *termsReader) spellings(values []words.Value) []byte {
 	r.text = r.text[:0]
 	for _, v := range values {
 		for _, forms := range v.Words {
@@ -125,7 +125,7 @@ func (r *termsReader) spellings(values []terms.Value) []byte {
 }
 
 // join sets the text to one form of each word.
-func (r *termsReader) join(mark string, v terms.Value, form func(*terms.Forms) string) {
+func (r *termsReader) join(mark string, v words.Value, form func(*words.Forms) string) {
 	r.text = r.text[:0]
 	for _, forms := range v.Words {
 		r.text = append(append(append(r.text, mark...), form(forms)...), ' ')
@@ -135,7 +135,7 @@ func (r *termsReader) join(mark string, v terms.Value, form func(*terms.Forms) s
 // appendTokens appends the tokens of each field to an open JSON array.
 func (r *termsReader) appendTokens(dst []byte, byField iter.Seq2[int, []string]) []byte {
 	for field, tokens := range byField {
-		mark := terms.FieldMark(field)
+		mark := words.FieldMark(field)
 		r.text = append(append(r.text[:0], mark...), strings.Join(tokens, " "+mark)...)
 		dst = r.appendElement(dst)
 	}

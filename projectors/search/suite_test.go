@@ -4,12 +4,12 @@ import (
 	"context"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
-	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -30,11 +30,11 @@ func open(t *testing.T, view *views.View) *search.Store {
 }
 
 // sinkOf opens stores for the suite of sinks.
-func sinkOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Sink {
-	return func(t *testing.T, view *views.View) storetest.Sink {
+func sinkOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) sinktest.Sink {
+	return func(t *testing.T, view *views.View) sinktest.Sink {
 		t.Helper()
 		s := open(t, view)
-		return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
+		return sinktest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 			t.Helper()
 			hit, ok, err := s.Get(t.Context(), id)
 			if err != nil {
@@ -45,38 +45,38 @@ func sinkOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *
 	}
 }
 
-func TestStoreSuite(t *testing.T) { storetest.Run(t, sinkOf(open)) }
+func TestStoreSuite(t *testing.T) { sinktest.Run(t, sinkOf(open)) }
 
 // processesOf opens stores for the suite of fences.
-func processesOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) func() storetest.Sink {
-	return func(t *testing.T, view *views.View) func() storetest.Sink {
+func processesOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) func() sinktest.Sink {
+	return func(t *testing.T, view *views.View) func() sinktest.Sink {
 		t.Helper()
 		first := open(t, view)
 		another := sinkOf(func(*testing.T, *views.View) *search.Store { return search.AnotherStore(first, view) })
-		return func() storetest.Sink { return another(t, view) }
+		return func() sinktest.Sink { return another(t, view) }
 	}
 }
 
-func TestFences(t *testing.T) { storetest.RunFences(t, processesOf(open)) }
+func TestFences(t *testing.T) { sinktest.RunFences(t, processesOf(open)) }
 
-func TestSearchSuite(t *testing.T) { storetest.RunSearch(t, engineOf(open)) }
+func TestSearchSuite(t *testing.T) { sinktest.RunSearch(t, engineOf(open)) }
 
 func TestRestrictedSuite(t *testing.T) { restrictedtest.Run(t, engineOf(open)) }
 
 func TestSearchBox(t *testing.T) {
 	testplan.Subject(t, "search")
-	searchboxtest.Run(t, engineOf(open))
+	searchtest.Run(t, engineOf(open))
 }
 
 func TestMeaning(t *testing.T) {
 	testplan.Subject(t, "search")
-	searchboxtest.RunMeaning(t, engineOf(open))
+	searchtest.RunMeaning(t, engineOf(open))
 }
 
-func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Engine {
-	return func(t *testing.T, view *views.View) storetest.Engine {
+func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) sinktest.Engine {
+	return func(t *testing.T, view *views.View) sinktest.Engine {
 		t.Helper()
 		s := open(t, view)
-		return storetest.Engine{Store: s, Searcher: s}
+		return sinktest.Engine{Store: s, Searcher: s}
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 // wordsClause returns the clause that finds and scores the words of a view with a text section.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestIDsOrderEqualDocuments(t *testing.T) {

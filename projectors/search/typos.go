@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // visibleWords implements typed.Index for one query.
@@ -115,7 +115,7 @@ func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []t
 			if typo.IsNear(spelling) {
 				list = append(list, typed.Candidate{Spelling: spelling, Documents: n})
 				for _, mark := range marks {
-					found = append(found, mark+terms.SpellingMark+spelling)
+					found = append(found, mark+words.SpellingMark+spelling)
 				}
 			}
 		}
@@ -128,11 +128,11 @@ func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []t
 
 // spellingsOf returns how often some documents have each spelling in a visible field.
 func (v visibleWords) spellingsOf(hits []answerHit) map[string]int64 {
-	reader, counts := terms.NewReader(v.plan.Scope.Visible()), map[string]int64{}
+	reader, counts := words.NewReader(v.plan.Scope.Visible()), map[string]int64{}
 	for _, hit := range hits {
 		for _, value := range reader.Read(hit.Source) {
 			for _, forms := range value.Words {
-				counts[strings.TrimPrefix(forms.Spelled, terms.SpellingMark)]++
+				counts[strings.TrimPrefix(forms.Spelled, words.SpellingMark)]++
 			}
 		}
 	}
@@ -172,7 +172,7 @@ func similarClauses(typo typed.Typo, field string, marks []string) []object {
 func patternClause(field string, marks []string, pattern string) object {
 	var clauses []object
 	for some := range slices.Chunk(marks, patternMarksMax) {
-		value := "(" + strings.Join(some, "|") + ")" + terms.SpellingMark + pattern
+		value := "(" + strings.Join(some, "|") + ")" + words.SpellingMark + pattern
 		clauses = append(clauses, object{"regexp": object{field: object{"value": value, "flags": "NONE"}}})
 	}
 	return object{"bool": object{"should": clauses}}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // CheckIndexed returns query.ErrBadQuery if the result of a search could depend on a value that the index lacks, such as

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestWaitsBeforeAnEventThatIsNotAdmitted(t *testing.T) {

@@ -15,12 +15,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/lanternist/lanternist/internal/cloud/blob"
-	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 // bordered returns a world in which most batches are in an archive and no longer in the journal, and the archive's

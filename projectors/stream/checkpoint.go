@@ -7,10 +7,10 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // Checkpoint is the position up to which a projector has handled the journal.

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // Config configures a Projector. Zero fields have their defaults.

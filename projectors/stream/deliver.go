@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // deliver hands a slice to the handler until it is handled. If events are refused and Config.OnRefusal is not Stop, it

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // ExistingRows supplies the rows of tables, one chunk at a time. Only Run calls its methods, and never concurrently.

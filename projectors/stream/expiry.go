@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // passExpired hands on a gap if the events after a checkpoint are no longer stored, and moves to the oldest event. The

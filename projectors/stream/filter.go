@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Filter selects events. The zero value selects all. If it has tables, an event must be of one of them. If it has

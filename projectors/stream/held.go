@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // ErrHoldFull means that Config.HoldEvents events are held.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // erasable is a journal.Sealer that marks rows, and opens them as erased once erased is set.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // nameDocument adds the document of an event to its letter, and reports whether there is one.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // Retry makes a projector try dead letters again for a day. The pauses double, up to an hour. The schedule is stored in

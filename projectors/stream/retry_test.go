@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func TestRetriesEndAfterADay(t *testing.T) {

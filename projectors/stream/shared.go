@@ -6,7 +6,7 @@ import (
 	"weak"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // sharedSlots is how far apart, in batches, two projectors can be and still share them.

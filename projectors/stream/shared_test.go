@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Readers share a batch that is not in the journal's memory, but not one from before an erasure.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Range selects the transactions that commit at From or later, and at To or earlier. A bound that is an offset means

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 // TestStartedAndStoppedAtRandomMoments starts and stops a projector at random moments while events are appended. Each

@@ -14,12 +14,12 @@ import (
 	"github.com/jackc/pglogrepl"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

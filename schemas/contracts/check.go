@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Check reports what is wrong with contracts that could be loaded, each problem with data that shows it. It finds

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // member is a member of an object, with its value as it is written.

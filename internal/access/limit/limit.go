@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/base/lru"
+	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/lru"
 )
 
 const (

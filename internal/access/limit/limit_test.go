@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // scanStepsMax bounds the changed rows and affected documents that one scan examines. Beyond it, the scan invalidates

@@ -11,7 +11,7 @@ import (
 	"weak"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/internal/tablename"
 )
 
 // Name is a parsed entry.

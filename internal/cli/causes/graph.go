@@ -15,7 +15,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 const (

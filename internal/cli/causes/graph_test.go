@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func envelope(id, typ, cause string, second int) string {

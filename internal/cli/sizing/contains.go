@@ -3,10 +3,10 @@ package sizing
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // What an index of Elasticsearch stores for each byte in a field of contains.
@@ -19,7 +19,7 @@ const (
 type sizedView interface {
 	postgres.View
 	Contains() []string
-	Text() *terms.Settings
+	Text() *words.Settings
 }
 
 // withoutContains is a view as it would be without that list.
@@ -27,7 +27,7 @@ type withoutContains struct{ *views.View }
 
 func (withoutContains) Contains() []string { return nil }
 
-func (v withoutContains) Text() *terms.Settings {
+func (v withoutContains) Text() *words.Settings {
 	if v.View.Text() == nil {
 		return nil
 	}

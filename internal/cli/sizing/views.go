@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cli/preview"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/cmd/lanternist/preview"
+	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/views"
 )

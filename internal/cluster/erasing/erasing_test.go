@@ -12,14 +12,14 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/cluster"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/privacy"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/cluster"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/store/privacy"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/erasure"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/cluster"
-	"github.com/lanternist/lanternist/privacy"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/store/cluster"
+	"github.com/lanternist/lanternist/store/erasure"
+	"github.com/lanternist/lanternist/store/privacy"
 )
 
 // StoreName names the nodes in the report of an erasure.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/store/cluster"
 )
 
 // holdBackLimit is how long missed erasures keep a node from taking duties. Without a limit, a node that cannot finish

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // Keys of the control store.

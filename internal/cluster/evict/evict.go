@@ -10,8 +10,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/pgconnect"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // timeout limits one call of Node.

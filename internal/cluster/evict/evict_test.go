@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pglogrepl"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

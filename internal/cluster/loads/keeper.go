@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // Keeper stores the record on the leader. It implements mirror.Loads. After a failed write, all methods return that

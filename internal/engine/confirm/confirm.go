@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/base/broadcast"
-	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -2,7 +2,7 @@ package confirm
 
 import (
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/trust"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 func hold(reason string) httpapi.Confirmation { return httpapi.Confirmation{Hold: reason} }

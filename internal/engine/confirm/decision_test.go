@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/trust"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 func TestEveryResultOfALook(t *testing.T) {

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/daemon/follow"
+	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/internal/base/tablename"
-	"github.com/lanternist/lanternist/internal/engine/follow"
-	"github.com/lanternist/lanternist/internal/trust"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
+	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/trust"
 )
 
 // scope is the part of a projector's view that a request reads.

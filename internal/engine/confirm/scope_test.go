@@ -3,7 +3,7 @@ package confirm
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/cdc/ingest"
 )
 
 func TestPartialCheckDoesNotCoverNewTenants(t *testing.T) {

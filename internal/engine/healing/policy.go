@@ -1,9 +1,7 @@
 // Package healing derives from the configuration which repairs a daemon makes after a migration or a gap.
 package healing
 
-import (
-	"github.com/lanternist/lanternist/config"
-)
+import "github.com/lanternist/lanternist/daemon/config"
 
 // Policy has every decision that source.schema_change and source.on_gap make for the whole deployment. Whether a change
 // of one table pauses its views is config.Source.Halts.

@@ -11,15 +11,15 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/cdc/identity"
+	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/journal"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/lanternist/lanternist/cdc/identity"
+	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
 // catalog is what the control store has about the views. It is immutable.

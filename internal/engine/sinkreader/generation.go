@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // generation is a live generation as a reader sees it. It implements httpapi.Checkpointed and sinks.Projector.

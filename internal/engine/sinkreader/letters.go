@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 const (

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine/shared"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/cdc/identity"
+	"github.com/lanternist/lanternist/daemon/shared"
+	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )

@@ -21,10 +21,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // Options has what a Reader needs besides the configuration.

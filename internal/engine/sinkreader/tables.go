@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/jsonrecord"
-	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/daemon/shared"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views"
 )
 

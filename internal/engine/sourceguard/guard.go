@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/cdc/identity"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // ErrOther means that a session belongs to another database than the recorded source.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon/callers"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -13,7 +13,7 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/lanternist/lanternist/internal/expr/celtime"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // ErrNoForm is wrapped by the error for a value that JSON cannot hold, such as a type.

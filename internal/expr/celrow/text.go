@@ -17,7 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 // Text converts the result of an expression to the text that Postgres has for it in a column of type t. It is the

@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/big"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // The lengths by which Postgres divides an interval.

@@ -10,8 +10,8 @@ import (
 	"math/big"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Kind is the kind of number that a Total adds.

@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/internal/expr/total"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func totalOf(kind total.Kind, texts ...string) *total.Total {

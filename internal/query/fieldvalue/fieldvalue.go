@@ -12,8 +12,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Spec describes a field whose values are compared as in Postgres. Generations store it as JSON.

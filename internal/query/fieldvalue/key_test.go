@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
 )
 
 var english = row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}}

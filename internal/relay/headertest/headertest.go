@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/relaytest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/relaytest"
 )
 
 // LongAttribute checks that an event arrives in structured mode if an attribute is too long for a header, and that other

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
+	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloud/sockets"
-	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // defaultTimeout ends a request, with its answer, unless the relay has a timeout.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // Limits of a service.

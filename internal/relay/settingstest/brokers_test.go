@@ -24,10 +24,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
-	"github.com/lanternist/lanternist/internal/cloud/outgoing"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/internal/outgoing"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/test/natstest"
 )
 
 // nullValue stands for the value of a tombstone.

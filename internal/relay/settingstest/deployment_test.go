@@ -18,12 +18,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/events"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 )
 
 // secret is a value that the configuration must take from the environment.
@@ -158,7 +158,7 @@ func (d *deployment) start(trials ...*trial) (stop func()) {
 	cfg := d.configure(trials...)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(d.t.Context()))
 	ended := make(chan error, 1)
-	go func() { ended <- engine.Serve(ctx, cfg, slog.New(slog.NewTextHandler(d, nil)), engine.Options{}) }()
+	go func() { ended <- daemon.Serve(ctx, cfg, slog.New(slog.NewTextHandler(d, nil)), daemon.Options{}) }()
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-ended; err != nil {

@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
-	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/test/awstest"
+	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 )
 
 // The recorder adds these texts to what it has received.

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // service is a server of one kind of target.
@@ -83,7 +83,7 @@ func TestNoSettingIsIgnored(t *testing.T) {
 		}
 	}
 
-	problems := engine.CheckServices(t.Context(), d.configure(accepted...))
+	problems := daemon.CheckServices(t.Context(), d.configure(accepted...))
 	d.run(accepted)
 	for _, tr := range accepted {
 		i := slices.IndexFunc(problems, func(p kind.Problem) bool { return strings.HasPrefix(p.What, "events.consumers."+tr.name+".") })

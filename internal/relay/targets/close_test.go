@@ -7,10 +7,10 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
-	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/relaytest"
-	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/test/awstest"
+	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/test/relaytest"
 )
 
 // TestCloseOverHTTP closes each target with an HTTP API. The brokers have this test in their packages.

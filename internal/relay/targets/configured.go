@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // OpenConfigured is Open for the settings of a relay. The target reads secrets in files again after a refused login.

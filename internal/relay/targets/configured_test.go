@@ -23,13 +23,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
-	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
-	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/relaytest"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/test/awstest"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/natstest"
+	"github.com/lanternist/lanternist/test/relaytest"
 )
 
 func must(t *testing.T, err error) {

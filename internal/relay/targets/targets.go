@@ -10,15 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/aws"
-	"github.com/lanternist/lanternist/internal/relay/kafka"
-	"github.com/lanternist/lanternist/internal/relay/nats"
-	"github.com/lanternist/lanternist/internal/relay/pubsub"
-	"github.com/lanternist/lanternist/internal/relay/rabbitmq"
-	"github.com/lanternist/lanternist/internal/relay/redis"
-	"github.com/lanternist/lanternist/internal/relay/servicebus"
-	"github.com/lanternist/lanternist/internal/relay/webhook"
+	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/relay/aws"
+	"github.com/lanternist/lanternist/projectors/relay/kafka"
+	"github.com/lanternist/lanternist/projectors/relay/nats"
+	"github.com/lanternist/lanternist/projectors/relay/pubsub"
+	"github.com/lanternist/lanternist/projectors/relay/rabbitmq"
+	"github.com/lanternist/lanternist/projectors/relay/redis"
+	"github.com/lanternist/lanternist/projectors/relay/servicebus"
+	"github.com/lanternist/lanternist/projectors/relay/webhook"
 )
 
 // openers has the kinds of targets, by the names of their settings.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon/config"
 )
 
 // TestNames compares the targets with the settings and with the table of docs/events/targets.md.

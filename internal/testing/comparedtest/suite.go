@@ -13,15 +13,15 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 const (
@@ -58,9 +58,9 @@ postgres: {indexes: [name, [mail, lasts], mails]}
 type Sink struct {
 	Engine filter.Engine
 	// Open returns an empty store.
-	Open func(t *testing.T, view *views.View) storetest.Engine
+	Open func(t *testing.T, view *views.View) sinktest.Engine
 	// Redefined returns a store of the same documents with another definition.
-	Redefined func(e storetest.Engine, view *views.View) storetest.Engine
+	Redefined func(e sinktest.Engine, view *views.View) sinktest.Engine
 }
 
 // suite has the same rows in a table and in a sink.
@@ -69,7 +69,7 @@ type suite struct {
 	random *rand.Rand
 	conn   *pgx.Conn
 	view   *views.View
-	engine storetest.Engine
+	engine sinktest.Engine
 	docs   []views.Document
 }
 
@@ -97,7 +97,7 @@ func must(t *testing.T, err error) {
 
 func compile(t *testing.T, table *row.Schema) *views.View {
 	t.Helper()
-	return storetest.Compile(t, definition+"access: prepared", table)
+	return sinktest.Compile(t, definition+"access: prepared", table)
 }
 
 // fill creates the table, and makes documents of its rows.

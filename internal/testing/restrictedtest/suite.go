@@ -13,17 +13,17 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/storetest"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // Open returns an empty store of a view.
-type Open func(t *testing.T, view *views.View) storetest.Engine
+type Open func(t *testing.T, view *views.View) sinktest.Engine
 
 // Run runs the suite.
 func Run(t *testing.T, open Open) {
@@ -71,24 +71,24 @@ const marker = "marker"
 func compile(t *testing.T, text string) *views.View {
 	t.Helper()
 	table := func(oid uint32, name string, texts []string, others ...row.Column) *row.Schema {
-		s := &row.Schema{OID: oid, Namespace: "public", Name: name, Key: []int{0}, Identity: 'd', Columns: []row.Column{storetest.Column("id", "integer", row.Int)}}
+		s := &row.Schema{OID: oid, Namespace: "public", Name: name, Key: []int{0}, Identity: 'd', Columns: []row.Column{sinktest.Column("id", "integer", row.Int)}}
 		for _, column := range texts {
-			s.Columns = append(s.Columns, storetest.Column(column, "text", row.String))
+			s.Columns = append(s.Columns, sinktest.Column(column, "text", row.String))
 		}
 		s.Columns = append(s.Columns, others...)
 		return s
 	}
-	return storetest.Compile(t, text,
-		table(102, "orders", []string{"secret", "tenant", "status", "title", "code", "note"}, storetest.Column("owner", "integer", row.Int),
-			storetest.Column("total", "numeric", row.Numeric), storetest.Column("placed_at", "date", row.Date),
-			storetest.Column("attributes", "jsonb", row.JSON), storetest.Column("raw", "jsonb", row.JSON)),
+	return sinktest.Compile(t, text,
+		table(102, "orders", []string{"secret", "tenant", "status", "title", "code", "note"}, sinktest.Column("owner", "integer", row.Int),
+			sinktest.Column("total", "numeric", row.Numeric), sinktest.Column("placed_at", "date", row.Date),
+			sinktest.Column("attributes", "jsonb", row.JSON), sinktest.Column("raw", "jsonb", row.JSON)),
 		table(103, "customers", []string{"name", "email"}),
-		table(104, "items", []string{"sku", "supplier"}, storetest.Column("order_id", "integer", row.Int), storetest.Column("qty", "integer", row.Int)))
+		table(104, "items", []string{"sku", "supplier"}, sinktest.Column("order_id", "integer", row.Int), sinktest.Column("qty", "integer", row.Int)))
 }
 
 // shop is a store with a live generation, and a member of the tenant acme who owns the orders of owners 1 and 2.
 type shop struct {
-	storetest.Engine
+	sinktest.Engine
 	generation projectors.Generation
 	grant      *rules.Grant
 }

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/base/unicode15"
+	"github.com/lanternist/lanternist/internal/unicode15"
 )
 
 // class is the set of roles that a character has in words. White space and most punctuation have none.

@@ -1,8 +1,8 @@
 package highlight
 
 import (
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
-	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/views/match"
 )
 
 // Coverage is how much of a query a document has. It needs no statistics: short words are frequent in every language, so a

@@ -4,16 +4,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Marker highlights the words of a query in the documents of a view with a text section. It is safe for concurrent use.
 type Marker struct {
-	analyzer terms.Analyzer
-	fields   []terms.Field
+	analyzer words.Analyzer
+	fields   []words.Field
 	finder   *jsonscan.Paths
 	terms    []string
 	inexact  []*match.Node
@@ -39,7 +39,7 @@ func (m *Marker) Mark(document []byte) map[string][]string {
 
 // spans returns the places of the matching words. byParts reports that a word matches if a part of it does.
 func (m *Marker) spans(text string, byParts bool) (found []Span) {
-	mark := func(word terms.Word, variants []terms.Word) {
+	mark := func(word words.Word, variants []words.Word) {
 		hasPart := func(leaf *match.Node) bool {
 			return leaf.Kind == match.Part && strings.Contains(word.Spelling, leaf.Words[0])
 		}
@@ -59,7 +59,7 @@ func (m *Marker) spans(text string, byParts bool) (found []Span) {
 	return found
 }
 
-func (m *Marker) matches(word terms.Word) bool {
+func (m *Marker) matches(word words.Word) bool {
 	wanted := func(term string) bool { return slices.Contains(m.terms, term) }
 	if wanted(word.Term) || slices.ContainsFunc(analysis.Characters(word.Spelling), wanted) {
 		return true

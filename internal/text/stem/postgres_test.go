@@ -12,10 +12,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/internal/text/stem"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // vocabularies is the folder of Debian's package snowball-data.
@@ -60,7 +60,7 @@ type forms struct {
 	all, plain []string
 }
 
-func formsOf(a terms.Analyzer, group []string) (list []forms) {
+func formsOf(a words.Analyzer, group []string) (list []forms) {
 	for _, text := range group {
 		words := slices.Collect(a.Words(text))
 		if len(words) != 1 {
@@ -83,7 +83,7 @@ func overlap(a, b []string) bool {
 }
 
 // agreement returns the mean percentage of its group that a word finds, as it is written and without its accents.
-func agreement(t *testing.T, settings *terms.Settings, groups [][]string) (written, plain float64, missed []string) {
+func agreement(t *testing.T, settings *words.Settings, groups [][]string) (written, plain float64, missed []string) {
 	words := 0.0
 	for _, group := range groups {
 		list := formsOf(settings.Analyzer(), group)
@@ -124,7 +124,7 @@ func TestStemsAgreeWithPostgres(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			settings := &terms.Settings{Format: terms.Format, Language: language}
+			settings := &words.Settings{Format: words.Format, Language: language}
 			written, plain, missed := agreement(t, settings, groups)
 			t.Logf("%s: as written %.1f%%, without accents %.1f%%", language, written, plain)
 			if written < 99.9 || plain < 85 {

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // field is a visible field without fields of its own.

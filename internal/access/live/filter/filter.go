@@ -12,7 +12,7 @@ package filter
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 )
 
 // Filter is a list of conditions that must all hold. It is immutable. A nil Filter has no conditions.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // OfLookup returns the Filter that selects what a lookup of the view finds. values has one value for each field of the

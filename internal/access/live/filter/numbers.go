@@ -8,8 +8,8 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // integerTest compares integers exactly. One beyond the range of the field's type is no value.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // encoder appends bytes that have the order of a field's values. Those of one value never begin with those of another.

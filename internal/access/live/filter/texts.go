@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // boundBytesMax is the longest prefix or bound that Elasticsearch accepts.
@@ -16,7 +16,7 @@ const boundBytesMax = 1000
 // textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
 func textTest(engine Engine, c query.Filter) (test, error) {
 	if c.Op == query.Contains { // every engine has all values for it
-		return func(value []byte) bool { return strings.Contains(terms.Fold(string(value)), c.Values[0]) }, nil
+		return func(value []byte) bool { return strings.Contains(words.Fold(string(value)), c.Values[0]) }, nil
 	}
 	indexed := func(value []byte) bool { return indexesText(value, engine) }
 	bounds := make([][]byte, len(c.Values))

@@ -12,8 +12,8 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // start starts a backend without its daemon. Package browsertest tests both with the page.

@@ -21,11 +21,11 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/examples/storefront"
-	"github.com/lanternist/lanternist/internal/base/secret"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/pgconnect"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // Options configure a Server. All are required.
@@ -125,12 +125,12 @@ func (s *Server) RunDaemon(ctx context.Context, log func(config.Log) *slog.Logge
 	if err != nil {
 		return err
 	}
-	d, err := engine.OpenDeployment(ctx, cfg, log(cfg.Log), engine.Options{})
+	d, err := daemon.OpenDeployment(ctx, cfg, log(cfg.Log), daemon.Options{})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	return d.While(ctx, func(running context.Context, n *engine.Daemon) error {
+	return d.While(ctx, func(running context.Context, n *daemon.Daemon) error {
 		if err := n.WaitUntilRunning(running, nil); err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/keyvalue"
+	"github.com/lanternist/lanternist/internal/keyvalue"
 )
 
 // Space has the vectors of one view with one embedding hash. All sinks and generations of the view share it.

@@ -26,9 +26,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/disk"
-	"github.com/lanternist/lanternist/internal/base/keyvalue"
-	"github.com/lanternist/lanternist/internal/base/lru"
+	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/keyvalue"
+	"github.com/lanternist/lanternist/internal/lru"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/embedtest"
-	"github.com/lanternist/lanternist/internal/testing/filescan"
+	"github.com/lanternist/lanternist/test/embedtest"
+	"github.com/lanternist/lanternist/test/filescan"
 )
 
 var products = Space{"products", "h1"}

@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/store/mirror/copies"
+)
+
+// MakeAsOf makes a copy of a view as it was at a moment, while no daemon runs. It runs one in this process until the copy
+// is made. into is the name of the copy.
+func MakeAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, moment asof.Moment, into string,
+	progress func(asof.Progress),
+) (status *httpapi.FrozenStatus, err error) {
+	d, err := OpenDeployment(ctx, cfg, log, Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	err = d.While(ctx, func(ctx context.Context, _ *Daemon) error {
+		now := d.state.get().view(view).wanted
+		if now == nil {
+			return badinput.Mark(fmt.Errorf("there is no view %q", view))
+		}
+		made, err := d.host.past.Freeze(ctx, now, moment, into, progress)
+		if err == nil {
+			shown := httpapi.FrozenStatusOf(made)
+			status = &shown
+		}
+		return err
+	})
+	return status, err
+}
+
+// WithCheckpoints calls do with the keeper of the mirror's copies in the archive, while no daemon runs.
+func WithCheckpoints(ctx context.Context, cfg *config.Config, log *slog.Logger, do func(*copies.Keeper) error) (err error) {
+	d, err := OpenDeployment(ctx, cfg, log, Options{})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	keeper := d.host.past.Keeper
+	if keeper == nil {
+		return badinput.Mark(errors.New("no archive is configured, so mirror checkpoints have no place; add: archive: {url: file://data/archive}"))
+	}
+	return do(keeper)
+}

@@ -1,0 +1,74 @@
+package front
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/store/cluster"
+)
+
+// confirmPath is where the leader confirms the tokens of views that followers run. Only it watches the catalog.
+const confirmPath = InternalPath + "confirm"
+
+// confirmBytesMax bounds requests and answers.
+const confirmBytesMax = 1 << 20
+
+var _ httpapi.Confirmer = (*Front)(nil)
+
+// Confirm implements httpapi.Confirmer for a follower.
+func (f *Front) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
+	leader := f.state.Load().holders[cluster.Source]
+	if !leader.alive || leader.self {
+		return httpapi.Confirmation{Hold: "no leader can look for migrations"}
+	}
+	c, err := f.peers.confirm(ctx, leader.address, q)
+	if err != nil {
+		f.log.Debug("token not confirmed by the leader", "node", leader.name, "error", err)
+		return httpapi.Confirmation{Hold: "node " + leader.name + " has not answered whether there was a migration"}
+	}
+	return c
+}
+
+func (p *peers) confirm(ctx context.Context, address string, q httpapi.ConfirmRequest) (c httpapi.Confirmation, err error) {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return c, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address+confirmPath, bytes.NewReader(body))
+	if err != nil {
+		return c, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	res, err := p.RoundTrip(req)
+	if err != nil {
+		return c, err
+	}
+	defer res.Body.Close()
+	switch body, err = io.ReadAll(io.LimitReader(res.Body, confirmBytesMax)); {
+	case err != nil:
+	case res.StatusCode == http.StatusOK:
+		err = json.Unmarshal(body, &c)
+	default:
+		err = errors.New(detailOf(res.StatusCode, body))
+	}
+	return c, err
+}
+
+func (f *Front) serveConfirm(w http.ResponseWriter, r *http.Request) {
+	var q httpapi.ConfirmRequest
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, confirmBytesMax)).Decode(&q); err != nil {
+		httpapi.Refuse(w, http.StatusBadRequest, 0, "the body is not a token to confirm: "+err.Error())
+		return
+	}
+	s := f.state.Load()
+	if !s.leads() {
+		httpapi.Refuse(w, http.StatusServiceUnavailable, 0, "node "+f.peers.self+" is not the leader")
+		return
+	}
+	writeJSON(w, s.local.Confirm(r.Context(), q))
+}

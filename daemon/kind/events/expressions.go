@@ -1,0 +1,60 @@
+package events
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/internal/row"
+)
+
+// Warnings returns the expressions of casts, rules, folds, relays and queues that compile, but may not
+// do what was meant. It skips what cannot be read or compiled; other checks report that. Package processes has the
+// warnings of processes.
+func Warnings(cfg *config.Config, tables []*row.Schema) (problems []kind.Problem) {
+	add := func(where string, warnings []error) {
+		for _, warning := range warnings {
+			problems = append(problems, kind.Problem{Where: where, What: warning.Error(), Warning: true})
+		}
+	}
+	types, err := LoadContracts(cfg)
+	if err != nil {
+		types = nil
+	} else {
+		for _, warning := range types.Warnings() {
+			add("contracts", []error{warning})
+		}
+	}
+	d, _ := DeclaredRules(cfg)
+	for _, r := range d.Rules {
+		add("events", r.Warnings(tables).Unwrap())
+	}
+	folds, _ := DeclaredFolds(cfg, types, tables)
+	for _, f := range folds {
+		add("folds", f.Warnings().Unwrap())
+	}
+	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
+		c := cfg.Events.Consumers[name]
+		for _, warning := range slices.Concat(consumerRules(&c).Warnings(), deleteWarnings(&c, tables), headerWarnings(c.To)) {
+			problems = append(problems, kind.Problem{Where: "consumers", What: "events.consumers." + name + "." + warning, Warning: true})
+		}
+	}
+	return problems
+}
+
+// Refusals returns the expressions of event rules and folds that would give wrong results. It omits the errors of
+// their files, which Check reports.
+func Refusals(cfg *config.Config, tables []*row.Schema) (errs []error) {
+	d, _ := DeclaredRules(cfg)
+	for _, r := range d.Rules {
+		errs = append(errs, r.Refusals(tables).Unwrap()...)
+	}
+	if types, err := LoadContracts(cfg); err == nil {
+		folds, _ := DeclaredFolds(cfg, types, tables)
+		for _, f := range folds {
+			errs = append(errs, f.Refusals().Unwrap()...)
+		}
+	}
+	return errs
+}

@@ -1,0 +1,22 @@
+package processes
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/projectors/consumers"
+)
+
+// namesOf returns the names of tables and columns that a process has.
+func namesOf(p *process.Process, tables consumers.Tables) *consumers.Names {
+	types := p.Types()
+	return consumers.NewNames(consumers.Reading{
+		Reads: func(eventType string) bool { return slices.Contains(types, eventType) },
+		Columns: func(eventType string) (uses []consumers.ColumnUse) {
+			for _, use := range p.ColumnUses(eventType) {
+				uses = append(uses, consumers.ColumnUse(use))
+			}
+			return uses
+		},
+	}, tables)
+}

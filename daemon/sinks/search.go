@@ -1,0 +1,98 @@
+package sinks
+
+import (
+	"context"
+	"time"
+
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/verify"
+	"github.com/lanternist/lanternist/views"
+)
+
+// searchSink is Elasticsearch.
+type searchSink struct {
+	client  *search.Client
+	circuit *projectors.Circuit
+}
+
+// closeSearch limits how long closing the readers' contexts in the cluster may take.
+const closeSearch = 3 * time.Second
+
+func openSearchSink(c *config.Config, circuit *projectors.Circuit) (Sink, error) {
+	client, err := SearchClient(c, circuit)
+	if err != nil {
+		return nil, err
+	}
+	return &searchSink{client, circuit}, nil
+}
+
+func (s *searchSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }
+
+func (s *searchSink) Redefined(store projectors.Store, v *views.View) projectors.Store {
+	return store.(*search.Store).Redefined(v)
+}
+
+func (s *searchSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
+	return func(ctx context.Context, id string) (verify.Held, error) {
+		hit, _, err := store.(*search.Store).Get(ctx, id)
+		return verify.Held{Body: hit.Source, Version: hit.Version}, err
+	}
+}
+
+func (s *searchSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
+	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Admit}
+	view.Search = &httpapi.SearchSink{Documents: guardedSearcher{def.Store.(*search.Store), guard}, Projector: p}
+}
+
+func (s *searchSink) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+	holdings, err := s.client.Holdings(ctx)
+	var infos []projectors.Info
+	for _, h := range holdings {
+		if h.View == view {
+			infos = append(infos, h.Info)
+		}
+	}
+	return infos, err
+}
+
+func (s *searchSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
+
+func (s *searchSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
+
+func (s *searchSink) WriteBytes() int { return s.client.WriteBytes() }
+
+func (s *searchSink) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeSearch)
+	defer cancel()
+	return s.client.Close(ctx)
+}
+
+// SearchClient returns the client of Elasticsearch, or nil if the configuration has none. circuit may be nil.
+func SearchClient(c *config.Config, circuit *projectors.Circuit) (*search.Client, error) {
+	e := c.Elasticsearch
+	if e == nil {
+		return nil, nil
+	}
+	return search.NewClient(search.Config{
+		URLs:     connurl.Split(e.URL.Reveal()),
+		Username: e.Username, Password: e.Password.Reveal(), APIKey: e.APIKey.Reveal(), AWSRegion: e.AWSRegion,
+		CAFile: c.Path(e.CAFile), Fingerprint: e.Fingerprint, Prefix: e.Prefix, BulkBytes: int(e.BulkBytes),
+		BulkTimeout: e.BulkTimeout.D(), Circuit: circuit,
+		RenewableURLs: e.URL.Renewable(), RenewablePassword: e.Password.Renewable(), RenewableAPIKey: e.APIKey.Renewable(),
+	})
+}
+
+// Elasticsearch returns the client of Elasticsearch, or nil if that sink is not open.
+func (s *Set) Elasticsearch() *search.Client {
+	if one := s.Find(Search); one != nil {
+		if sink, ok := one.Sink.(*searchSink); ok {
+			return sink.client
+		}
+	}
+	return nil
+}

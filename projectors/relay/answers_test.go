@@ -1,0 +1,47 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/base/logsafe"
+	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+type refusingTarget struct {
+	Target
+	outcome
+}
+
+func (t refusingTarget) Send(context.Context, []Message) ([]Rejected, error) {
+	return t.rejected, t.err
+}
+
+func TestLogHasNoAnswerOfATarget(t *testing.T) {
+	const personal = "ann@example.com"
+	for want, cause := range map[string]error{
+		"hook: 422 Unprocessable Entity": projectors.Permanentf("%w", &rest.Error{Request: "hook", Status: 422, Message: personal}),
+		"dial: connection refused":       fmt.Errorf("stream %s: %w", personal, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}),
+		"redis: ERR":                     projectors.Fatalf("hint", "%s: %w", personal, logsafe.Mark(errors.New("ERR "+personal), "redis: ERR")),
+		"the target has failed":          errors.New("malformed response " + personal),
+	} {
+		for _, given := range []outcome{{err: cause}, {rejected: []Rejected{{Err: cause}}}} {
+			rejected, err := markingTarget{refusingTarget{outcome: given}}.Send(t.Context(), nil)
+			err = outcome{rejected, err}.errorOf(0)
+			if err.Error() != cause.Error() || projectors.Class(err) != projectors.Class(cause) || projectors.Hint(err) != projectors.Hint(cause) {
+				t.Errorf("%v has become %v", cause, err)
+			}
+			text := logsafe.ReplaceAttr(nil, slog.Any("error", fmt.Errorf("message 1: %w", err))).Value.String()
+			if !strings.HasPrefix(text, want) || strings.Contains(text, personal) {
+				t.Errorf("the log has %q, want %q", text, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/views"
+)
+
+// discardStore is a sink without cost: it accepts every document and stores none. So the measured work ends before the sink.
+// It has at most one generation.
+type discardStore struct {
+	projectors.Store // nil: a runner without a lease, repairs or new definitions calls no other methods
+
+	mu         sync.Mutex
+	info       projectors.Info
+	checkpoint projectors.Checkpoint
+}
+
+func (n *discardStore) Generations(context.Context) ([]projectors.Info, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.info.Number == 0 {
+		return nil, nil
+	}
+	return []projectors.Info{n.info}, nil
+}
+
+func (n *discardStore) Create(_ context.Context, info projectors.Info) (projectors.Generation, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.info = info
+	return n, nil
+}
+
+func (n *discardStore) Open(context.Context, int) (projectors.Generation, error) { return n, nil }
+
+func (n *discardStore) Promote(context.Context, int) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.info.Live = true
+	return nil
+}
+
+func (n *discardStore) Retire(context.Context, int) error {
+	return errors.New("there is one generation")
+}
+
+func (n *discardStore) Write(context.Context, event.Offset, []views.Document) ([]projectors.Failure, error) {
+	return nil, nil
+}
+
+func (n *discardStore) Checkpoint(context.Context) (projectors.Checkpoint, bool, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.checkpoint, n.checkpoint.JournalID != "", nil
+}
+
+func (n *discardStore) SaveCheckpoint(_ context.Context, cp projectors.Checkpoint) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.checkpoint = cp
+	return nil
+}
+
+func (n *discardStore) IDs(context.Context, func(string) error) error { return nil }
+
+func (*discardStore) Remembers() time.Duration { return 0 }
+func (*discardStore) Pushbacks() uint64        { return 0 }
+
+func (*discardStore) Count(context.Context) (int64, bool, error) { return 0, false, nil }
+
+func (*discardStore) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
+	return make([]projectors.Held, len(ids)), nil
+}
+
+// compile compiles the view of a subject with the table definitions of the mirror.
+func (p *path) compile(what subject) (*views.View, error) {
+	definitions, err := views.Parse(what.Name, what.in(sinkRedis))
+	if err != nil {
+		return nil, err
+	}
+	compiled, err := views.Compile(definitions, p.tables)
+	if err != nil {
+		return nil, err
+	}
+	return compiled[0], nil
+}
+
+// projectors returns the configuration and the dead letters that all projectors of this sink share, as in the daemon.
+func (p *path) projectors(ctx context.Context) (projectors.Config, *deadletter.Store, error) {
+	letters, err := deadletter.Open(ctx, p.control)
+	return projectors.Config{
+		Sink: "nowhere", VerifySample: -1, Congestion: &projectors.Congestion{}, Circuit: projectors.NewCircuit(projectors.CircuitConfig{}), Memory: projectors.NewMemory(64 << 20),
+	}, letters, err
+}
+
+// runners returns projectors of a subject that write to nowhere.
+func (p *path) runners(ctx context.Context, what subject, count int) ([]*projectors.Runner, error) {
+	shared, letters, err := p.projectors(ctx)
+	if err != nil {
+		return nil, err
+	}
+	runners := make([]*projectors.Runner, count)
+	for i := range runners {
+		view, err := p.compile(what)
+		if err != nil {
+			return nil, err
+		}
+		if err := p.mirror.EnsureIndexes(ctx, view.Indexes()); err != nil { // all views have the same subject
+			return nil, err
+		}
+		cfg := shared
+		cfg.Name = fmt.Sprintf("%s%d.nowhere", what.Name, i+1)
+		runners[i] = projectors.NewRunner(cfg, view, &discardStore{}, p.mirror, p.journal, letters, p.log)
+	}
+	return runners, nil
+}
+
+func (*discardStore) HasLayout(context.Context, int) (bool, error) { return true, nil }
