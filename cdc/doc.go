@@ -14,7 +14,7 @@
 //   - The reader never counts as a synchronous standby, whatever synchronous_standby_names says.
 //   - The reader sends its status to the server in time, however long a delivery takes.
 //   - Memory is bounded: a transaction larger than a delivery is handed over in parts, and what is waiting to be
-//     decoded has a limit, behind which the server waits.
+//     decoded has a limit. At that limit, the server has to wait.
 //   - With Config.SpoolBytes, large transactions are received before their commit and wait on disk, encrypted. The
 //     changes, ordinals and positions that are delivered stay the same.
 //   - No definition, Delivery or copy has a column of Config.ExcludeColumns, and a table is never added to the

@@ -134,8 +134,7 @@ func (c changedOriginal) copiedTo(table outline, isNew bool) outline {
 	case len(namesakes) > 0 && (table.hasAll(c.kept) || c.uncertain && table.hasMost(c.before)):
 		return namesakes
 	case table.hasAll(c.kept) && table.hasMost(c.before):
-		// The column may have had a third name between the checks. It can only have moved left, through dropped
-		// columns.
+		// The column may have had a third name between the checks. Only drops can have moved it, to the left.
 		left := slices.Clone(table[:min(c.before.place(c.number)+1, len(table))])
 		return slices.DeleteFunc(left, func(column outlineColumn) bool { return c.before.hasName(column.Name) || c.after.hasName(column.Name) })
 	}

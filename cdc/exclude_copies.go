@@ -65,8 +65,7 @@ func findCopies(ctx context.Context, conn *pgx.Conn, originals []match, earlier 
 }
 
 // inheritCopies moves the copies of a removed entry to the configured entry that matches the same column. They thus
-// stay excluded when an entry is corrected after a rename. It updates the stored copies, and returns found, updated
-// too.
+// stay excluded when an entry is corrected after a rename. It updates the stored copies, and returns the found ones.
 func (s *columnState) inheritCopies(found, matches []match, configured map[string]bool) (copies []match) {
 	entryOf := func(m match) string {
 		for _, o := range matches {

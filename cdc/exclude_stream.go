@@ -70,8 +70,7 @@ func (h hiddenColumns) find(e excludedColumn, rel relation, numbers []int16, now
 	if found {
 		return
 	}
-	// e has an unknown name or another column's name, or did not exist yet. Columns are sent in the order of their
-	// numbers.
+	// e has an unknown name or another column's name, or did not exist yet. Columns are sent ordered by number.
 	for i, number := range numbers[:min(len(numbers), int(e.Number))] {
 		if number > e.Number {
 			h[i] = h[i] || !found && exists(e.Number) // if it still exists, it is sent before this column

@@ -61,8 +61,7 @@ func (w *lockWatch) watch(ctx context.Context, worker *pgx.Conn) bool {
 			return false
 		}
 	}
-	// Cancel and close: a server process that waits for its client ignores the cancel, and a busy one ignores the
-	// socket.
+	// Do both: a server process that waits for its client ignores a cancel, and a busy one a closed socket.
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	_ = worker.PgConn().CancelRequest(limited) // without it, the statement ends with its next output

@@ -15,8 +15,7 @@ import (
 )
 
 const (
-	// The monitor queries the server after an acknowledgement. These are the least and the most time between two
-	// queries.
+	// The monitor queries the server after an acknowledgement. These limit the time between two queries.
 	monitorGapMin = 100 * time.Millisecond
 	monitorGapMax = time.Second
 

@@ -13,8 +13,7 @@ import (
 // Sign summarizes the rows of the catalog on which the Shape of a table depends. A SignReader finds out whether they
 // have changed, at a small part of the cost of reading the Shape. A Sign is immutable.
 type Sign struct {
-	// Partitioned reports that the table can have partitions. Attaching and then detaching one does not change the
-	// sign.
+	// Partitioned reports that the table can have partitions. Attaching and detaching one leaves the sign as it was.
 	Partitioned bool
 
 	objects []uint32 // OIDs of the table, its schema, its enums and composites, and its partitioned partitions

@@ -106,8 +106,7 @@ func (s *streamed) inBlock(ctx context.Context, b []byte, at pglogrepl.LSN) erro
 	case kindType:
 		return nil
 	case kindMessage:
-		// A logical message has the XID of the top-level transaction, so a rollback of its subtransaction cannot remove
-		// it.
+		// A logical message has the XID of the top-level transaction, so it would survive a subtransaction's rollback.
 		return fallBack{fmt.Errorf("transaction %d has a logical message", tx.xid)}
 	case kindRelation:
 		definition := d
