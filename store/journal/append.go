@@ -63,8 +63,7 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
 	if err := j.engine.Append(ctx, sequence, entry); err != nil {
-		// After ctx has ended, only the engine knows whether the write began. If it did, the engine refuses further
-		// appends.
+		// After ctx has ended, only the engine knows whether the write began. If so, it refuses further appends.
 		if !errors.Is(err, ErrTooLarge) && ctx.Err() == nil {
 			j.broken = err
 		}

@@ -29,7 +29,7 @@ var (
 	ErrUnknownSchema = errors.New("unknown schema")
 	// ErrMalformed means that bytes are not a batch of this format.
 	ErrMalformed = errors.New("malformed batch")
-	// ErrNewer means that a batch is intact, but has a later format than this program reads: a newer Lanternist wrote
+	// ErrNewer means that an intact batch has a later format than this program reads: a newer Lanternist wrote
 	// it.
 	ErrNewer = errors.New("written by a newer Lanternist")
 	// ErrTrimmed matches every TrimmedError.

@@ -65,8 +65,7 @@ func (j *Journal) seek(ctx context.Context, contains func(*header) bool, reached
 		return 0, err
 	}
 	if sequence == from && b.header.previousSequence != 0 && !begins(&b.header) {
-		// The trimmed batch before this one may have had matching parts. The journal's very first batch never has
-		// events.
+		// The trimmed batch before may have had matching parts. The journal's very first batch has no events.
 		if away != nil {
 			return 0, away
 		}
