@@ -118,7 +118,7 @@ func (s *stage) takeKey(p *plan, k []byte, old stored, found bool, rec stored, l
 	return s.replace(p, k, old, found, rec, line)
 }
 
-// leaveKey removes the row that the event has as before from key k, at commit LSN lsn. old is the row under k, if
+// leaveKey removes the event's old row, before, from key k at commit LSN lsn. old is the row under k, if
 // found.
 func (s *stage) leaveKey(p *plan, k []byte, before row.Row, old stored, found bool, lsn pglogrepl.LSN) error {
 	if !tracksKeys(p.schema) || !found || old.lsn < lsn {

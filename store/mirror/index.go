@@ -21,8 +21,7 @@ type Index struct {
 	Forms []keyform.Form `json:"forms,omitempty"`
 	// Nulls makes null a value, which is looked up by row.AppendNullPart. No form may then give several values.
 	Nulls bool `json:"nulls,omitempty"`
-	// Identities are the columns that the names refer to; see In. If it is nil, the names refer to the table's newest
-	// definition.
+	// Identities are the columns that the names refer to; see In. If nil, the table's newest definition decides.
 	Identities []row.Column `json:"identities,omitempty"`
 	// Include has the columns whose values the entries hold, for Snapshot.LookupIncluded. A computed index holds none.
 	// Compare and Equal ignore them.
