@@ -252,8 +252,7 @@ func (c *Circuit) leave(projector string, probe bool, err error) {
 		}
 	} else if c.failed(projector, probe, err) {
 		changed = true
-		// No read was answered since the first failure, so open the readers' circuit too instead of letting them time
-		// out.
+		// No read was answered since the first failure, so open the readers' circuit before they time out too.
 		if errors.Is(err, ErrUnanswered) && c.readAt.Before(c.writes.first) && !c.reads.open {
 			c.reads.reason = err
 			c.reads.trip(time.Now())

@@ -47,8 +47,7 @@ func (r *round) removeOrphans(ctx context.Context) error {
 		return nil
 	}
 	r.listed = true
-	// The sink may not list a parked document, so the letters are visited too. Deleting the document resolves its
-	// letter.
+	// The sink may not list a parked document, so visit the letters too. The deletion resolves the letter.
 	if err := r.u.set.visitParked(ctx, r.u.letters.name, r.end.Offset, r.removeOrphan); err != nil {
 		return err
 	}

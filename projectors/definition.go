@@ -186,8 +186,7 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 	return def, nil
 }
 
-// knownDefinition returns the result of definitionOf if it is known without I/O. Otherwise it returns the zero
-// compilation.
+// knownDefinition returns the result of definitionOf if it is known without I/O, or else the zero value.
 func (d *definitions) knownDefinition(info Info) compilation {
 	for _, def := range []*definition{d.wanted.Load(), d.served.Load()} {
 		if def.built(info) {
