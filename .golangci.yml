@@ -113,7 +113,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         api:
           files:
-            - '${config-path}/{httpapi,daemon/front,internal/cluster/feed,httpapi/console}/**'
+            - '${config-path}/{httpapi,daemon/front,store/cluster,httpapi/console}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -128,7 +128,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         delivery:
           files:
-            - '${config-path}/{projectors/relay,projectors/queue,internal/existing,internal/documents,eventstore/process,eventstore/decider}/**'
+            - '${config-path}/{projectors/relay,projectors/queue,projectors/consumers,projectors/consumers,eventstore/process,eventstore/decider}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -140,14 +140,14 @@ linters:
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         readers:
           files:
-            - '${config-path}/{domain,folds,audit,asof,history,httpapi/live,internal/access/viewclaims,views/searchbox,verify}/**'
+            - '${config-path}/{domain,folds,audit,asof,history,httpapi/live,httpapi/access/rules,views/searchbox,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -160,19 +160,19 @@ linters:
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
         views:
           files:
-            - '${config-path}/{projectors,views,httpapi/access/rules,views/trust,internal/sinkdiff,httpapi/typegen,plan}/**'
+            - '${config-path}/{projectors,views,httpapi/access/rules,views/trust,projectors,httpapi/typegen,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -190,14 +190,14 @@ linters:
             - {pkg: github.com/lanternist/lanternist/projectors/history, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
@@ -206,7 +206,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/projectors/verify, desc: readers is a higher layer; see internal/README.md}
         data:
           files:
-            - '${config-path}/{ingest,cdc,journal,mirror,control,store/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,internal/configtexts,client,eventstore,migrations}/**'
+            - '${config-path}/{ingest,cdc,journal,mirror,control,store/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,daemon/config,client,eventstore,migrations}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/eventstore/decider/**'
@@ -228,18 +228,18 @@ linters:
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views/trust, desc: views is a higher layer; see internal/README.md}
@@ -283,20 +283,20 @@ linters:
             - {pkg: github.com/lanternist/lanternist/cdc/ingest, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/live, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: views is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi/access/rules, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/store/cluster, desc: data is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/store/cluster, desc: api is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon/front, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/configtexts, desc: data is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/daemon/config, desc: data is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/httpapi/console, desc: api is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/documents, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/daemon, desc: engine is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors/consumers, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/eventstore/process, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/queue, desc: delivery is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/projectors/relay, desc: delivery is a higher layer; see internal/README.md}
-            - {pkg: github.com/lanternist/lanternist/internal/sinkdiff, desc: views is a higher layer; see internal/README.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views/searchbox, desc: readers is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/test/tools, desc: programs is a higher layer; see internal/README.md}
             - {pkg: github.com/lanternist/lanternist/views/trust, desc: views is a higher layer; see internal/README.md}

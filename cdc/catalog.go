@@ -10,9 +10,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // LoadCatalog returns the definitions of tables as the stream describes them: the columns in the order in which they
@@ -171,7 +171,7 @@ func (all catalogRelations) missingSchema(schema string) error {
 	if more := len(others) - schemasShown; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Errorf("schema %s has no tables that can be captured%s; schemas that have some: %s", schema, suggest.Hint(schema, others), list)
+	return fmt.Errorf("schema %s has no tables that can be captured%s; schemas that have some: %s", schema, diag.Suggestion(schema, others), list)
 }
 
 // find resolves names and patterns, each relation once. It reports everything that cannot be found.

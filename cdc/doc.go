@@ -1,4 +1,4 @@
-// Package cdc (part of the daemon) reads the transactions that a Postgres database commits. It prepares the database
+// Package cdc reads the transactions that a Postgres database commits. It prepares the database
 // (publication, slot), follows the slot, and hands over the transactions in commit order, in bounded deliveries, each
 // exactly once per process.
 //

@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 )
@@ -32,16 +31,16 @@ type storedName struct {
 
 // exclusions has the entries of Config.ExcludeColumns, and the columns that they have matched so far.
 type exclusions struct {
-	entries []columnname.Name           // with their aliases
+	entries []tablename.Column          // with their aliases
 	columns map[uint32][]excludedColumn // by table
 	copies  []match                     // the columns that are excluded only because their tables are copies
 }
 
-func parseExclusions(entries []string) ([]columnname.Name, error) {
-	names := make([]columnname.Name, len(entries))
+func parseExclusions(entries []string) ([]tablename.Column, error) {
+	names := make([]tablename.Column, len(entries))
 	for i, entry := range entries {
 		var err error
-		if names[i], err = columnname.Parse(entry); err != nil {
+		if names[i], err = tablename.ParseColumn(entry); err != nil {
 			return nil, fatal{fmt.Errorf("exclude_columns: %w", err)}
 		}
 	}
@@ -85,8 +84,8 @@ type match struct {
 }
 
 // column returns the present name of the column.
-func (m match) column() columnname.Name {
-	return columnname.Name{Schema: m.Namespace, Table: m.Relation, Column: m.Name}
+func (m match) column() tablename.Column {
+	return tablename.Column{Schema: m.Namespace, Table: m.Relation, Column: m.Name}
 }
 
 func queryMatches(ctx context.Context, conn *pgx.Conn, query string, args ...any) ([]match, error) {
@@ -194,7 +193,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 
 // aliases returns variants of an entry, for each name that its table and its column were seen with. For a pattern, a
 // name seen in one schema applies to all its schemas, because a new tenant starts with the new name.
-func (s *columnState) aliases(e columnname.Name) (aliases []columnname.Name) {
+func (s *columnState) aliases(e tablename.Column) (aliases []tablename.Column) {
 	tables, names := []storedName{{e.Schema, e.Table}}, []string{e.Column}
 	for _, c := range s.Excluded[e.String()] {
 		if c.Copy {
@@ -210,7 +209,7 @@ func (s *columnState) aliases(e columnname.Name) (aliases []columnname.Name) {
 	}
 	for _, table := range tables {
 		for _, name := range names {
-			aliases = append(aliases, columnname.Name{Schema: table.Namespace, Table: table.Name, Column: name})
+			aliases = append(aliases, tablename.Column{Schema: table.Namespace, Table: table.Name, Column: name})
 		}
 	}
 	return aliases

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 )
 
 // MoveColumns adapts Config.Columns, which was recorded for another database, to the source. It matches tables and
@@ -46,7 +46,7 @@ func MoveColumns(ctx context.Context, cfg Config, former func(oid uint32) (*row.
 
 // moved returns the columns of an entry among the tables of another database. It returns none if a required entry
 // matches nothing there, so that CheckExclusions reports the entry to the user.
-func (s *columnState) moved(e columnname.Name, tables map[storedName]outlinedTable, former func(uint32) (*row.Schema, bool)) []excludedColumn {
+func (s *columnState) moved(e tablename.Column, tables map[storedName]outlinedTable, former func(uint32) (*row.Schema, bool)) []excludedColumn {
 	var found, missing []excludedColumn
 	for _, c := range s.Excluded[e.String()] {
 		if was, ok := former(c.Table); ok && len(c.TableNames) == 0 {

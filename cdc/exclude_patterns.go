@@ -10,13 +10,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 )
 
 // schemasForPatterns returns the schemas that a pattern can match, or nothing if no entry is a pattern.
-func schemasForPatterns(ctx context.Context, conn *pgx.Conn, entries []columnname.Name) (schemas []string, err error) {
-	if !slices.ContainsFunc(entries, columnname.Name.IsPattern) {
+func schemasForPatterns(ctx context.Context, conn *pgx.Conn, entries []tablename.Column) (schemas []string, err error) {
+	if !slices.ContainsFunc(entries, tablename.Column.IsPattern) {
 		return nil, nil
 	}
 	const query = `SELECT array_agg(nspname::text) FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%' AND nspname <> 'information_schema'`
@@ -27,7 +27,7 @@ func schemasForPatterns(ctx context.Context, conn *pgx.Conn, entries []columnnam
 }
 
 // expandSchema returns the schemas that an entry names.
-func expandSchema(e columnname.Name, schemas []string) []string {
+func expandSchema(e tablename.Column, schemas []string) []string {
 	if !e.IsPattern() || schemas == nil {
 		return []string{e.Schema}
 	}
@@ -67,7 +67,7 @@ type recentExclusions struct {
 	mu       sync.Mutex
 	settings []string
 	loaded   time.Time
-	entries  []columnname.Name
+	entries  []tablename.Column
 	tables   map[uint32]examinedTable
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
 const (
@@ -47,7 +47,7 @@ func newFeedback() *feedback {
 
 // acknowledge raises the position that is reported.
 func (f *feedback) acknowledge(lsn pglogrepl.LSN) {
-	if highest.Raise(&f.acknowledged, uint64(lsn)) {
+	if broadcast.Raise(&f.acknowledged, uint64(lsn)) {
 		f.signalPosition()
 	}
 }
@@ -103,7 +103,7 @@ func (f *feedback) requestUntil(lsn pglogrepl.LSN) {
 		return
 	}
 	f.targetUntil.Store(time.Now().Add(targetPatience).UnixNano())
-	highest.Raise(&f.target, uint64(lsn))
+	broadcast.Raise(&f.target, uint64(lsn))
 	f.request()
 }
 
@@ -115,7 +115,7 @@ func (f *feedback) missing() bool {
 // delivered is called when everything committed before reached was delivered, and the server has read its log up to
 // there.
 func (f *feedback) delivered(reached pglogrepl.LSN) {
-	highest.Raise(&f.reached, uint64(reached))
+	broadcast.Raise(&f.reached, uint64(reached))
 	if f.withheld.Load() != 0 && uint64(reached) >= f.acknowledged.Load() {
 		f.withheld.Store(0)
 		f.signalPosition()

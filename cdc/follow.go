@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -332,8 +332,8 @@ func (r *Reader) decodeData(ctx context.Context, b []byte, m *message) error {
 		return fmt.Errorf("%w: log data of %d bytes", ErrProtocol, len(b))
 	}
 	lsn, sent := binary.BigEndian.Uint64(b), int64(binary.BigEndian.Uint64(b[16:]))
-	highest.Raise(&r.received, lsn)
-	highest.Raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
+	broadcast.Raise(&r.received, lsn)
+	broadcast.Raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
 	if r.streamed.takes(b[header:]) {
 		return r.streamed.receive(ctx, b[header:], pglogrepl.LSN(lsn), sent)
 	}
@@ -348,8 +348,8 @@ func (r *Reader) decodeKeepalive(b []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
-	highest.Raise(&r.received, uint64(k.ServerWALEnd))
-	highest.Raise(&r.walEnd, uint64(k.ServerWALEnd))
+	broadcast.Raise(&r.received, uint64(k.ServerWALEnd))
+	broadcast.Raise(&r.walEnd, uint64(k.ServerWALEnd))
 	r.keepalive.Store(&Keepalive{WALEnd: k.ServerWALEnd, Time: time.Now()})
 	return r.assembler.keepalive(k.ServerWALEnd, k.ReplyRequested)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
@@ -14,7 +14,7 @@ import (
 // another primary. Behind a proxy or a DNS name, this can happen with a single host in the URL. It returns when ctx
 // ends.
 func (m *monitor) leaveFrozen(ctx context.Context, stream *pgconn.PgConn) {
-	for delay.For(ctx, pgconnect.FrozenAfter/4) == nil {
+	for backoff.Sleep(ctx, pgconnect.FrozenAfter/4) == nil {
 		if asked := m.asked.Load(); asked != nil && time.Since(*asked) > pgconnect.FrozenAfter && m.isReplaced(ctx) {
 			pgconnect.Abandon(stream)
 			return

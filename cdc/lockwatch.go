@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
@@ -51,13 +51,13 @@ func (w *lockWatch) run(ctx context.Context, conn *pgx.Conn, work func() error) 
 
 // watch breaks the worker's connection if it blocks a migration before ctx ends, and reports whether it did.
 func (w *lockWatch) watch(ctx context.Context, worker *pgx.Conn) bool {
-	if delay.For(ctx, lockWatchEvery) != nil {
+	if backoff.Sleep(ctx, lockWatchEvery) != nil {
 		return false
 	}
 	w.addUsers(1)
 	defer w.addUsers(-1)
 	for !w.blocks(ctx, worker) {
-		if delay.For(ctx, lockWatchEvery) != nil {
+		if backoff.Sleep(ctx, lockWatchEvery) != nil {
 			return false
 		}
 	}

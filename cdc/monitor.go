@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 const (
@@ -86,7 +86,7 @@ func (m *monitor) run(ctx context.Context) error {
 		if err := m.check(ctx); err != nil {
 			return err
 		}
-		if err := delay.For(ctx, monitorGapMin); err != nil {
+		if err := backoff.Sleep(ctx, monitorGapMin); err != nil {
 			return err
 		}
 		select {
@@ -213,7 +213,7 @@ func (m *monitor) advance(ctx context.Context) error {
 		if !isBusy(err) || time.Since(began) > m.cfg.ReceiveTimeout {
 			return fmt.Errorf("advance slot to %s: %w", position, err)
 		}
-		if err := delay.For(ctx, busyDelayMin); err != nil { // the server has not noticed the end of the stream yet
+		if err := backoff.Sleep(ctx, busyDelayMin); err != nil { // the server has not noticed the end of the stream yet
 			return err
 		}
 	}

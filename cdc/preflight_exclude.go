@@ -9,10 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/columnname"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // CheckExclusions checks the entries of Config.ExcludeColumns against the catalog. It changes neither the source nor
@@ -72,7 +71,7 @@ func CheckExclusions(ctx context.Context, cfg Config) (*Report, error) {
 type exclusionCheck struct {
 	*Report
 	conn      *pgx.Conn
-	entries   []columnname.Name
+	entries   []tablename.Column
 	matched   map[string]bool             // the entries that have matched before this check
 	excluded  map[string][]excludedColumn // by entry, the columns matched before or now
 	copies    []match
@@ -88,8 +87,8 @@ type catalogColumn struct {
 	InKey                  bool // of the primary key, or else of the replica identity index
 }
 
-func (c catalogColumn) fullName() columnname.Name {
-	return columnname.Name{Schema: c.Schema, Table: c.Relation, Column: c.Name}
+func (c catalogColumn) fullName() tablename.Column {
+	return tablename.Column{Schema: c.Schema, Table: c.Relation, Column: c.Name}
 }
 
 func (c *exclusionCheck) columns(ctx context.Context, tables ...uint32) ([]catalogColumn, error) {
@@ -107,7 +106,7 @@ func (c *exclusionCheck) columns(ctx context.Context, tables ...uint32) ([]catal
 }
 
 // entry checks one entry.
-func (c *exclusionCheck) entry(ctx context.Context, e columnname.Name) error {
+func (c *exclusionCheck) entry(ctx context.Context, e tablename.Column) error {
 	var tables catalogRelations
 	for _, r := range c.relations {
 		if (r.kind == "r" || r.kind == "p") && e.MatchesTable(r.name.Namespace, r.name.Name) {
@@ -156,7 +155,7 @@ func (c *exclusionCheck) entry(ctx context.Context, e columnname.Name) error {
 }
 
 // partial warns if an entry has never matched in some of its tables. They may have the column under another name.
-func (c *exclusionCheck) partial(e columnname.Name, tables catalogRelations) {
+func (c *exclusionCheck) partial(e tablename.Column, tables catalogRelations) {
 	matched := map[uint32]bool{}
 	for _, column := range c.excluded[e.String()] {
 		matched[column.Table] = true
@@ -169,21 +168,21 @@ func (c *exclusionCheck) partial(e columnname.Name, tables catalogRelations) {
 }
 
 // hint suggests a column that is not excluded.
-func (c *exclusionCheck) hint(e columnname.Name, columns []catalogColumn) string {
+func (c *exclusionCheck) hint(e tablename.Column, columns []catalogColumn) string {
 	var names []string
 	for _, column := range columns {
-		same := func(other columnname.Name) bool {
+		same := func(other tablename.Column) bool {
 			return other.Schema == e.Schema && other.Table == e.Table && other.Column == column.Name
 		}
 		if !slices.ContainsFunc(c.entries, same) {
 			names = appendNew(names, column.Name)
 		}
 	}
-	return suggest.Hint(e.Column, names)
+	return diag.Suggestion(e.Column, names)
 }
 
 // moved reports what has become of the column of an entry that has matched before.
-func (c *exclusionCheck) moved(ctx context.Context, e columnname.Name) error {
+func (c *exclusionCheck) moved(ctx context.Context, e tablename.Column) error {
 	for _, was := range c.excluded[e.String()] {
 		i := slices.IndexFunc(c.relations, func(r catalogRelation) bool { return r.oid == was.Table && !r.isPartition })
 		if i < 0 || was.Copy {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // failover checks the settings for standbys, and adds notes about what happens to the slot when one is promoted.
@@ -82,7 +82,7 @@ func (p *preflight) awaitedStandbys(ctx context.Context) error {
 			p.warn("standby-awaited", fmt.Sprintf(what, late, "is behind"), "-- "+heldFix)
 			return nil
 		}
-		if err := delay.For(ctx, monitorGapMin); err != nil {
+		if err := backoff.Sleep(ctx, monitorGapMin); err != nil {
 			return err
 		}
 	}

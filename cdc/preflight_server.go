@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // versionMin is the oldest version of Postgres whose catalog the daemon can read.
@@ -49,7 +49,7 @@ func (r *Report) connection(ctx context.Context, cfg Config, err error) {
 		r.block("authentication", fmt.Sprintf("%s refuses user %q: %s", at, pc.User, refusal.Message),
 			"-- the role must exist and be allowed to log in, and pg_hba.conf must let it in from this machine")
 	case "3D000":
-		what := fmt.Sprintf("database %q does not exist on %s%s", pc.Database, at, suggest.Hint(pc.Database, otherDatabases(ctx, cfg)))
+		what := fmt.Sprintf("database %q does not exist on %s%s", pc.Database, at, diag.Suggestion(pc.Database, otherDatabases(ctx, cfg)))
 		r.block("database-missing", what, "CREATE DATABASE "+quoteIdentifier(pc.Database)+";")
 	case "53300":
 		r.block("connections", fmt.Sprintf("%s has no connection left: %s", at, refusal.Message),

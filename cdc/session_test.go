@@ -15,7 +15,6 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -221,7 +220,7 @@ func TestSessionOrderAgainstTheStreamIsExact(t *testing.T) {
 }
 
 func TestSessionRangesCoverTheTableOnce(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	s := newSource(t, devstack.Postgres(t), fmt.Sprintf(`
 		SELECT setseed(%f);
 		CREATE TABLE dense (id int PRIMARY KEY, v text);

@@ -20,9 +20,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // recorder follows a slot like a daemon. It stores each change as a line, acknowledges it, and continues after a crash.
@@ -260,8 +259,8 @@ const writersSchema = `
 // connections and crashes of the reader. LANTERNIST_SPOOL_RUNS makes more runs, on each of
 // LANTERNIST_POSTGRES_VERSIONS.
 func TestSpoolDeliversWhatProtocol1Does(t *testing.T) {
-	first := testseed.Get(t)
-	runs, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SPOOL_RUNS"), testsize.Pick("2", "20")), 10, 64)
+	first := testplan.Seed(t)
+	runs, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SPOOL_RUNS"), testplan.Size("2", "20")), 10, 64)
 	if err != nil {
 		t.Fatal(err)
 	}

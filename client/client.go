@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // Config configures how a Client reaches the daemon.
@@ -36,12 +36,12 @@ type Client struct {
 
 // New makes a client. It does no I/O.
 func New(cfg Config) (*Client, error) {
-	if err := connurl.Check(cfg.URL); err != nil {
+	if err := secret.CheckURLs(cfg.URL); err != nil {
 		return nil, fmt.Errorf("client: URL: %w", err)
 	}
 	u, err := url.Parse(cfg.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return nil, fmt.Errorf("client: URL %q: want one such as http://127.0.0.1:8080", connurl.Mask(cfg.URL))
+		return nil, fmt.Errorf("client: URL %q: want one such as http://127.0.0.1:8080", secret.MaskURLs(cfg.URL))
 	}
 	c := &Client{base: strings.TrimRight(cfg.URL, "/"), token: cfg.Token, http: cfg.HTTP}
 	if c.http == nil {

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestInboxErrors checks that errors name the problem and what to do.
@@ -108,7 +108,7 @@ func TestInboxRandomly(t *testing.T) {
 		t.Fatal(err)
 	}
 	db.Exec("CREATE TABLE effects (event_id text)")
-	s := &simulation{t: t, pool: pool, random: rand.New(rand.NewPCG(testseed.Get(t), 0))}
+	s := &simulation{t: t, pool: pool, random: rand.New(rand.NewPCG(testplan.Seed(t), 0))}
 	for i := range 400 {
 		s.messages = append(s.messages, message{id: fmt.Sprintf("event-%d", i), offset: int64(1000 + i/3*7), key: s.random.IntN(8)}) // three have the same offset
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -168,7 +167,7 @@ func (c *compiler) missingViews(found []deployedView, accepted map[string]accept
 		earlier := follow.Accepted(shared.Acceptance(was), nil, c.stores.Registry)
 		v := deployedView{name: left.View, fit: fit{accepted: was}, origin: origin{atStart: earlier, missing: true}}
 		if earlier != nil && c.checkStandIn(earlier, earlier.Declared()) == nil {
-			v.wanted, v.startNames = earlier, follow.PrecedentOf(earlier, healing.Of(c.cfg).Follows, c.stores.Registry).Names
+			v.wanted, v.startNames = earlier, follow.PrecedentOf(earlier, config.HealingOf(c.cfg).Follows, c.stores.Registry).Names
 		}
 		list = append(list, v)
 	}
@@ -180,7 +179,7 @@ func (c *compiler) missingViews(found []deployedView, accepted map[string]accept
 // that waits has no wanted definition.
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema, isPrepared bool) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
-	p := follow.PrecedentOf(earlier, healing.Of(c.cfg).Follows, c.stores.Registry)
+	p := follow.PrecedentOf(earlier, config.HealingOf(c.cfg).Follows, c.stores.Registry)
 	v = deployedView{name: def.Name, fit: fit{accepted: was}, origin: origin{atStart: earlier, startNames: p.Names}}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
@@ -197,7 +196,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 			return v, nil
 		}
 	}
-	if earlier != nil && was.Source == def.Source() && (healing.Of(c.cfg).Follows || len(was.Aliases) > 0) {
+	if earlier != nil && was.Source == def.Source() && (config.HealingOf(c.cfg).Follows || len(was.Aliases) > 0) {
 		v.wanted = c.corrected(v, def.After(p), catalog) // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
@@ -209,7 +208,7 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		v.unfit = v.wanted.Unfit()
 		return v, nil
 	}
-	if was.Source == "" && healing.Of(c.cfg).Follows && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
+	if was.Source == "" && config.HealingOf(c.cfg).Follows && follow.LacksOnlyNames(err, c.state.get().tables.configured) {
 		v.prepared = &preparedView{file: def, problem: err.Error()}
 		return v, nil
 	}

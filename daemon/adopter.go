@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 )
@@ -20,7 +19,7 @@ type adopter struct {
 
 // Select also adds the present names of renamed tables to the state.
 func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string) {
-	if !healing.Of(a.cfg).Follows {
+	if !config.HealingOf(a.cfg).Follows {
 		return nil, nil
 	}
 	former := follow.TablesOf(a.registry)

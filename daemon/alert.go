@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // alertKind is the sender of alerts about dead letters.
@@ -16,7 +16,7 @@ func openAlert(_ context.Context, h *host) (kind.Service, error) {
 	if c == nil {
 		return kind.Service{}, nil
 	}
-	a, err := alert.New(alert.Config{
+	a, err := deadletter.NewAlert(deadletter.AlertConfig{
 		URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D(), CAFile: h.Config.Path(c.CAFile),
 		RenewableURL: c.URL.Renewable(), RenewableSecret: c.Secret.Renewable(),
 	}, h.Letters, h.Control, h.Logger)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 )
@@ -26,7 +26,7 @@ func MakeAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, view st
 	err = d.While(ctx, func(ctx context.Context, _ *Daemon) error {
 		now := d.state.get().view(view).wanted
 		if now == nil {
-			return badinput.Mark(fmt.Errorf("there is no view %q", view))
+			return diag.BadInput(fmt.Errorf("there is no view %q", view))
 		}
 		made, err := d.host.past.Freeze(ctx, now, moment, into, progress)
 		if err == nil {
@@ -47,7 +47,7 @@ func WithCheckpoints(ctx context.Context, cfg *config.Config, log *slog.Logger, 
 	defer func() { err = errors.Join(err, d.Close()) }()
 	keeper := d.host.past.Keeper
 	if keeper == nil {
-		return badinput.Mark(errors.New("no archive is configured, so mirror checkpoints have no place; add: archive: {url: file://data/archive}"))
+		return diag.BadInput(errors.New("no archive is configured, so mirror checkpoints have no place; add: archive: {url: file://data/archive}"))
 	}
 	return do(keeper)
 }

@@ -12,8 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/callers"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -21,11 +20,11 @@ var errNotDeployed = errors.New("it is not deployed")
 
 // declaredClaims returns a finder that adds the definitions of the files to the results of another one, and leaves out
 // the fields that are no claims.
-func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.Finder {
-	return func(view string) (viewclaims.Source, error) {
+func declaredClaims(access *callers.Control, find rules.ClaimsFinder) rules.ClaimsFinder {
+	return func(view string) (rules.ClaimsSource, error) {
 		declared := access.DefinitionOf(view)
 		if declared == nil {
-			return viewclaims.Source{}, errNotDeployed
+			return rules.ClaimsSource{}, errNotDeployed
 		}
 		source, err := find(view)
 		if err != nil {
@@ -39,16 +38,16 @@ func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.
 	}
 }
 
-// claimsSource is the viewclaims.Finder of a single daemon or a leader. It uses the first sink that has documents,
+// claimsSource is the rules.ClaimsFinder of a single daemon or a leader. It uses the first sink that has documents,
 // whichever node runs the view.
-func (s *stateStore) claimsSource(view string) (viewclaims.Source, error) {
+func (s *stateStore) claimsSource(view string) (rules.ClaimsSource, error) {
 	why := errNotDeployed
 	for _, p := range s.get().view(view).projectors {
 		if why = checkBuilt(p); why == nil {
 			return claimsOf(p, p.Paused())
 		}
 	}
-	return viewclaims.Source{}, why
+	return rules.ClaimsSource{}, why
 }
 
 // checkClaim returns an error if the files or the live generation keep a field from being a claim. It ignores pauses
@@ -83,21 +82,21 @@ func (n *Daemon) withheldClaims() (reasons []string) {
 }
 
 // claimsOf returns the claims of a projector that is paused for some reasons, or for none.
-func claimsOf(p *runner, reasons []string) (viewclaims.Source, error) {
+func claimsOf(p *runner, reasons []string) (rules.ClaimsSource, error) {
 	now := p.state.get()
-	source := viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}
+	source := rules.ClaimsSource{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}
 	rewritten := p.access != nil && mayBeRewritten(p.owner.stores.Mirror, now, p.access.OnlyClaims(source.View))
 	switch {
 	case rewritten && len(reasons) == 0: // it is about to pause
-		return viewclaims.Source{}, viewclaims.ErrPending
+		return rules.ClaimsSource{}, rules.ErrClaimsPending
 	case !rewritten && (len(reasons) == 0 || isPausedForOtherFields(p) || hasLastRows(p, now)):
 		if claimsAreAhead(p, now) {
-			return viewclaims.Source{}, errClaimsAhead
+			return rules.ClaimsSource{}, errClaimsAhead
 		}
 	case now.preparation != nil && wasIntactRecently(p): // the files for the migration are known
 		source.Stored = func(ctx context.Context, id string) ([]byte, error) { return readLast(ctx, p, id) }
 	default:
-		return viewclaims.Source{}, fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
+		return rules.ClaimsSource{}, fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
 	}
 	return source, nil
 }
@@ -122,7 +121,7 @@ func claimsBound(p *runner) time.Duration {
 	return cmp.Or(p.access.MaxStaleness(), config.DefaultMaxStaleness)
 }
 
-// readLast is viewclaims.Source.Stored.
+// readLast is rules.ClaimsSource.Stored.
 func readLast(ctx context.Context, p *runner, id string) ([]byte, error) {
 	_, parked, err := p.owner.stores.Letters.Parked(ctx, p.Name(), id)
 	if err != nil {
@@ -138,7 +137,7 @@ func readLast(ctx context.Context, p *runner, id string) ([]byte, error) {
 // hasLastRows reports whether tables of a projector were dropped within access.max_staleness, and the mirror can still
 // compose its documents from their last rows.
 func hasLastRows(p *runner, now *state) bool {
-	return healing.Of(p.owner.cfg).Follows && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(p.view(), p.registry)
+	return config.HealingOf(p.owner.cfg).Follows && wasIntactRecently(p) && now.tables.catalog(true).OnlyDropped(p.view(), p.registry)
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.
@@ -153,7 +152,7 @@ func checkBuilt(p *runner) error {
 			return nil
 		}
 	}
-	return viewclaims.ErrPending
+	return rules.ErrClaimsPending
 }
 
 // withheldTenants returns the tenants that are paused, or whose schema is gone, in order.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // becomeClusterWriter is becomeWriter with the stored tables and views of a cluster. The first start of a cluster uses
@@ -20,7 +20,7 @@ func (d *Deployment) becomeClusterWriter(ctx context.Context) error {
 	d.state.update(func(next *state) { next.keepData = d.shared.Target.KeepData })
 	defs, err := d.shared.Target.Definitions()
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if err := d.becomeWriter(ctx, defs); err != nil || d.stored {
 		return err
@@ -40,7 +40,7 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 		files, filesErr := shared.TargetOf(d.cfg)
 		d.shared = shared.Config{Target: files, Digest: digest}
 		if err := errors.Join(digestErr, filesErr); err != nil {
-			return badinput.Mark(err)
+			return diag.BadInput(err)
 		}
 		return nil
 	}
@@ -50,10 +50,10 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 	}
 	digest, digestErr := shared.DigestLike(d.cfg, stored.Digest)
 	if digestErr != nil {
-		return badinput.Mark(fmt.Errorf("%w: %w", shared.ErrOtherSettings, digestErr))
+		return diag.BadInput(fmt.Errorf("%w: %w", shared.ErrOtherSettings, digestErr))
 	}
 	if err := shared.CompareSettings(digest, stored.Digest); err != nil {
-		return badinput.Mark(fmt.Errorf("%w; use the files of the leader", err))
+		return diag.BadInput(fmt.Errorf("%w; use the files of the leader", err))
 	}
 	files, err := shared.TargetOf(WithTexts(d.cfg)) // they may have been updated for an apply on another node
 	shared.WarnOfFiles(d.log, stored.Target, files, err)

@@ -1,19 +1,19 @@
 package daemon
 
 import (
-	"github.com/lanternist/lanternist/internal/engine/confirm"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/follow"
 )
 
 // newConfirmer creates the part that confirms tokens. The API runs it.
-func newConfirmer(n *Daemon) *confirm.Confirmer {
-	return confirm.New(confirm.Config{
+func newConfirmer(n *Daemon) *follow.Confirmer {
+	return follow.NewConfirmer(follow.ConfirmerConfig{
 		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
-		AddsTenants: healing.Of(n.cfg).Follows, Outage: n.capture.Outage, Stream: n.capture,
+		AddsTenants: config.HealingOf(n.cfg).Follows, Outage: n.capture.Outage, Stream: n.capture,
 	}, n.log)
 }
 
-// ProjectorNames implements confirm.Deployment.
+// ProjectorNames implements follow.Deployment.
 func (s *stateStore) ProjectorNames() (names []string) {
 	for _, p := range s.get().projectors() {
 		names = append(names, p.Name())
@@ -21,14 +21,14 @@ func (s *stateStore) ProjectorNames() (names []string) {
 	return names
 }
 
-// ProjectorState implements confirm.Deployment.
-func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
+// ProjectorState implements follow.Deployment.
+func (s *stateStore) ProjectorState(name string) (follow.ProjectorState, bool) {
 	now := s.get()
 	p := now.projector(name)
 	if p == nil {
-		return confirm.Projector{}, false
+		return follow.ProjectorState{}, false
 	}
-	found := confirm.Projector{Paused: p.Paused(), PausedTenants: p.Stale().Paused, View: p.view(), Local: isHeld(p.duty)}
+	found := follow.ProjectorState{Paused: p.Paused(), PausedTenants: p.Stale().Paused, View: p.view(), Local: isHeld(p.duty)}
 	v := now.view(found.View.Name())
 	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) &&
 		!v.isCorrected(found.View, now.tables, p.registry) {

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/viewfile"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
@@ -129,14 +128,14 @@ func (d *designer) Save(ctx context.Context, view, text string, replace bool) (s
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	if err := d.host.past.CheckName(view); err != nil {
-		return "", viewfile.Refuse("%v", err)
+		return "", refuseSave("%v", err)
 	}
 	if l := d.host.leader; l != nil && front.Origin(ctx) != "" {
 		return l.Peers.SaveView(ctx, view, text, replace)
 	}
 	cfg, err := config.Load(d.host.Config.File) // views.files may have changed since the start
 	if err != nil {
-		return "", viewfile.Refuse("%v", err)
+		return "", refuseSave("%v", err)
 	}
 	return SaveView(cfg, view, text, replace)
 }
@@ -145,7 +144,7 @@ func (d *designer) Save(ctx context.Context, view, text string, replace bool) (s
 func SaveView(cfg *config.Config, view, text string, replace bool) (string, error) {
 	defs, err := ParseViews(cfg)
 	if err != nil {
-		return "", viewfile.Refuse("correct the existing views first: %v", err)
+		return "", refuseSave("correct the existing views first: %v", err)
 	}
-	return viewfile.Save(cfg, defs, view, text, replace)
+	return writeViewFile(cfg, defs, view, text, replace)
 }

@@ -19,8 +19,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/used"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/audit"
@@ -88,7 +87,7 @@ func (d *Deployment) open(ctx context.Context) error {
 	var err error
 	if o.access == nil {
 		if o.access, err = callers.NewControl(cfg, log); err != nil {
-			return badinput.Mark(err)
+			return diag.BadInput(err)
 		}
 	}
 	d.state.update(func(next *state) { next.keepData = o.applied != nil && o.applied.keepData })
@@ -100,7 +99,7 @@ func (d *Deployment) open(ctx context.Context) error {
 	}
 	d.contracts, err = events.LoadContracts(cfg)
 	if d.malformed = cmp.Or(d.malformed, err); d.malformed != nil && !d.continuesPreparation(ctx) {
-		return badinput.Mark(d.malformed)
+		return diag.BadInput(d.malformed)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
 	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: d.disks, Log: log, LockWait: o.lockWait}
@@ -154,7 +153,7 @@ func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition)
 // setUpSource compares the source with the stores, and creates the publication and the slot.
 func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) (err error) {
 	d.state.update(func(next *state) {
-		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, healing.Of(d.cfg).Follows
+		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, config.HealingOf(d.cfg).Follows
 	})
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err
@@ -204,7 +203,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		return err
 	}
 	if err := r.compiler.compileAccepted(ctx, defs, d.prepared); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if err := d.setFirstRules(ctx, defs); err != nil {
 		return err
@@ -241,7 +240,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	}
 	embeddings := checkEmbeddings(d.cfg, d.Registry, now.wantedViews())
 	if err := errors.Join(unknown, embeddings, CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if err := past.CheckFrozen(ctx, d.host.Host); err != nil {
 		return err

@@ -1,4 +1,4 @@
-// Package engine runs a deployment, and stops it in order.
+// Package daemon runs a deployment, and stops it in order.
 //
 // Package stores opens what is stored, without writing. A Deployment then becomes its writer. Package capture reads the
 // source into the journal. The reconciler keeps the views and the other deployed objects running, and a Daemon connects

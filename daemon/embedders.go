@@ -12,10 +12,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/privacy"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/plan"
@@ -55,7 +55,7 @@ func checkEmbeddings(cfg *config.Config, versions privacy.Versions, list []*view
 		e, ok := cfg.Embedders[s.Embedder]
 		if !ok {
 			errs = append(errs, fmt.Errorf("%s: view %s uses the embedder %q, which is missing%s; add it to embedders",
-				cfg.File, v.Name(), s.Embedder, suggest.Hint(s.Embedder, slices.Sorted(maps.Keys(cfg.Embedders)))))
+				cfg.File, v.Name(), s.Embedder, diag.Suggestion(s.Embedder, slices.Sorted(maps.Keys(cfg.Embedders)))))
 		} else if paths := personalPaths(cfg, versions, v); len(paths) > 0 && !e.Personal {
 			errs = append(errs, errors.New(cfg.Problem("embedders."+s.Embedder, fmt.Sprintf(
 				"view %s would send it personal data, in {%s}; remove that from embedding.document, or allow it with personal: true",

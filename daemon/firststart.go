@@ -9,13 +9,13 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/callers"
 	"github.com/lanternist/lanternist/daemon/capture"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -29,7 +29,7 @@ func checkFirstStart(ctx context.Context, d *Deployment, defs []*views.Definitio
 		return err
 	}
 	usable := slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, healing.Of(cfg).Follows), usable)
+	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, config.HealingOf(cfg).Follows), usable)
 	if err != nil {
 		return err
 	}

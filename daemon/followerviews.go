@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -37,7 +37,7 @@ func (p *Process) NewFollowerViews(cfg *config.Config, open *stores.Stores, duty
 }
 
 // NewAPI creates the API for the views of this node. Call it once, before Epoch and NewProjector.
-func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, node httpapi.Node, claims viewclaims.Finder) (*httpapi.Server, error) {
+func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, node httpapi.Node, claims rules.ClaimsFinder) (*httpapi.Server, error) {
 	rs := f.runners
 	rs.lineage, rs.vectors = feed.Lineage(), f.vectors.forProjectors()
 	source, err := capture.OpenSource(ctx, rs.cfg, rs.stores, rs.state, rs.log)

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -68,7 +67,7 @@ func (f *Forecast) start(ctx context.Context) (err error) {
 	if f.stores.Registry, err = schemas.Open(ctx, f.stores.Control); err != nil {
 		return err
 	}
-	f.state.update(func(next *state) { next.tables.follows = healing.Of(f.cfg).Follows })
+	f.state.update(func(next *state) { next.tables.follows = config.HealingOf(f.cfg).Follows })
 	tables, err := f.capture(ctx, f.baseline.Names, f.baseline.Tables)
 	if err != nil {
 		return err

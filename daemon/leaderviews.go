@@ -6,7 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -78,7 +78,7 @@ func (s Snapshot) UsedSinks() (used []string) {
 func (s Snapshot) NewestDefinition() uint32 { return s.now.tables.newest }
 
 // Claims returns the source of the claims that a view gives.
-func (s Snapshot) Claims(view string) (viewclaims.Source, error) {
+func (s Snapshot) Claims(view string) (rules.ClaimsSource, error) {
 	source, err := s.reconciler.state.claimsSource(view)
 	// The state has a new definition of a table a moment before the projector pauses.
 	if p := s.now.projector(source.Projector); p != nil {
@@ -87,7 +87,7 @@ func (s Snapshot) Claims(view string) (viewclaims.Source, error) {
 	}
 	// A follower composes claims from its mirror. It would also keep a refusal after the switch that ends it.
 	if source.Stored != nil || err != nil && s.now.applying && s.now.view(view).phase() == phaseBuilding {
-		err = viewclaims.ErrPending
+		err = rules.ErrClaimsPending
 	}
 	return source, err
 }

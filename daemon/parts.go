@@ -15,10 +15,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/configtexts"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/privacy"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -35,11 +34,11 @@ func zeroAsNone(setting *int) int {
 // WithTexts returns a copy of a configuration that keeps the present texts of the files that it names. Whatever parses a
 // text reports the error of reading it.
 func WithTexts(c *config.Config) *config.Config {
-	next, read := *c, configtexts.Read
-	next.Texts = configtexts.Set{
+	next, read := *c, config.ReadFiles
+	next.Texts = config.Texts{
 		Config: c.Texts.Config,
 		Views:  read(c.ViewFiles), Folds: read(c.FoldFiles), Processes: read(c.ProcessFiles), Rules: read(c.RuleFiles),
-		Contracts: configtexts.ReadContracts(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility),
+		Contracts: config.ReadContracts(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility),
 	}
 	return &next
 }
@@ -171,7 +170,7 @@ func unknownPlacements(c *config.Config, compiled []*views.View) (problems confi
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Cluster.Views)) {
 		if !slices.Contains(names, name) {
-			problems = append(problems, c.Problem("cluster.views."+name, "there is no view "+name+suggest.Hint(name, names)))
+			problems = append(problems, c.Problem("cluster.views."+name, "there is no view "+name+diag.Suggestion(name, names)))
 		}
 	}
 	return problems

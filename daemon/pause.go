@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
@@ -161,7 +160,7 @@ func (ps *pauser) pauseOf(v *views.View, now *state) (texts []string, hint strin
 // reasonsOf is pauseOf with the kinds of the reasons.
 func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, hint string) {
 	reasons, open := ps.conflicts(v)
-	if now.view(v.Name()).lacksCorrection(v) && healing.Of(ps.cfg).Follows {
+	if now.view(v.Name()).lacksCorrection(v) && config.HealingOf(ps.cfg).Follows {
 		return follow.Pauses{{Kind: diag.NeedsApply, Text: "its values are now read or compared by other rules, and the corrected generation was not promoted; " +
 			"correct the rows and run `lanternist apply`, or add --allow-missing"}}, ""
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -92,7 +92,7 @@ func exclusionsBefore(inForce, next *config.Config, readers []*views.View) []str
 
 // readerOf returns one of some views that reads the column of an entry of source.exclude_columns, or nil.
 func readerOf(entry string, list []*views.View) (reader *views.View) {
-	name, err := columnname.Parse(entry)
+	name, err := tablename.ParseColumn(entry)
 	if err != nil {
 		return nil // package config reports it
 	}

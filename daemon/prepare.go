@@ -18,7 +18,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
@@ -198,7 +197,7 @@ func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProg
 		if progress.update(); ready || err != nil {
 			return err
 		}
-		if err := delay.For(ctx, pause); err != nil {
+		if err := backoff.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
@@ -244,7 +243,7 @@ func (a *begunApply) switchPrepared(ctx context.Context, n *Daemon, progress *ap
 	go func() {
 		defer promoted()
 		for !n.state.get().hasSwitched(prepared) {
-			if delay.For(promoting, switchPoll) != nil {
+			if backoff.Sleep(promoting, switchPoll) != nil {
 				return
 			}
 		}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -58,7 +58,7 @@ func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view
 		for _, r := range d.state.get().projectors() {
 			names = append(names, r.view().Name())
 		}
-		return nil, badinput.Mark(fmt.Errorf("there is no view %q; there are: %s", view, strings.Join(slices.Compact(names), ", ")))
+		return nil, diag.BadInput(fmt.Errorf("there is no view %q; there are: %s", view, strings.Join(slices.Compact(names), ", ")))
 	}
 	// All projectors run, so that the journal keeps what they need.
 	err = d.While(ctx, func(ctx context.Context, n *Daemon) error {

@@ -13,9 +13,9 @@ const (
 	lockProjectors = "projectors" // to add and remove projectors
 )
 
-// rules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
+// stepRules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
 // rule starts. The conditions of the rules put the steps of one view in order.
-var rules = []func(*reconciler, *state) []schedule.Step{
+var stepRules = []func(*reconciler, *state) []schedule.Step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	findRollbacks,                  // when all sinks were rolled back, and that is not stored
 	(*reconciler).compileChanged,   // when a table of the view has changed
@@ -42,7 +42,7 @@ var rules = []func(*reconciler, *state) []schedule.Step{
 func (r *reconciler) reconcile(ctx context.Context) error {
 	return r.steps.Run(ctx, func() (due []schedule.Step) {
 		now := r.state.get()
-		for _, rule := range rules {
+		for _, rule := range stepRules {
 			for _, s := range rule(r, now) {
 				if s.Report == nil {
 					s.Report = func(err error) { r.log.Warn("step failed and will be repeated", "step", s.Name, "error", err) }

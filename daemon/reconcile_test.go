@@ -13,14 +13,13 @@ import (
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
-var modelPairs = flag.Int("model.pairs", testsize.Pick(2, 6), "how many pairs of random targets are tested")
+var modelPairs = flag.Int("model.pairs", testplan.Size(2, 6), "how many pairs of random targets are tested")
 
 // Two configurations between which every kind of step is needed: tables and views are added and removed, a view gets
 // another definition, and it moves to another sink.
@@ -130,7 +129,7 @@ func TestCrashAtEveryStepOfAChangedConfiguration(t *testing.T) {
 }
 
 func TestCrashAtEveryStepBetweenRandomTargets(t *testing.T) {
-	random, m := rand.New(rand.NewPCG(testseed.Get(t), 0)), newModel(t)
+	random, m := rand.New(rand.NewPCG(testplan.Seed(t), 0)), newModel(t)
 	for i := range *modelPairs {
 		from, to, by := randomTarget(random), randomTarget(random), byApply
 		if i%2 == 1 {

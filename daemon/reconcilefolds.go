@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -82,7 +82,7 @@ func (s *state) needsFold(table *row.Schema) bool {
 func (d *Deployment) openFolds(ctx context.Context) error {
 	declared, err := events.DeclaredFolds(d.cfg, d.contracts, d.state.get().tables.captured())
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if err := processes.AdmitAtStart(ctx, d.cfg, d.Control); err != nil {
 		return err

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views/plan"
@@ -42,7 +40,7 @@ var (
 // Below full size, the test takes every fourth point, and other ones in each run.
 func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
 	testplan.Subject(t, "relays")
-	random, stride := rand.New(rand.NewPCG(testseed.Get(t), 0)), testsize.Pick(4, 1)
+	random, stride := rand.New(rand.NewPCG(testplan.Seed(t), 0)), testplan.Size(4, 1)
 	for _, by := range []string{"apply", "restart"} {
 		t.Run(by, func(t *testing.T) {
 			m := newConsumerModel(newModel(t))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/schedule"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/views"
@@ -180,7 +180,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedu
 		Run: func(ctx context.Context) error {
 			defer r.pauses.update(p)
 			for claimsWait(r.state.get(), p, to) {
-				if err := delay.For(ctx, claimsPoll); err != nil {
+				if err := backoff.Sleep(ctx, claimsPoll); err != nil {
 					return err
 				}
 			}

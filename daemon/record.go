@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/control"
@@ -79,7 +79,7 @@ func (r *recorder) readRecord(ctx context.Context, source catalog) error {
 	}
 	captures, err := cdc.Captures(r.state.get().tables.names)
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	var others []*row.Schema
 	for _, t := range was.Tables {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/callers"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -19,7 +19,7 @@ import (
 // table shows that, so the mirror's doubts decide here what definitions decide for a replaced column.
 
 // errClaimsAhead is the error of claims that must not meet the documents of another view yet.
-var errClaimsAhead = fmt.Errorf("%w: a migration has rewritten a claim, and documents that rules compare still have their old values", viewclaims.ErrPending)
+var errClaimsAhead = fmt.Errorf("%w: a migration has rewritten a claim, and documents that rules compare still have their old values", rules.ErrClaimsPending)
 
 // hasRewrite reports whether a view uses a column of a rewrite that matches; see mirror.Doubt.Rewrites.
 func hasRewrite(m *mirror.Mirror, v *views.View, matches func(mirror.Doubt) bool) bool {

@@ -18,7 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -82,7 +82,7 @@ func newDaemon(d *Deployment) (*Daemon, error) {
 		return nil, err
 	}
 	if n.host.consumers, err = events.NewConsumers(d.cfg, n.host.rules.Contracts()); err != nil {
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	}
 	n.host.warnOfConsumers(context.Background())
 	if n.services, err = openServices(context.Background(), n.host); err != nil {

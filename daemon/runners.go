@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/tracing"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -116,7 +115,7 @@ func (rs *runners) makeRunner(def placement, added bool) *runner {
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments, MayBeBackup: rs.lineage.MayBeBackup,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
-		InPlace: healing.Of(rs.cfg).Follows,
+		InPlace: config.HealingOf(rs.cfg).Follows,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
 		Lease:        p.duty,
 		Switch:       func(v *views.View) (bool, <-chan struct{}) { return mayPromote(p, v) },

@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/resources"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -53,7 +53,7 @@ func (o *Options) prepare(cfg *config.Config, log *slog.Logger) (err error) {
 	resources.BoundMemory(cfg)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	return stores.CheckStateExists(cfg)
 }
@@ -68,7 +68,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 	case cfg.Cluster != nil:
 		return errors.New(cfg.File + " has a cluster section, so package node must run it")
 	case o.Adopt:
-		return badinput.Mark(errors.New("--adopt is for a node of a cluster, and " + cfg.File + " has no cluster section; remove the flag"))
+		return diag.BadInput(errors.New("--adopt is for a node of a cluster, and " + cfg.File + " has no cluster section; remove the flag"))
 	}
 	entrance, err := httpapi.Enter(ctx, startupConfig(cfg, o), log) // if that fails, nothing is created in the source
 	if err != nil {

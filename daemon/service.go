@@ -3,13 +3,13 @@ package daemon
 import (
 	"context"
 
+	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/kind/past"
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/recoverylog"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -43,7 +43,9 @@ func kinds() []kindEntry {
 		{processes.Kind(), func(_ context.Context, h *host) (kind.Service, error) {
 			return processes.Open(h.Host, h.rules)
 		}},
-		{open: func(ctx context.Context, h *host) (kind.Service, error) { return recoverylog.Open(ctx, h.Host) }},
+		{open: func(ctx context.Context, h *host) (kind.Service, error) {
+			return capture.OpenRecoveryTracker(ctx, h.Host)
+		}},
 		consoleKind(),
 		telemetryKind(),
 		vectorKind(),

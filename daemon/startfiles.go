@@ -18,8 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -68,7 +67,7 @@ func (d *Deployment) chooseFiles(ctx context.Context, defs []*views.Definition) 
 	}
 	stored, unusable := shared.ReadFiles(ctx, d.Control, d.cfg.File)
 	if d.malformed != nil && (stored == nil || p == nil) {
-		return nil, badinput.Mark(d.malformed)
+		return nil, diag.BadInput(d.malformed)
 	}
 	if stored == nil {
 		return defs, unusable
@@ -76,14 +75,14 @@ func (d *Deployment) chooseFiles(ctx context.Context, defs []*views.Definition) 
 	if d.malformed != nil {
 		d.log.Warn("files on the disk have a mistake", "error", d.malformed)
 	} else if hash, err := shared.FilesHash(d.cfg); err != nil {
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	} else if p == nil || p.Unfit != "" && p.Unfit != hash {
 		if p, err = d.prepareUnfit(ctx, stored, defs, hash); p == nil || err != nil {
 			return defs, errors.Join(err, d.options.access.Use(d.cfg))
 		}
 	}
 	if unusable != nil {
-		return nil, badinput.Mark(fmt.Errorf("the files on the disk are not applied yet, and the earlier ones cannot be used: %w\n"+
+		return nil, diag.BadInput(fmt.Errorf("the files on the disk are not applied yet, and the earlier ones cannot be used: %w\n"+
 			"keep their variables and secrets until `lanternist apply` has ended", unusable))
 	}
 	onDisk := d.cfg
@@ -132,7 +131,7 @@ func (d *Deployment) prepareUnfit(ctx context.Context, stored *config.Config, de
 	d.log.Warn("changed files do not fit the database, and are only prepared", "error", misfit)
 	p := &shared.Preparation{Since: time.Now().UTC(), Excluded: exclusionsBefore(stored, d.cfg, deployed), Embedders: changedEmbedders(stored, d.cfg), Unfit: hash}
 	if p.Target, err = shared.TargetOf(d.cfg); err != nil {
-		return nil, badinput.Mark(errors.Join(misfit, err))
+		return nil, diag.BadInput(errors.Join(misfit, err))
 	}
 	return p, p.Write(ctx, d.Control)
 }
@@ -157,7 +156,7 @@ func (d *Deployment) checkChanges(ctx context.Context, stored *config.Config, de
 	if len(changed) == 0 && !ofEvents && !slices.Contains(sections, shared.SectionAccess) {
 		return nil
 	}
-	tables, follows := d.tablesOfFiles(ctx), healing.Of(d.cfg).Follows
+	tables, follows := d.tablesOfFiles(ctx), config.HealingOf(d.cfg).Follows
 	declared, _ := events.DeclaredFolds(d.cfg, d.contracts, tables) // likewise
 	usable, memory := slices.Concat(tables, folds.Definitions(declared)), follow.Remember(deployed, follows, d.Registry)
 	var errs []error

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sensitive"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -55,7 +55,7 @@ func (h *host) logTableWarnings(ctx context.Context) {
 			}
 			examined, logged = tables, lines
 		}
-		if delay.For(ctx, time.Duration(h.Config.Source.SchemaCheck)) != nil {
+		if backoff.Sleep(ctx, time.Duration(h.Config.Source.SchemaCheck)) != nil {
 			return
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/used"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -174,7 +173,7 @@ func (n *Daemon) target(ctx context.Context, o plan.Options) (t *target, problem
 
 // awaits is Policy.AwaitsMigrations for an apply. `lanternist dev` shows mistakes at once instead.
 func (n *Daemon) awaits(t *target) bool {
-	return healing.Of(t.sinks).Follows && n.options.slot == nil
+	return config.HealingOf(t.sinks).Follows && n.options.slot == nil
 }
 
 // readTables sets the names and the tables of a target, and returns their problems.

@@ -11,8 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/erasure"
@@ -61,7 +60,7 @@ func (l localVectors) forProjectors() *projectors.Vectors {
 // may still run on any node.
 func (l localVectors) tidy(ctx context.Context, deployed func(view string) bool) error {
 	failed := false
-	for delay.For(ctx, tidyEvery) == nil {
+	for backoff.Sleep(ctx, tidyEvery) == nil {
 		spaces, err := l.stores.Vectors.Spaces()
 		for _, space := range spaces {
 			if !needsVectors(l.state.get().view(space.View), deployed(space.View), space.Hash) {
@@ -130,7 +129,7 @@ func (l localVectors) Erase(ctx context.Context, who privacy.Subject) (erasure.F
 	if err != nil {
 		return f, err
 	}
-	var impersonal []vectorstore.Space
+	var impersonal []vectors.Space
 	inUse := l.inUse()
 	for _, space := range spaces {
 		i := slices.IndexFunc(inUse, func(v *views.View) bool { return v.Name() == space.View && hasEmbedding(v, space.Hash) })
@@ -150,7 +149,7 @@ func (l localVectors) Erase(ctx context.Context, who privacy.Subject) (erasure.F
 }
 
 // sweep deletes the vectors of a view whose texts have changed. The projectors do that too, but may be behind or stopped.
-func (l localVectors) sweep(ctx context.Context, space vectorstore.Space, v *views.View) (err error) {
+func (l localVectors) sweep(ctx context.Context, space vectors.Space, v *views.View) (err error) {
 	m := l.stores.Mirror
 	snapshot, err := m.Snapshot(ctx)
 	if err != nil {
@@ -160,7 +159,7 @@ func (l localVectors) sweep(ctx context.Context, space vectorstore.Space, v *vie
 	loaded := !slices.ContainsFunc(v.Tables(), func(oid uint32) bool { return !m.Loaded(oid) })
 	composer, template := v.Composer(), v.Embedding().Template()
 	composer.SetContext(ctx)
-	return l.stores.Vectors.Sweep(ctx, space, snapshot.Progress().Offset, func(id string) (none vectorstore.Digest) {
+	return l.stores.Vectors.Sweep(ctx, space, snapshot.Progress().Offset, func(id string) (none vectors.Digest) {
 		defer composer.Reset()
 		key, err := v.Key(id)
 		if err != nil || !loaded {
@@ -170,6 +169,6 @@ func (l localVectors) sweep(ctx context.Context, space vectorstore.Space, v *vie
 		if err != nil || d.Body == nil { // a vector whose text is unknown must go, too
 			return none
 		}
-		return vectorstore.DigestOf(template.Text(d.Body))
+		return vectors.DigestOf(template.Text(d.Body))
 	})
 }

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // clients append at the same time.
@@ -79,7 +79,7 @@ var stream = porcupine.Model{
 // as if their operations came one after the other. LANTERNIST_EVENTSTORE_ROUNDS=1000 takes longer.
 func TestLinearizable(t *testing.T) {
 	store, _ := open(t, devstack.Postgres(t), "")
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	began := time.Now()
 	histories := make([][]porcupine.Operation, clients)
 	var group errgroup.Group
@@ -141,7 +141,7 @@ func do(t *testing.T, store *eventstore.Store, in operation) (outcome, error) {
 // LANTERNIST_EVENTSTORE_ROUNDS=1000 takes longer.
 func TestInterleavings(t *testing.T) {
 	store, _ := open(t, devstack.Postgres(t), "")
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	told := make([]map[string]string, clients) // event → stream and version
 	var group errgroup.Group
 	for client := range clients {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -23,7 +23,7 @@ func checkDeletions(p *plan.Plan) error {
 	for _, name := range p.DeleteBacklogs {
 		if !slices.Contains(removed, name) {
 			return fmt.Errorf("delete the backlog of %q: %w; write queue.NAME or relay.NAME, and remove it from the configuration first%s",
-				name, errNoBacklog, suggest.Hint(name, removed))
+				name, errNoBacklog, diag.Suggestion(name, removed))
 		}
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/base/textfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // certificateFiles is a TLS certificate that is reloaded when its files change. It is safe for concurrent use.
@@ -47,8 +47,8 @@ func (c *certificateFiles) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // load replaces the pair if the files have changed, and reports whether it has.
 func (c *certificateFiles) load() (bool, error) {
-	certPEM, certErr := textfile.Read(c.certFile)
-	keyPEM, keyErr := textfile.Read(c.keyFile)
+	certPEM, certErr := yamlfile.ReadText(c.certFile)
+	keyPEM, keyErr := yamlfile.ReadText(c.keyFile)
 	if err := errors.Join(certErr, keyErr); err != nil {
 		return false, err
 	}

@@ -9,13 +9,13 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 )
 
 // claimsBasis is the document that a caller's claims are from. The zero value stands for claims that never change.
 type claimsBasis struct {
 	views    *servedViews
-	document *viewclaims.Document
+	document *rules.ClaimsDocument
 }
 
 // changed returns a channel that is closed when the claims may have changed.
@@ -79,8 +79,8 @@ func claimsUnavailable() *Problem {
 // refuseClaims logs why a principal has no claims, and returns its Problem.
 func (s *servedViews) refuseClaims(ctx context.Context, p *access.Principal, why error) *Problem {
 	view, kind := p.ClaimsFrom.View, why
-	if errors.Is(why, viewclaims.ErrDocument) { // its text differs for each caller
-		kind = viewclaims.ErrDocument
+	if errors.Is(why, rules.ErrClaimsDocument) { // its text differs for each caller
+		kind = rules.ErrClaimsDocument
 	}
 	if ctx.Err() == nil && s.isWarningDue(view, kind.Error()) {
 		s.log.Warn("callers refused until their claims can be read from the view", "view", view, "why", why.Error())

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -49,11 +49,11 @@ func newClaimsWorld(t *testing.T, change ...func(*Config)) *claimsWorld {
 	must(t, err)
 	compiled, err := views.Compile(defs, []*row.Schema{w.table})
 	must(t, err)
-	s.views.wait, s.views.claims = s.wait, viewclaims.New(s.mirror, s.journal, func(string) (viewclaims.Source, error) {
+	s.views.wait, s.views.claims = s.wait, rules.NewClaimsStore(s.mirror, s.journal, func(string) (rules.ClaimsSource, error) {
 		if w.paused.Load() {
-			return viewclaims.Source{}, errors.New(marker)
+			return rules.ClaimsSource{}, errors.New(marker)
 		}
-		return viewclaims.Source{View: compiled[0], Declared: defs[0]}, nil
+		return rules.ClaimsSource{View: compiled[0], Declared: defs[0]}, nil
 	}, quiet)
 	from, _ := access.NewClaimsFrom("members", "user.id", []string{"tenant"})
 	w.apply(t, memberRules, func(callers ticketCallers) {
@@ -90,7 +90,7 @@ func (w *claimsWorld) read(caller, query string) reply {
 	return w.ask(http.MethodGet, caller, "/v1/views/tickets/1"+query)
 }
 
-func (w *claimsWorld) documentOf(caller string) *viewclaims.Document {
+func (w *claimsWorld) documentOf(caller string) *rules.ClaimsDocument {
 	d, err := w.server.views.claims.Get(w.t.Context(), w.callers[caller])
 	must(w.t, err)
 	return d

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -89,7 +89,7 @@ func (s *servedViews) describeClaims(ctx context.Context, p *access.Principal, q
 		return s.refuseClaims(ctx, p, err)
 	}
 	q.Projector, q.Composes = source.Projector, source.Version
-	q.Tenants = []string{source.View.TenantOf(viewclaims.DocumentID(source.View, p))}
+	q.Tenants = []string{source.View.TenantOf(rules.ClaimsDocumentID(source.View, p))}
 	if slices.Contains(source.Withheld, q.Tenants[0]) {
 		return s.refuseClaims(ctx, p, fmt.Errorf("tenant %s is paused or gone", q.Tenants[0]))
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/base/walpage"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/searchbox"
@@ -220,7 +220,7 @@ func (c *Config) token(text string) (Token, error) {
 		p.Wanted = text
 		return Token{}, p
 	}
-	token.LSN = walpage.TrimHeader(token.LSN)
+	token.LSN = pgconnect.TrimPageHeader(token.LSN)
 	return token, nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/access/origin"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // anyOrigin in Config.CORS lets web pages of all origins read. Only pages of origins that are listed by name or pattern may
@@ -40,7 +40,7 @@ func (c *Config) permitPage(w http.ResponseWriter, r *http.Request) (permitted b
 		w.Header().Add("Vary", "Origin")
 	}
 	switch {
-	case page != "" && slices.ContainsFunc(entries, func(entry string) bool { return origin.Matches(entry, page) }):
+	case page != "" && slices.ContainsFunc(entries, func(entry string) bool { return access.MatchesOrigin(entry, page) }):
 	case page != "" && slices.Contains(entries, anyOrigin) && !c.authenticates():
 		page, err = anyOrigin, sameOrigin.Check(r)
 	default:

@@ -1,4 +1,4 @@
-// Package httpapi (part of the daemon) is the query API: documents by id, by lookup and by search, events, dead
+// Package httpapi is the query API: documents by id, by lookup and by search, events, dead
 // letters, status, health and metrics over HTTP, described by OpenAPI at /openapi.json.
 //
 // Invariants:

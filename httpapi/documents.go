@@ -18,9 +18,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/store/deadletter"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -419,7 +419,7 @@ func noLookup(declared []views.Lookup, fields map[string]string, fixed []string)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !slices.Contains(names, name) {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{
-				Location: "query." + name, Value: fields[name], Message: "neither a field of a lookup nor another parameter" + suggest.Hint(name[:min(len(name), nameBytesMax)], names),
+				Location: "query." + name, Value: fields[name], Message: "neither a field of a lookup nor another parameter" + diag.Suggestion(name[:min(len(name), nameBytesMax)], names),
 			})
 		}
 	}

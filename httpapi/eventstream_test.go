@@ -18,10 +18,10 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // block has the fields of a server-sent event.
@@ -134,7 +134,7 @@ const severalRules = `
 // Clients are cut off at random places, also between the events of one change, and resume after their last id. They get
 // every event once, in order. So do clients that read pages.
 func TestEventStreamIsResumed(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	rules, err := envelopes.ParseRules("rules.yaml", []byte(severalRules))
 	must(t, err)
 	w := newDeclaredWorld(t, envelopes.Config{Rules: rules}, nil)

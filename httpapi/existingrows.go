@@ -9,12 +9,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/existing"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 // ExistingRows send existing rows to the relays and queues of a deployment, ordered by the name of the consumer.
-type ExistingRows []*existing.Sender
+type ExistingRows []*consumers.Sender
 
 // existingRoutes answers requests to send existing rows.
 type existingRoutes struct {
@@ -32,7 +32,7 @@ type sendExistingInput struct {
 	Tables []string `query:"table,explode" format:"name" maxItems:"64" doc:"Only this table, such as public.orders. May be repeated. Default: all tables whose existing rows the consumer reads."`
 }
 
-type existingRowsBody existing.Status
+type existingRowsBody consumers.RunStatus
 
 type existingRowsOutput struct {
 	Body existingRowsBody
@@ -54,7 +54,7 @@ func (r *existingRoutes) register(api huma.API) {
 	huma.Register(api, cancel, r.cancel)
 }
 
-func (r *existingRoutes) find(name string) (*existing.Sender, error) {
+func (r *existingRoutes) find(name string) (*consumers.Sender, error) {
 	var names []string
 	for _, s := range r.objects().ExistingRows {
 		if s.Consumer() == name {
@@ -62,7 +62,7 @@ func (r *existingRoutes) find(name string) (*existing.Sender, error) {
 		}
 		names = append(names, s.Consumer())
 	}
-	return nil, problem(codeNotFound, "there is no relay or queue %q in events.consumers%s", name, suggest.Hint(name, names))
+	return nil, problem(codeNotFound, "there is no relay or queue %q in events.consumers%s", name, diag.Suggestion(name, names))
 }
 
 func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*sendExistingOutput, error) {
@@ -101,15 +101,15 @@ func (r *existingRoutes) cancel(ctx context.Context, in *ConsumerInput) (*existi
 }
 
 func (r *existingRoutes) problem(consumer string, err error) error {
-	_, refused := errors.AsType[*existing.RefusedError](err)
+	_, refused := errors.AsType[*consumers.RefusedError](err)
 	switch {
 	case refused:
 		return problem(codeInvalidRequest, "%s: %v", consumer, err)
-	case errors.Is(err, existing.ErrClosed):
+	case errors.Is(err, consumers.ErrSenderClosed):
 		return problem(codeNotFound, "%s: %v", consumer, err)
-	case errors.Is(err, existing.ErrRunning):
+	case errors.Is(err, consumers.ErrRunning):
 		return problem(codeJobRunning, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
-	case errors.Is(err, existing.ErrNotRunning):
+	case errors.Is(err, consumers.ErrNotRunning):
 		return problem(codeConflict, "%v to %s", err, consumer)
 	}
 	r.log.Warn("request for existing rows not stored", "consumer", consumer, "error", err)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/console"
-	"github.com/lanternist/lanternist/internal/access/limit"
 )
 
 // gate answers or refuses requests before a route does, and counts them.
@@ -23,12 +22,12 @@ type gate struct {
 	log     *slog.Logger
 	metrics *metrics
 	node    Node // nil unless it guards the port of a node of a cluster
-	limiter *limit.Limiter
+	limiter *access.Limiter
 	audit   *auditLog
 }
 
 func newGate(cfg *Config, log *slog.Logger, metrics *metrics, node Node) *gate {
-	return &gate{cfg: cfg, log: log, metrics: metrics, node: node, limiter: limit.New(), audit: newAuditLog(log)}
+	return &gate{cfg: cfg, log: log, metrics: metrics, node: node, limiter: access.NewLimiter(), audit: newAuditLog(log)}
 }
 
 // guard checks every request before it is handled: web pages of other origins may only do what http.cors allows, the

@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/views/query"
@@ -303,7 +303,7 @@ func fieldChanges(was, is []byte) (changes []FieldChange, more bool) {
 	if is == nil {
 		is = none
 	}
-	fields := jsondiff.FieldsUpTo(fieldChangesMax+1, was, is)
+	fields := jsonscan.DiffUpTo(fieldChangesMax+1, was, is)
 	if more = len(fields) > fieldChangesMax; more {
 		fields = fields[:fieldChangesMax]
 	}

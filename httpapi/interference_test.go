@@ -14,13 +14,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -153,7 +153,7 @@ func randomRead(random *rand.Rand) func(*ruledWorld) reply {
 // TestNonInterference sends the same requests to two servers whose data differ only in what the callers may not see.
 // The answers must be equal, and must not have the marker of the hidden data.
 func TestNonInterference(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	for name, sink := range map[string]ticketSink{"memory": inMemory, "redis": inRedis, "postgres": inPostgres, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

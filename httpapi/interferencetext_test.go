@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/searchbox"
@@ -122,7 +121,7 @@ func mixedSearch(t *testing.T, random *rand.Rand) url.Values {
 // TestNonInterferenceOfText is TestNonInterference for text, meaning and the other parameters of a search page.
 func TestNonInterferenceOfText(t *testing.T) {
 	testplan.Subject(t, "access")
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

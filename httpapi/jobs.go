@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/meter"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // Job is a long-running piece of work, with its progress.
@@ -20,7 +20,7 @@ type Job struct {
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"`
 	Unit     string    `json:"unit" doc:"What is counted: documents, batches, rows, …"`
-	meter.Reading
+	output.Reading
 	Error string `json:"error,omitempty"`
 
 	Retrying string `json:"retrying,omitempty" doc:"Of a running apply: the error of a step that is being repeated."`
@@ -173,7 +173,7 @@ type job struct {
 	ended  chan struct{}           // closed when it has ended
 
 	mu     sync.Mutex
-	meter  meter.Meter
+	meter  output.Meter
 	state  Job // Reading is set at the end
 	detail any
 }
@@ -197,7 +197,7 @@ func (j *job) count(unit string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.state.Unit != unit {
-		j.state.Unit, j.meter = unit, meter.Meter{}
+		j.state.Unit, j.meter = unit, output.Meter{}
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/live"
-	"github.com/lanternist/lanternist/internal/access/limit"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -34,13 +33,13 @@ type liveRoutes struct {
 	wait    *waiter
 	hubs    *live.Hubs
 	places  *livePlaces
-	limiter *limit.Limiter // of the streams that tickets open
+	limiter *access.Limiter // of the streams that tickets open
 	metrics *liveMetrics
 
 	// Shared connections use these.
-	port          http.Handler   // answers their queries as it answers clients
-	carried       *livePlaces    // counts their queries, also those that wait
-	sharedLimiter *limit.Limiter // paces the opening of their queries
+	port          http.Handler    // answers their queries as it answers clients
+	carried       *livePlaces     // counts their queries, also those that wait
+	sharedLimiter *access.Limiter // paces the opening of their queries
 
 	detached sync.WaitGroup // the goroutines of streams whose handlers have returned
 }
@@ -50,8 +49,8 @@ func newLiveRoutes(s *Server) *liveRoutes {
 	context.AfterFunc(s.ending, hubs.Close)
 	return &liveRoutes{
 		cfg: s.cfg, journal: s.journal, log: s.log, mirror: s.mirror, views: s.views, wait: s.wait,
-		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: limit.New(), metrics: newLiveMetrics(),
-		carried: newLivePlaces(s.cfg.MaxLive + sharedWaiting), sharedLimiter: limit.New(),
+		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: access.NewLimiter(), metrics: newLiveMetrics(),
+		carried: newLivePlaces(s.cfg.MaxLive + sharedWaiting), sharedLimiter: access.NewLimiter(),
 	}
 }
 

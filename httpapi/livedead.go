@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/usertimeout"
+	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
 // watchClient makes the system close the connection of a live query if its client acknowledges nothing for
@@ -34,7 +34,7 @@ func setUserTimeout(conn net.Conn, limit time.Duration) error {
 		if err != nil {
 			return err
 		}
-		return usertimeout.Set(socket, limit)
+		return outgoing.SetUserTimeout(socket, limit)
 	}
 	return nil
 }

@@ -2,11 +2,11 @@ package httpapi
 
 import (
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 )
 
 // grantedEqualities returns the caller's conditions as the Equalities and the Alternatives of a live.Query.
-func (r *viewReader) grantedEqualities() (all []filter.Equality, alternatives [][]filter.Equality) {
+func (r *viewReader) grantedEqualities() (all []live.Equality, alternatives [][]live.Equality) {
 	if !r.restricted() {
 		return nil, nil
 	}
@@ -19,10 +19,10 @@ func (r *viewReader) grantedEqualities() (all []filter.Equality, alternatives []
 }
 
 // equalitiesOf returns the conditions by which a hub can index a query.
-func equalitiesOf(conditions []rules.Condition) (equalities []filter.Equality) {
+func equalitiesOf(conditions []rules.Condition) (equalities []live.Equality) {
 	for _, c := range conditions {
 		if c.ComparesText() {
-			equalities = append(equalities, filter.Equality{Field: c.Field, Values: c.Values})
+			equalities = append(equalities, live.Equality{Field: c.Field, Values: c.Values})
 		}
 	}
 	return equalities

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestLiveNonInterference follows the same queries on two servers whose data differ only in what the callers may not
 // see. Each batch must be the one that the visible rows alone give, so a hidden change causes none.
 func TestLiveNonInterference(t *testing.T) {
 	t.Parallel()
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	for name, sink := range map[string]liveSink{"memory": followedInMemory, "postgres": followedInPostgres} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

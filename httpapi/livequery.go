@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/live"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -47,10 +46,10 @@ type liveQuery struct {
 	*liveRequest
 	reader     *viewReader
 	scope      readScope
-	projector  liveProjector  // of the sink that gives the first result
-	definition *views.View    // of that sink's documents
-	filter     *filter.Filter // nil: all documents
-	window     *liveWindow    // nil without sort
+	projector  liveProjector // of the sink that gives the first result
+	definition *views.View   // of that sink's documents
+	filter     *live.Filter  // nil: all documents
+	window     *liveWindow   // nil without sort
 	// read passes each document of the first result to add. The sink has reached the offset.
 	read func(ctx context.Context, at event.Offset, add func(live.Document) error) error
 }
@@ -113,7 +112,7 @@ func (q *liveQuery) selectByLookup(given url.Values) error {
 		return err
 	}
 	q.scope = r.scope().byLookup(lookup, values)
-	if q.filter, err = filter.OfLookup(r.view.Definition, lookup, values); err != nil {
+	if q.filter, err = live.FilterOfLookup(r.view.Definition, lookup, values); err != nil {
 		return err
 	}
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
@@ -203,20 +202,20 @@ func (q *liveQuery) selectBySearch(filters []query.Filter) error {
 }
 
 // liveFilter compiles filters so that they select what a search of the reader does.
-func (r *viewReader) liveFilter(definition *views.View, filters []query.Filter) (*filter.Filter, error) {
+func (r *viewReader) liveFilter(definition *views.View, filters []query.Filter) (*live.Filter, error) {
 	stored, err := r.withStoredForms(filters)
 	if err != nil {
 		return nil, err
 	}
-	return filter.Compile(definition, r.searchEngine(), stored, r.sees)
+	return live.CompileFilter(definition, r.searchEngine(), stored, r.sees)
 }
 
 // searchEngine returns the kind of sink that answers the searches of a searchable view.
-func (r *viewReader) searchEngine() filter.Engine {
+func (r *viewReader) searchEngine() live.Engine {
 	if r.view.Search.Projector == r.view.Postgres {
-		return filter.Postgres
+		return live.Postgres
 	}
-	return filter.Elasticsearch
+	return live.Elasticsearch
 }
 
 // sees reports whether the caller may see a field.

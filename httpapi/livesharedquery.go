@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 const (
@@ -43,7 +42,7 @@ func (q *sharedQuery) awaitTurn(ctx context.Context) *Problem {
 		if wait > turnWaitMax {
 			return overLimit(wait)
 		}
-		if wait == 0 || delay.For(ctx, wait) != nil {
+		if wait == 0 || backoff.Sleep(ctx, wait) != nil {
 			break
 		}
 	}
@@ -83,7 +82,7 @@ func (q *sharedQuery) run(ctx context.Context, refusal *Problem) {
 		case a.status == http.StatusOK: // a stream has failed, perhaps under load
 			pause = time.Second + rand.N(retrySpread-time.Second)
 		}
-		if delay.For(ctx, pause) != nil {
+		if backoff.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/live"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -22,7 +21,7 @@ import (
 type liveWindow struct {
 	filters []query.Filter
 	sorts   []query.Sort
-	order   *filter.Order
+	order   *live.Order
 	limit   int // 0: all matches
 }
 
@@ -84,7 +83,7 @@ func (q *liveQuery) selectMatches(given url.Values) (err error) {
 		return err
 	}
 	for i, name := range lookup.Fields {
-		if !lookup.ComparesText(i) || !slices.ContainsFunc(q.filter.Equalities(), func(e filter.Equality) bool { return e.Field == name }) {
+		if !lookup.ComparesText(i) || !slices.ContainsFunc(q.filter.Equalities(), func(e live.Equality) bool { return e.Field == name }) {
 			return badQuery(name, given.Get(name), "sort needs a search, which may compare this field in another way than the lookup; write the conditions into filter=")
 		}
 	}
@@ -99,7 +98,7 @@ func (q *liveQuery) sortBy(text string) (err error) {
 	if len(w.sorts) == 0 {
 		return errors.New("sort is missing: name the fields that decide which documents are the first, as in sort=-id")
 	}
-	w.order, err = filter.CompileOrder(q.definition, q.reader.searchEngine(), w.sorts, q.reader.sees)
+	w.order, err = live.CompileOrder(q.definition, q.reader.searchEngine(), w.sorts, q.reader.sees)
 	return err
 }
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -83,7 +83,7 @@ func TestLiveWindowsEqualSearches(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newLiveWorld(t, sink)
-			random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+			random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 			windows := []*searchedWindow{
 				{caller: "reader", query: "?sort=-revision&limit=5"},
 				{caller: "member", query: "?filter=status:open&sort=revision&limit=3"},

@@ -22,7 +22,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -211,7 +211,7 @@ func searcherOf(v *views.View, find func(func(views.Document) bool) []query.Docu
 		if q.Restriction != nil {
 			q.Filters = slices.Concat(q.Filters, q.Restriction.Conditions)
 		}
-		f, err := filter.Compile(v, filter.Elasticsearch, q.Filters, nil)
+		f, err := live.CompileFilter(v, live.Elasticsearch, q.Filters, nil)
 		found := find(func(d views.Document) bool { return f.Matches(d.Body) })
 		result := &query.Result{Total: int64(len(found))}
 		for _, d := range found[:min(len(found), q.Size)] {

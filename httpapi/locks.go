@@ -8,16 +8,16 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
-	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
-// Locks is what the API needs of locks; see locks.Client.
+// Locks is what the API needs of locks; see inspect.Locks.
 type Locks interface {
-	Take(ctx context.Context, subject, owner string, lease time.Duration, reason string) (locks.Lock, error)
+	Take(ctx context.Context, subject, owner string, lease time.Duration, reason string) (inspect.Lock, error)
 	Release(ctx context.Context, subject, owner string) error
-	Get(ctx context.Context, subject string) (locks.Lock, error)
-	List(ctx context.Context, owner, after string, limit int) ([]locks.Lock, error)
+	Get(ctx context.Context, subject string) (inspect.Lock, error)
+	List(ctx context.Context, owner, after string, limit int) ([]inspect.Lock, error)
 }
 
 // The bounds of a lock's lease.
@@ -54,14 +54,14 @@ type listLocksInput struct {
 }
 
 type lockPage struct {
-	Locks []locks.Lock `json:"locks" doc:"Ordered by subject."`
-	Next  string       `json:"next,omitempty" doc:"The cursor of the next page."`
+	Locks []inspect.Lock `json:"locks" doc:"Ordered by subject."`
+	Next  string         `json:"next,omitempty" doc:"The cursor of the next page."`
 }
 
 // lockConflict is a problem with the lock of the other owner.
 type lockConflict struct {
 	*Problem
-	locks.Lock
+	inspect.Lock
 }
 
 func registerLocks(api huma.API, s *Server, parts *Parts) {
@@ -87,27 +87,27 @@ func (r *lockRoutes) list(ctx context.Context, in *listLocksInput) (lockPage, er
 	return lockPage{Locks: found}, err
 }
 
-func (r *lockRoutes) get(ctx context.Context, in *LockPath) (locks.Lock, error) {
+func (r *lockRoutes) get(ctx context.Context, in *LockPath) (inspect.Lock, error) {
 	l, err := r.locks.Get(ctx, in.Subject)
 	return l, lockProblem(err)
 }
 
-func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (locks.Lock, error) {
-	lease, err := duration.Parse(in.Body.Lease)
+func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (inspect.Lock, error) {
+	lease, err := yamlfile.ParseDuration(in.Body.Lease)
 	if err != nil || lease < lockLeaseMin || lease > lockLeaseMax {
-		return locks.Lock{}, problem(codeInvalidRequest, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
+		return inspect.Lock{}, problem(codeInvalidRequest, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
 	}
 	l, err := r.locks.Take(ctx, in.Subject, in.Body.Owner, lease, in.Body.Reason)
 	return l, lockProblem(err)
 }
 
-// lockProblem converts the errors of package locks, and returns others unchanged.
+// lockProblem converts the errors of package inspect, and returns others unchanged.
 func lockProblem(err error) error {
-	if held, ok := errors.AsType[*locks.HeldError](err); ok {
+	if held, ok := errors.AsType[*inspect.HeldError](err); ok {
 		wait := min(time.Until(held.ExpiresAt), 10*time.Second) // most locks are released long before they expire
 		return &lockConflict{problem(codeLockHeld, "%v", held).retryAfter(wait), held.Lock}
 	}
-	if errors.Is(err, locks.ErrFree) {
+	if errors.Is(err, inspect.ErrFree) {
 		return problem(codeNotFound, "%v", err)
 	}
 	return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // metrics has the metrics of requests and of their waits.
@@ -18,7 +18,7 @@ type metrics struct {
 }
 
 // secondsBuckets cover the range from a cached read to a long wait.
-var secondsBuckets = append(duration.Buckets[:], 30)
+var secondsBuckets = append(output.DurationBuckets[:], 30)
 
 // newRequestMetrics creates the metrics of requests.
 func newRequestMetrics() *metrics {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 )
 
 // sharedAnswers has the answers that come from code which many operations share: the gate, the middleware, the reader
@@ -86,7 +86,7 @@ func describeProblems(registry huma.Registry) {
 	for _, c := range errorCodes {
 		code.Examples = append(code.Examples, c.name)
 	}
-	for name, member := range registry.Schema(reflect.TypeFor[locks.Lock](), false, "").Properties {
+	for name, member := range registry.Schema(reflect.TypeFor[inspect.Lock](), false, "").Properties {
 		ofLock := *member
 		ofLock.Description = strings.TrimSpace("Of the other owner's lock, after a conflict. " + member.Description)
 		described.Properties[name] = &ofLock

@@ -14,7 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/test/openapitest"
 )
 
@@ -71,13 +71,13 @@ func TestSharedAnswersAreDescribed(t *testing.T) {
 // heldLocks has locks that are all held by another owner.
 type heldLocks struct{ Locks }
 
-func (heldLocks) Take(_ context.Context, subject, _ string, _ time.Duration, _ string) (locks.Lock, error) {
-	return locks.Lock{}, &locks.HeldError{Lock: locks.Lock{Subject: subject, Owner: "bo", Reason: "edits", Fence: 7, ExpiresAt: time.Now()}}
+func (heldLocks) Take(_ context.Context, subject, _ string, _ time.Duration, _ string) (inspect.Lock, error) {
+	return inspect.Lock{}, &inspect.HeldError{Lock: inspect.Lock{Subject: subject, Owner: "bo", Reason: "edits", Fence: 7, ExpiresAt: time.Now()}}
 }
 
 func TestLockConflictIsDescribed(t *testing.T) {
 	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Locks = heldLocks{} })
-	if got := into[locks.Lock](t, w.send(http.MethodPut, "/v1/locks/x", `{"owner":"al"}`).want(t, 409).code(t, "lock_held")); got.Owner != "bo" {
+	if got := into[inspect.Lock](t, w.send(http.MethodPut, "/v1/locks/x", `{"owner":"al"}`).want(t, 409).code(t, "lock_held")); got.Owner != "bo" {
 		t.Errorf("the conflict has %+v", got)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -322,7 +322,7 @@ func (q *queryReader) unknown(name string) string {
 		}
 	}
 	const unknown = "unknown query parameter"
-	if near, ok := suggest.Nearest(name, names); ok && len(name) <= nameBytesMax {
+	if near, ok := diag.Nearest(name, names); ok && len(name) <= nameBytesMax {
 		return fmt.Sprintf("%s; did you mean %q?", unknown, near)
 	}
 	switch {

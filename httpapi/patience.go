@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -37,7 +37,7 @@ func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Ti
 		leaveToNextServer(ctx)
 		return false
 	}
-	return delay.For(ctx, min(max(spent/2, repeatPauseMin), repeatPauseMax)) == nil
+	return backoff.Sleep(ctx, min(max(spent/2, repeatPauseMin), repeatPauseMax)) == nil
 }
 
 // demand returns what a read needs from the sink of a projector. exact means that the request has a token or a version.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/access/limit"
 )
 
 // The costs of requests, which count against the rate limit of the principal.
@@ -96,7 +95,7 @@ func (g *gate) admit(p *access.Principal, r *http.Request) (release func(), _ *P
 }
 
 // admitLive takes the cost of a live query from the rate of a principal.
-func admitLive(limiter *limit.Limiter, p *access.Principal, cost int) *Problem {
+func admitLive(limiter *access.Limiter, p *access.Principal, cost int) *Problem {
 	if retryAfter := limiter.Spend(p, cost); retryAfter > 0 {
 		return overLimit(retryAfter)
 	}

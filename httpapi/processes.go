@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -88,7 +88,7 @@ func (r *processRoutes) overview(ctx context.Context, in *InstanceSelection) (in
 func (r *processRoutes) list(ctx context.Context, in *listInstancesInput) (inspect.InstancePage, error) {
 	f := inspect.Filter{State: in.State, Status: process.Status(in.Status), Reason: in.Reason, Newest: in.Newest, Cursor: in.Cursor, Limit: in.Limit}
 	if in.Older != "" {
-		older, err := duration.Parse(strings.TrimSpace(in.Older))
+		older, err := yamlfile.ParseDuration(strings.TrimSpace(in.Older))
 		if err != nil {
 			return inspect.InstancePage{}, badQuery("older", in.Older, "%v", err)
 		}

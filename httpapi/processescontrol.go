@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // InstanceRequest is an operator's request to an instance.
@@ -87,7 +87,7 @@ func (r *processRoutes) registerPause(g *sqlRoutes, kind, path string) {
 }
 
 func (r *processRoutes) purge(ctx context.Context, in *purgeInstancesInput) (PurgedInstances, error) {
-	older, err := duration.Parse(in.Body.Older)
+	older, err := yamlfile.ParseDuration(in.Body.Older)
 	if err != nil {
 		return PurgedInstances{}, problem(codeInvalidRequest, "older: %v", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/queue"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Queues are the queues of a deployment, ordered by name.
@@ -87,7 +87,7 @@ func (r *queueRoutes) find(ctx context.Context, name string) (*queue.Queue, erro
 		names = nil
 	}
 	return nil, problem(codeNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
-		name, suggest.Hint(name, names))
+		name, diag.Suggestion(name, names))
 }
 
 func (r *queueRoutes) pull(ctx context.Context, in *pullInput) (*pullOutput, error) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -32,7 +32,7 @@ func (r *viewReader) selection(paths []string) (*rules.Selection, error) {
 	}
 	for _, path := range paths {
 		if !hasPath(fields, path) {
-			return nil, badQuery("fields", path, "the view has no field %q%s", path, suggest.Hint(path, fieldPaths(fields)))
+			return nil, badQuery("fields", path, "the view has no field %q%s", path, diag.Suggestion(path, fieldPaths(fields)))
 		}
 	}
 	return rules.Select(paths), nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/searchbox"
@@ -107,7 +107,7 @@ func TestLookupByFieldCalledFields(t *testing.T) {
 
 // TestNonInterferenceOfFields is TestNonInterference for the parameter fields.
 func TestNonInterferenceOfFields(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	for name, sink := range ticketSinks {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

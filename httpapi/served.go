@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -31,8 +31,8 @@ type servedViews struct {
 	sourceLag func() float64 // see Server.SourceLag; nil without a source
 
 	decisions decisions
-	claims    *viewclaims.Store // nil without Parts.Claims
-	wait      *waiter           // set with claims
+	claims    *rules.ClaimsStore // nil without Parts.Claims
+	wait      *waiter            // set with claims
 
 	node      Node                    // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil

@@ -13,10 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
@@ -81,7 +80,7 @@ type Parts struct {
 	// Checkpoints makes copies of the mirror. Optional, as Verify is.
 	Checkpoints *copies.Keeper
 	// Alert sends notices of dead letters; nil if no webhook is configured.
-	Alert *alert.Alert
+	Alert *deadletter.Alert
 	// Changes applies a changed configuration. Optional: without it, requests for that are answered 501.
 	Changes Changes
 	// Sinks returns the state that the projectors of each sink share. Optional.
@@ -120,7 +119,7 @@ type Parts struct {
 	// RunConfirmer runs while the server answers requests. Optional.
 	RunConfirmer func(context.Context)
 	// Claims finds the views that claims_from names. Optional: without it, callers with such claims get 503.
-	Claims viewclaims.Finder
+	Claims rules.ClaimsFinder
 	// WithheldClaims returns Status.WithheldClaims. It may be nil.
 	WithheldClaims func() []string
 	// Preparation returns Status.Preparation. It may be nil.
@@ -167,7 +166,7 @@ type Server struct {
 	archiver     Archiver
 	changes      *changeRoutes
 	keeper       *copies.Keeper
-	alert        *alert.Alert
+	alert        *deadletter.Alert
 	waitingDisks func() []disk.Waiting
 	slotStatus   func() *SlotStatus
 	node         Node          // nil without a cluster
@@ -223,7 +222,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	}
 	s.withheld, s.preparation = parts.WithheldClaims, parts.Preparation
 	if parts.Claims != nil {
-		s.views.claims, s.views.wait = viewclaims.New(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
+		s.views.claims, s.views.wait = rules.NewClaimsStore(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
 	}
 	s.mirrorReads = &mirrorReader{
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 const (
@@ -64,7 +64,7 @@ type logMark struct {
 func (c *sourceClock) run(ctx context.Context) {
 	var floor pglogrepl.LSN
 	known, logged := false, false
-	for pause := time.Duration(0); delay.For(ctx, pause) == nil; {
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; {
 		if pause = clockInterval; c.wait.cfg.maxStaleness() == 0 {
 			c.began.Store(nil)
 			continue
@@ -135,7 +135,7 @@ func (c *sourceClock) warming() bool {
 // within reports whether a position is at most as old as bound. During clockWarmUp, it waits for this to hold.
 func (c *sourceClock) within(ctx context.Context, bound time.Duration, lsn func() pglogrepl.LSN) bool {
 	for time.Since(c.currentAt(lsn())) > bound {
-		if !c.warming() || delay.For(ctx, clockPoll) != nil {
+		if !c.warming() || backoff.Sleep(ctx, clockPoll) != nil {
 			return false
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -141,7 +141,7 @@ func (s *sourceRoutes) compare(ctx context.Context, v *View, id string, composed
 	case err != nil || lettersErr != nil:
 		s.log.Debug("read failed", "sink", found.Sink, "error", errors.Join(err, lettersErr))
 		found.State = "unreadable"
-	case composed.Error == "" && (len(doc.Body)+len(composed.Document) == 0 || jsondiff.Same(doc.Body, composed.Document)):
+	case composed.Error == "" && (len(doc.Body)+len(composed.Document) == 0 || jsonscan.Same(doc.Body, composed.Document)):
 		found.State, found.Document = "same", nil
 	case doc.Version > composed.Offset:
 		found.State = "newer"

@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // A server is stopped at random moments while clients wait for tokens and for events. They are answered at once, with
 // 200, or with 503 and Retry-After. Nothing is left running.
 func TestServerIsStoppedWhileClientsWait(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/internal/row"
@@ -62,7 +61,7 @@ type Status struct {
 }
 
 // AlertStatus is the state of the webhook for dead letters.
-type AlertStatus alert.Status
+type AlertStatus deadletter.AlertStatus
 
 // SourceStatus is the state of the connection to the source, and of its slot.
 type SourceStatus struct {

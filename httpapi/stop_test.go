@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -70,12 +70,12 @@ type slowLocks struct {
 	returned atomic.Bool
 }
 
-func (l *slowLocks) Get(ctx context.Context, _ string) (locks.Lock, error) {
+func (l *slowLocks) Get(ctx context.Context, _ string) (inspect.Lock, error) {
 	close(l.began)
 	<-ctx.Done()
 	<-time.After(100 * time.Millisecond)
 	l.returned.Store(true)
-	return locks.Lock{}, ctx.Err()
+	return inspect.Lock{}, ctx.Err()
 }
 
 func TestStopWaitsForHandlersThatItCutsOff(t *testing.T) {

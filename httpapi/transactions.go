@@ -15,7 +15,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/walpage"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/store/journal"
@@ -241,7 +240,7 @@ func widen(xid uint32, next uint64) uint64 {
 // end returns the end of the log. It leaves out the header of a page that has nothing else yet, because a quiet source
 // would never flush that.
 func (w wal) end() pglogrepl.LSN {
-	if walpage.TrimHeader(w.inserted) == w.flushed {
+	if pgconnect.TrimPageHeader(w.inserted) == w.flushed {
 		return w.flushed
 	}
 	return w.inserted

@@ -14,10 +14,10 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -189,7 +189,7 @@ func randomPastRead(random *rand.Rand) string {
 
 // TestNonInterferenceOfThePast sends the same requests to two servers whose journals differ only in what Ada may not see.
 func TestNonInterferenceOfThePast(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	steps, bounds := visibleSteps(random), history.Config{Page: 200, Time: time.Hour} // so that bytes end pages too
 	one, two := newPastWorld(t, bounds), newPastWorld(t, bounds)
 	one.setRules(t, withAlternatives(pastTicketRules))

@@ -8,9 +8,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/base/meter"
-	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 // Kinds of work that the server observes, but does not start.
@@ -61,7 +61,7 @@ type watch struct {
 
 type watched struct {
 	job   Job
-	meter meter.Meter
+	meter output.Meter
 }
 
 // watchEvery is how often the progress of other components is read. The rate is computed from these readings.
@@ -97,7 +97,7 @@ func (w *watch) look(s *Server) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
 		}
 	}
-	var runs []existing.Status
+	var runs []consumers.RunStatus
 	for _, sender := range s.objects().ExistingRows {
 		if status, requested := sender.Status(); requested {
 			runs = append(runs, status)
@@ -112,11 +112,11 @@ func (w *watch) look(s *Server) {
 }
 
 // seeExisting records the latest run of each relay and queue that has one. It forgets the jobs of removed ones.
-func (w *watch) seeExisting(runs []existing.Status) {
+func (w *watch) seeExisting(runs []consumers.RunStatus) {
 	present := map[string]bool{}
 	for _, run := range runs {
 		present[run.Projector] = true
-		running, one := run.State == existing.Running, w.seen[jobName{kindExisting, run.Projector}]
+		running, one := run.State == consumers.RunRunning, w.seen[jobName{kindExisting, run.Projector}]
 		if !running && (one == nil || one.job.State != JobRunning) {
 			continue
 		}
@@ -157,11 +157,11 @@ func (w *watch) list() []Job {
 }
 
 // reading returns the progress of running work, or the zero Reading if nothing is running.
-func (w *watch) reading(kind, subject string) meter.Reading {
+func (w *watch) reading(kind, subject string) output.Reading {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if one := w.seen[jobName{kind, subject}]; one != nil && one.job.State == JobRunning {
 		return one.job.Reading
 	}
-	return meter.Reading{}
+	return output.Reading{}
 }

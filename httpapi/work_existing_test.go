@@ -3,14 +3,14 @@ package httpapi
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 func TestJobOfExistingRowsEndsWithItsLastCountAndGoesWithItsConsumer(t *testing.T) {
 	w := &watch{seen: map[jobName]*watched{}}
-	w.seeExisting([]existing.Status{{Projector: "relay.e", State: existing.Running, Rows: 2000, Total: 2500}})
+	w.seeExisting([]consumers.RunStatus{{Projector: "relay.e", State: consumers.RunRunning, Rows: 2000, Total: 2500}})
 	for range 2 {
-		w.seeExisting([]existing.Status{{Projector: "relay.e", State: existing.Done, Rows: 2500, Total: 2500}})
+		w.seeExisting([]consumers.RunStatus{{Projector: "relay.e", State: consumers.RunDone, Rows: 2500, Total: 2500}})
 		if jobs := w.list(); len(jobs) != 1 || jobs[0].State != JobDone || jobs[0].Done != 2500 {
 			t.Errorf("after the end: %+v", jobs)
 		}

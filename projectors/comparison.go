@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -115,7 +114,7 @@ func (c *comparison) readBack(ctx context.Context, composed []views.Document) er
 	}
 	var different []string
 	for i, id := range ids {
-		if sinkdiff.Compare(held[i].Body, composed[i].Body, sinkdiff.AsBytes) != sinkdiff.Equal {
+		if CompareBodies(held[i].Body, composed[i].Body, AsBytes) != Equal {
 			different = append(different, id)
 		}
 	}
@@ -128,7 +127,7 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		if c.tenants[c.view.TenantOf(id)] == nil {
 			return nil
 		}
-		if orphan, err := sinkdiff.IsOrphan(c.view, c.snapshot, id); !orphan {
+		if orphan, err := IsOrphan(c.view, c.snapshot, id); !orphan {
 			return err
 		}
 		return c.add(ctx, id)

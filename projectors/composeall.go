@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -95,14 +94,14 @@ func (u *updater) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (int
 // removeOrphan deletes a document without a root row, unless its tenant is suspended.
 func (r *round) removeOrphan(id string) error {
 	view := r.u.def.View
-	key, own := sinkdiff.Key(view, id)
+	key, own := RootKey(view, id)
 	if !own {
 		return r.u.pool.remove(id)
 	}
 	if r.u.skips(key) {
 		return nil
 	}
-	orphan, err := sinkdiff.IsOrphan(view, r.snapshot, id)
+	orphan, err := IsOrphan(view, r.snapshot, id)
 	if err != nil {
 		return Fatalf("", "%w", err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -86,7 +86,7 @@ func (m *meter) perSecond(now time.Time) float64 {
 // histogram counts durations in fixed buckets, for Prometheus.
 type histogram struct {
 	mu     sync.Mutex
-	counts [len(duration.Buckets)]uint64 // of durations above the previous bound, up to this one
+	counts [len(output.DurationBuckets)]uint64 // of durations above the previous bound, up to this one
 	count  uint64
 	sum    float64
 }
@@ -97,7 +97,7 @@ func (h *histogram) observe(d time.Duration) {
 	seconds := d.Seconds()
 	h.count++
 	h.sum += seconds
-	for i, bound := range duration.Buckets {
+	for i, bound := range output.DurationBuckets {
 		if seconds <= bound {
 			h.counts[i]++
 			return
@@ -109,9 +109,9 @@ func (h *histogram) observe(d time.Duration) {
 func (h *histogram) metric(desc *prometheus.Desc, labels ...string) prometheus.Metric {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	buckets := make(map[float64]uint64, len(duration.Buckets))
+	buckets := make(map[float64]uint64, len(output.DurationBuckets))
 	total := uint64(0)
-	for i, bound := range duration.Buckets {
+	for i, bound := range output.DurationBuckets {
 		total += h.counts[i]
 		buckets[bound] = total
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -203,7 +203,7 @@ func TestTokensAreExactWhileUpdatersRest(t *testing.T) {
 
 // checkRestingTokens changes random tables while the status of all runners is read, and compares a view at each token.
 func checkRestingTokens(t *testing.T, cfg journal.Config) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	all := []*views.View{compile(t, orderView), compile(t, plainOrderView), compile(t, restingNotes)}
 	s, shared := newEmptySource(t, cfg, all...), &Dispatcher{}
 	for _, schema := range []*row.Schema{customers, orders, items, unrelated, notesA} {

@@ -1,4 +1,4 @@
-// Package projectors (part of the daemon) follows the journal and keeps a view's documents in a sink equal to the
+// Package projectors follows the journal and keeps a view's documents in a sink equal to the
 // view's definition.
 //
 // A Runner belongs to one view in one sink. It works in rounds. A round takes a snapshot of the mirror, at the position

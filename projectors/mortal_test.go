@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -131,7 +131,7 @@ func TestKilledWhileAViewIsRedefined(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for _, sink := range []string{"cache", "search"} {
 		t.Run(sink, func(t *testing.T) {
 			k := &killed{swap: newSwap(t), sink: sink, left: map[bool]int{}}

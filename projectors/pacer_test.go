@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // filling writes pieces that take a tenth of a second each, with all workers, until stop is called. It counts the
@@ -91,7 +91,7 @@ func TestPacerYieldsAndComesBack(t *testing.T) {
 // Two fills that see the same congestion reach about the same share, even if one began with the whole limit.
 func TestPacersShareFairly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		random := rand.New(rand.NewPCG(testseed.Get(t), 1))
+		random := rand.New(rand.NewPCG(testplan.Seed(t), 1))
 		var all [2]*pacer
 		var shares [2]float64
 		limit := func(p *pacer) float64 {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/broadcast"
 )
 
@@ -127,7 +127,7 @@ func (p *pauses) get() ([]string, <-chan struct{}) {
 func (u *updater) leaveJournal(ctx context.Context) error {
 	u.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
 	u.set.claims.release(u.set.generationName(u.info.Number))
-	return delay.For(ctx, time.Second) // Journal.Pressed keeps firing until the journal has trimmed
+	return backoff.Sleep(ctx, time.Second) // Journal.Pressed keeps firing until the journal has trimmed
 }
 
 // advice returns the hint that came with the reasons.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // errDisplaced ends an attempt of Prepare because another change needs the runner.
@@ -34,7 +34,7 @@ func (r *Runner) Prepare(ctx context.Context, d Definition, progress Progress) e
 	for !def.is(r.generations.served.Load()) {
 		err := r.tryPreparing(ctx, def, progress)
 		if err == nil || ctx.Err() != nil || errors.Is(err, errDisplaced) || errors.Is(err, errCannotFollow) || errors.Is(err, errNotFollowing) {
-			err = delay.For(ctx, preparePause)
+			err = backoff.Sleep(ctx, preparePause)
 		}
 		if err != nil {
 			return fmt.Errorf("prepare %s: %w", r.projector.cfg.Name, err)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -157,7 +156,7 @@ func (r *round) addRequested(ctx context.Context) (err error) {
 		}
 	}
 	for _, id := range q.ids {
-		if key, own := sinkdiff.Key(r.u.def.View, id); own {
+		if key, own := RootKey(r.u.def.View, id); own {
 			err = r.emit(key)
 		} else {
 			err = r.u.pool.remove(id)

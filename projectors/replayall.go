@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -53,7 +52,7 @@ func (p *replay) orphans(ctx context.Context) error {
 		return live.generation.IDs(ctx, visit)
 	}
 	err := p.set.visitIDs(ctx, list, func(id string) error {
-		if orphan, err := sinkdiff.IsOrphan(p.def.View, p.snapshot, id); !orphan {
+		if orphan, err := IsOrphan(p.def.View, p.snapshot, id); !orphan {
 			return err
 		}
 		p.request.ids = append(p.request.ids, id)

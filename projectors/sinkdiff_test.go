@@ -3,26 +3,26 @@ package projectors_test
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/sinkdiff"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 func TestSinkDiffCompare(t *testing.T) {
 	body := []byte(`{"a":1,"b":2}`)
 	for _, c := range []struct {
 		held, want      []byte
-		asJSON, asBytes sinkdiff.Verdict
+		asJSON, asBytes projectors.Verdict
 	}{
-		{nil, nil, sinkdiff.Equal, sinkdiff.Equal},
-		{body, body, sinkdiff.Equal, sinkdiff.Equal},
-		{nil, body, sinkdiff.Missing, sinkdiff.Missing},
-		{body, nil, sinkdiff.Extra, sinkdiff.Extra},
-		{[]byte{}, nil, sinkdiff.Extra, sinkdiff.Extra},
-		{[]byte(`{"b":2, "a":1}`), body, sinkdiff.Equal, sinkdiff.Different},
-		{[]byte(`{"a":1}`), body, sinkdiff.Different, sinkdiff.Different},
-		{[]byte(`no JSON`), body, sinkdiff.Different, sinkdiff.Different},
+		{nil, nil, projectors.Equal, projectors.Equal},
+		{body, body, projectors.Equal, projectors.Equal},
+		{nil, body, projectors.Missing, projectors.Missing},
+		{body, nil, projectors.Extra, projectors.Extra},
+		{[]byte{}, nil, projectors.Extra, projectors.Extra},
+		{[]byte(`{"b":2, "a":1}`), body, projectors.Equal, projectors.Different},
+		{[]byte(`{"a":1}`), body, projectors.Different, projectors.Different},
+		{[]byte(`no JSON`), body, projectors.Different, projectors.Different},
 	} {
-		for by, want := range map[sinkdiff.Equality]sinkdiff.Verdict{sinkdiff.AsJSON: c.asJSON, sinkdiff.AsBytes: c.asBytes} {
-			if got := sinkdiff.Compare(c.held, c.want, by); got != want {
+		for by, want := range map[projectors.Equality]projectors.Verdict{projectors.AsJSON: c.asJSON, projectors.AsBytes: c.asBytes} {
+			if got := projectors.CompareBodies(c.held, c.want, by); got != want {
 				t.Errorf("Compare(%q, %q, %d) = %d, want %d", c.held, c.want, by, got, want)
 			}
 		}

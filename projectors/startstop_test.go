@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // A runner is started and stopped at random moments while it builds, follows, is rebuilt and replays. No goroutine
 // remains, and in the end all documents are correct.
 func TestRunnerIsStartedAndStoppedAtRandomMoments(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	view := compile(t, customerView)
 	s, sink := newSource(t, view), newMemory()

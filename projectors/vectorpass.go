@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -40,7 +38,7 @@ type vectorPass struct {
 }
 
 func (u *updater) newPass(write func(context.Context, writeRequest) writeResult) *vectorPass {
-	return &vectorPass{updaterVectors: u.vectors, set: u.set, def: u.def, letters: u.letters, live: u.live, write: write, wait: delay.For}
+	return &vectorPass{updaterVectors: u.vectors, set: u.set, def: u.def, letters: u.letters, live: u.live, write: write, wait: backoff.Sleep}
 }
 
 // startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
@@ -91,7 +89,7 @@ func (p *vectorPass) follow(ctx context.Context) {
 		}
 		state.watermark.advance(mark)
 		state.passed(began, p.marked.Load)
-		if p.marked.Load() && delay.For(ctx, passEvery-time.Since(began)) != nil {
+		if p.marked.Load() && backoff.Sleep(ctx, passEvery-time.Since(began)) != nil {
 			return
 		}
 	}
@@ -127,7 +125,7 @@ func (u *updater) embedBeforePromotion(ctx context.Context) error {
 		if err := u.catchUp(ctx); err != nil { // so that the journal need not keep the events of an outage
 			return err
 		}
-		return delay.For(ctx, d)
+		return backoff.Sleep(ctx, d)
 	}
 	for range 2 {
 		if err := pass.run(ctx); err != nil {
@@ -296,7 +294,7 @@ func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[stri
 		if texts[i] == "" {
 			continue
 		}
-		v := freshVector{digest: vectorstore.DigestOf(texts[i])}
+		v := freshVector{digest: vectors.DigestOf(texts[i])}
 		if v.Values, err = p.Store.Find(p.space, id, v.digest); err != nil {
 			return nil, err
 		}
@@ -346,7 +344,7 @@ func (p *vectorPass) embed(ctx context.Context, texts []string) ([]vectors.Resul
 			shortened++
 		}
 		if r.Values != nil {
-			p.Store.Remember(p.space, vectorstore.DigestOf(texts[i]), r.Values)
+			p.Store.Remember(p.space, vectors.DigestOf(texts[i]), r.Values)
 			p.set.vectors.embedded.Add(1)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
@@ -18,7 +17,7 @@ import (
 // A document is written with the vector of its present text, or without one and marked as pending. So no write waits for
 // an embedder. The marks in the sink are the work queue of a vectorPass.
 type Vectors struct {
-	Store     *vectorstore.Store
+	Store     *vectors.Store
 	Embedders *vectors.Set
 }
 
@@ -28,7 +27,7 @@ type updaterVectors struct {
 	holder   VectorHolder
 	settings *embedding.Settings
 	template *embedding.Template
-	space    vectorstore.Space
+	space    vectors.Space
 
 	// marked is set after a document was written as pending, and before the watermark passes that write.
 	marked atomic.Bool
@@ -40,7 +39,7 @@ type updaterVectors struct {
 // freshVector is the embedder's result for a text.
 type freshVector struct {
 	vectors.Result
-	digest vectorstore.Digest
+	digest vectors.Digest
 }
 
 // vectorsOf returns the vectors of a generation, or nil if it has none.
@@ -52,7 +51,7 @@ func (p *projector) vectorsOf(view *views.View, g Generation) *updaterVectors {
 	}
 	return &updaterVectors{
 		Vectors: *p.cfg.Vectors, holder: holder, settings: settings, template: settings.Template(),
-		space: vectorstore.Space{View: view.Name(), Hash: settings.Hash()},
+		space: vectors.Space{View: view.Name(), Hash: settings.Hash()},
 	}
 }
 
@@ -78,9 +77,9 @@ func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) err
 	if v == nil {
 		return w.write(ctx, version, w.documents)
 	}
-	entries := make([]vectorstore.Entry, len(w.documents))
+	entries := make([]vectors.Entry, len(w.documents))
 	for i, d := range w.documents {
-		entries[i] = vectorstore.Entry{ID: d.ID, Digest: vectorstore.DigestOf(v.text(d))}
+		entries[i] = vectors.Entry{ID: d.ID, Digest: vectors.DigestOf(v.text(d))}
 		if fresh := v.fresh[d.ID]; fresh.digest == entries[i].Digest {
 			entries[i].Values = fresh.Values
 		}
@@ -103,7 +102,7 @@ func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) err
 	for i, e := range entries {
 		d, fresh := &w.documents[i], v.fresh[e.ID]
 		switch {
-		case e.Values != nil || e.Digest == vectorstore.Digest{}:
+		case e.Values != nil || e.Digest == vectors.Digest{}:
 			d.Vector = embedding.Vector{Values: e.Values}
 		case fresh.digest == e.Digest && fresh.Refusal != nil:
 			if err := w.parkText(ctx, d.ID, version, fresh.Refusal); err != nil {

@@ -13,11 +13,10 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/embedtest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -56,7 +55,7 @@ type vectorSource struct {
 func newVectorSource(t *testing.T, definition string) *vectorSource {
 	s := &vectorSource{view: compile(t, definition), sink: newMemory(), embedder: embedtest.New(t, 8)}
 	s.source = newSource(t, s.view)
-	s.vectors = &Vectors{Store: vectorstore.New(t.TempDir(), nil, s.log), Embedders: vectors.NewSet(func(string) (vectors.Config, bool) {
+	s.vectors = &Vectors{Store: vectors.NewStore(t.TempDir(), nil, s.log), Embedders: vectors.NewSet(func(string) (vectors.Config, bool) {
 		return vectors.Config{URL: s.embedder.URL(), Batch: 4, Concurrency: 2}, true
 	})}
 	t.Cleanup(func() { check(t, s.vectors.Store.Close()) })
@@ -103,7 +102,7 @@ func TestVectorsStayCurrent(t *testing.T) {
 		"from rows":       plainOrderView + embeddingSection("one", "{status}"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			random, s := rand.New(rand.NewPCG(testseed.Get(t), 0)), newVectorSource(t, definition)
+			random, s := rand.New(rand.NewPCG(testplan.Seed(t), 0)), newVectorSource(t, definition)
 			s.awaitVectors(s.commit(append(ordersWith(insert, 20, "new"), insert(customers, "1", "Ann"))...))
 			var calls atomic.Int64
 			s.sink.script(func(string) error {

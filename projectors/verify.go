@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
-	"github.com/lanternist/lanternist/internal/sinkdiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -208,15 +207,15 @@ func (v *verification) readBack(ctx context.Context, ids []string, want [][]byte
 
 func (v *verification) compareOne(id string, held Held, want []byte) {
 	v.compared++
-	switch sinkdiff.Compare(held.Body, want, sinkdiff.AsJSON) {
-	case sinkdiff.Missing:
+	switch CompareBodies(held.Body, want, AsJSON) {
+	case Missing:
 		if !held.Expired {
 			v.differs("document %s is missing", id)
 		}
-	case sinkdiff.Extra:
+	case Extra:
 		v.differs("document %s should not be there", id)
-	case sinkdiff.Different:
-		first := jsondiff.Fields(held.Body, want)[0]
+	case Different:
+		first := jsonscan.Diff(held.Body, want)[0]
 		v.differs("document %s has %.100s at %q, it should have %.100s", id, orNothing(first.Got), first.Path, orNothing(first.Want))
 	}
 }

@@ -1,4 +1,4 @@
-// Package schemas (part of the daemon) stores every version of every captured table's definition, and derives event
+// Package schemas stores every version of every captured table's definition, and derives event
 // types and JSON Schemas from them.
 //
 // A definition is identical to another when relation, qualified name, columns (name, type, not null, number), key and

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // distinctBytes is the approximate size of an entry in the set of a distinct count, without its text.
@@ -17,8 +17,8 @@ type accumulator struct {
 	aggregate *aggregate
 	order     []orderColumn // decides between equal minima or maxima; nil if the rows arrive in order
 
-	count int64       // of the inputs that are not null
-	total total.Total // sum and avg
+	count int64          // of the inputs that are not null
+	total sqlvalue.Total // sum and avg
 
 	best    []byte // min and max
 	bestRow heldRow
@@ -30,7 +30,7 @@ type accumulator struct {
 
 func newAccumulator(c *Composer, a *aggregate, order []orderColumn) *accumulator {
 	s := &accumulator{composer: c, aggregate: a, order: order}
-	s.total.Kind = total.KindOf(&a.of)
+	s.total.Kind = sqlvalue.TotalKindOf(&a.of)
 	if a.distinct {
 		s.seen = map[string]struct{}{}
 	}

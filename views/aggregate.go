@@ -4,7 +4,6 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -104,7 +103,7 @@ func (a *aggregate) count(rows []instance) int64 {
 
 // sum adds up the values: integers and numerics exactly, floats in the order of the rows.
 func (a *aggregate) sum(dst []byte, rows []instance) ([]byte, bool) {
-	var exact total.Decimal
+	var exact sqlvalue.DecimalSum
 	var float float64
 	n, bits := 0, 64
 	if a.inReals {

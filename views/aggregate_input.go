@@ -9,7 +9,6 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -72,7 +71,7 @@ func inputText(v ref.Val) ([]byte, error) {
 	case types.Bytes:
 		return hex.AppendEncode([]byte(`\x`), v), nil
 	case types.Timestamp:
-		return celtime.AppendText(nil, v.Time), nil
+		return expr.AppendTimeText(nil, v.Time), nil
 	}
 	text, err := appendCEL(nil, v)
 	return []byte(trimQuotes(string(text))), err

@@ -7,7 +7,7 @@ import (
 
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -125,5 +125,5 @@ func (in *instance) listValue(f *field) (ref.Val, error) {
 	if err != nil {
 		return nil, err
 	}
-	return in.composer.celList(len(values), func(i int) (ref.Val, error) { return celrow.Value(&f.typ, values[i]) }), nil
+	return in.composer.celList(len(values), func(i int) (ref.Val, error) { return expr.ColumnValue(&f.typ, values[i]) }), nil
 }

@@ -9,7 +9,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -85,8 +85,8 @@ func (p *columnPath) value(in *instance) (ref.Val, error) {
 	if err != nil || !v.IsText() {
 		return types.NullValue, err
 	}
-	if kind := celrow.Type(t).Kind(); kind != types.DoubleKind && kind != types.TimestampKind && kind != types.DynKind {
-		return celrow.Value(t, v) // CEL has the same text
+	if kind := expr.ColumnType(t).Kind(); kind != types.DoubleKind && kind != types.TimestampKind && kind != types.DynKind {
+		return expr.ColumnValue(t, v) // CEL has the same text
 	}
 	return &columnValue{t, slices.Clone(v.Text)}, nil
 }
@@ -119,7 +119,7 @@ type columnValue struct {
 	text []byte
 }
 
-// AppendJSON implements celjson.Appender.
+// AppendJSON implements expr.JSONAppender.
 func (v *columnValue) AppendJSON(dst []byte) ([]byte, error) {
 	return row.AppendJSON(dst, v.typ, v.text), nil
 }
@@ -138,7 +138,7 @@ func (v *columnValue) ConvertToType(t ref.Type) ref.Val {
 func (v *columnValue) Equal(other ref.Val) ref.Val { return types.Bool(other == ref.Val(v)) }
 
 // Type returns the CEL type of the column.
-func (v *columnValue) Type() ref.Type { return celrow.Type(v.typ) }
+func (v *columnValue) Type() ref.Type { return expr.ColumnType(v.typ) }
 
 // Value returns the value itself.
 func (v *columnValue) Value() any { return v }

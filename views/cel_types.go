@@ -9,7 +9,6 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -124,7 +123,7 @@ func documentField(f *field) *types.FieldType {
 func rowField(o *object, at int) *types.FieldType {
 	s := o.slots[at]
 	return &types.FieldType{
-		Type: celrow.Type(&s.typ),
+		Type: expr.ColumnType(&s.typ),
 		IsSet: func(target any) bool {
 			r, ok := target.(*rowValue)
 			return ok && r.values[at].Kind == row.Text
@@ -134,7 +133,7 @@ func rowField(o *object, at int) *types.FieldType {
 			if !ok {
 				return nil, fmt.Errorf("column %s is read from something that is not a row", s.name)
 			}
-			return celrow.Value(&s.typ, r.values[at])
+			return expr.ColumnValue(&s.typ, r.values[at])
 		},
 	}
 }
@@ -145,7 +144,7 @@ func fieldCELType(f *field) *types.Type {
 	case joinField:
 		t := types.NewObjectType(f.join.target.typ)
 		if f.join.value >= 0 {
-			t = celrow.Type(&f.join.target.slots[f.join.value].typ)
+			t = expr.ColumnType(&f.join.target.slots[f.join.value].typ)
 		}
 		if f.join.many {
 			return types.NewListType(t)
@@ -157,9 +156,9 @@ func fieldCELType(f *field) *types.Type {
 		return f.merge.celType()
 	}
 	if f.isList() {
-		return types.NewListType(celrow.Type(&f.typ))
+		return types.NewListType(expr.ColumnType(&f.typ))
 	}
-	return celrow.Type(&f.typ)
+	return expr.ColumnType(&f.typ)
 }
 
 // resultType returns the column type that corresponds to a CEL type, for mappings. It reports whether the value is a

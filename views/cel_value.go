@@ -9,15 +9,14 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
 // appendCEL appends the JSON of an expression's result.
 func appendCEL(dst []byte, v ref.Val) ([]byte, error) {
-	out, err := celjson.Append(dst, v)
-	if errors.Is(err, celjson.ErrNoForm) {
+	out, err := expr.AppendJSON(dst, v)
+	if errors.Is(err, expr.ErrNoJSON) {
 		err = fmt.Errorf("%w: %w", ErrEvaluate, err)
 	}
 	return out, err
@@ -44,7 +43,7 @@ func (a *activation) Parent() cel.Activation { return nil }
 // the mirror only when the expression asks for it.
 type documentValue instance
 
-// AppendJSON implements celjson.Appender.
+// AppendJSON implements expr.JSONAppender.
 func (d *documentValue) AppendJSON(dst []byte) ([]byte, error) {
 	return (*instance)(d).appendObject(dst)
 }
@@ -117,7 +116,7 @@ func (r *rowValue) Value() any { return r }
 func (in *instance) fieldValue(f *field) (ref.Val, error) {
 	switch f.kind {
 	case columnField:
-		return celrow.Value(&f.typ, in.values[f.slot])
+		return expr.ColumnValue(&f.typ, in.values[f.slot])
 	case joinField:
 		return in.joinValue(f.join)
 	case aggregateField:
@@ -131,7 +130,7 @@ func (in *instance) fieldValue(f *field) (ref.Val, error) {
 		if !ok {
 			return types.NullValue, nil
 		}
-		return celrow.Value(&f.typ, row.Value{Kind: row.Text, Text: text})
+		return expr.ColumnValue(&f.typ, row.Value{Kind: row.Text, Text: text})
 	case mergeField:
 		return in.mergeValue(f)
 	}
@@ -150,7 +149,7 @@ func (in *instance) joinValue(j *join) (ref.Val, error) {
 	shown := joined.shown(j)
 	element := func(i int) (ref.Val, error) {
 		if j.value >= 0 {
-			return celrow.Value(&j.target.slots[j.value].typ, shown[i].values[j.value])
+			return expr.ColumnValue(&j.target.slots[j.value].typ, shown[i].values[j.value])
 		}
 		return (*documentValue)(&shown[i]), nil
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -33,7 +32,7 @@ func (c *compiler) comparedFields() {
 }
 
 // compareBy makes searches compare a field as spec says.
-func (c *compiler) compareBy(f *Field, spec *fieldvalue.Spec) {
+func (c *compiler) compareBy(f *Field, spec *sqlvalue.FieldSpec) {
 	collation := spec.Type.Collation
 	f.SQL, spec.Strcoll = spec, collation.Locale != "" && !collation.ICU
 	if comparer := spec.Comparer(); comparer.HasKeys() {
@@ -54,7 +53,7 @@ func eachLeaf(fields []Field, visit func(*Field)) {
 
 // specOf describes a field for searches that compare as Postgres does. It returns nil if the values are not texts, or
 // if the view chooses another comparison by a type or a normalizer.
-func (v *View) specOf(f *Field) *fieldvalue.Spec {
+func (v *View) specOf(f *Field) *sqlvalue.FieldSpec {
 	t, as := f.Type.Element(), f.As
 	var own map[string]any
 	if v.search != nil {
@@ -84,5 +83,5 @@ func (v *View) specOf(f *Field) *fieldvalue.Spec {
 	if f.isDuration { // its text is a literal of an interval
 		compared = row.Type{Name: intervalType.Name, Class: row.Interval}
 	}
-	return &fieldvalue.Spec{Path: f.Path, Type: compared, NoKeys: fullText && !keyword}
+	return &sqlvalue.FieldSpec{Path: f.Path, Type: compared, NoKeys: fullText && !keyword}
 }

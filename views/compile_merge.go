@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -257,7 +256,7 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 	target := m.join.target
 	t := types.NewObjectType(target.rowType)
 	if hasColumn {
-		t = celrow.Type(&target.slots[m.slot].typ)
+		t = expr.ColumnType(&target.slots[m.slot].typ)
 	}
 	// A comparison with null would be false, and so the order of the rows would choose the winner.
 	cfg := expr.Config{Variables: map[string]*cel.Type{"a": t, "b": t}, RefuseNull: true}

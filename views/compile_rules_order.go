@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/userexpr"
 )
 
 // orderedRule is a rule with the facts that ruleOrder compares.
@@ -61,7 +60,7 @@ func ordered(rules []Rule) []orderedRule {
 	for i, r := range rules {
 		all[i].Rule = r
 		if r.When != "" {
-			all[i].when, _ = userexpr.Compile(r.When) // Parse has reported its mistakes
+			all[i].when, _ = expr.CompileRule(r.When) // Parse has reported its mistakes
 		}
 		for _, rows := range r.Alternatives() {
 			var claims []string
@@ -75,8 +74,8 @@ func ordered(rules []Rule) []orderedRule {
 }
 
 func claimsOf(expression string) []string {
-	program, _ := userexpr.Compile(expression) // Parse has reported its mistakes
-	return userexpr.Paths(program)
+	program, _ := expr.CompileRule(expression) // Parse has reported its mistakes
+	return expr.ClaimPaths(program)
 }
 
 // isForAll reports whether the rule applies to every caller that reaches it.
@@ -92,7 +91,7 @@ func shadowedRule(r, first orderedRule) string {
 		return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; give that one a when%s", r.Name, first.Name, either)
 	case oneLine(first.When) == oneLine(r.When):
 		return fmt.Sprintf("rule %q never applies, because rule %q has the same when; change one of them%s", r.Name, first.Name, either)
-	case userexpr.Implies(r.when, first.when):
+	case expr.Implies(r.when, first.when):
 		return fmt.Sprintf("rule %q never applies, because the when of rule %q is true for all its callers; move it before that rule%s", r.Name, first.Name, either)
 	}
 	return ""
@@ -102,7 +101,7 @@ func shadowedRule(r, first orderedRule) string {
 // problem and the index of the later rule. Otherwise it returns "" and len(all).
 func escapableRule(all []orderedRule, at int) (problem string, wider int) {
 	r := all[at]
-	shared := userexpr.Common(slices.Concat(r.claims...), userexpr.Paths(r.when))
+	shared := expr.CommonPaths(slices.Concat(r.claims...), expr.ClaimPaths(r.when))
 	for i := at + 1; i < len(all) && !r.isForAll(); i++ {
 		later := all[i]
 		if slices.ContainsFunc(later.Rows, func(c RuleRow) bool { return oneLine(c.Expression) == "[]" }) {

@@ -6,8 +6,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // searchReserved are Elasticsearch's metadata fields. It refuses an index in which a field of the document has one of
@@ -96,7 +96,7 @@ func (c *compiler) searchType(name word, as string) {
 	if slices.Contains(searchTypes, as) {
 		return
 	}
-	if near, ok := suggest.Nearest(as, searchTypes); ok {
+	if near, ok := diag.Nearest(as, searchTypes); ok {
 		c.failf(name.line, "field %q: Elasticsearch has no type %q; did you mean %q?", name.text, as, near)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Conflicts are the reasons why a view cannot continue with the newest definitions of its tables. Each has the file and
@@ -100,7 +99,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	case at < 0 && named < 0 && onlyKey:
 		return // the conflict for the key already names the fix
 	case at < 0 && named < 0:
-		c.open.Addf(file, line, "column %q of %s no longer exists%s", s.name, table, suggest.Hint(s.name, columnNames(now)))
+		c.open.Addf(file, line, "column %q of %s no longer exists%s", s.name, table, diag.Suggestion(s.name, columnNames(now)))
 		return
 	case at < 0:
 		c.replaced.Addf(file, line, "column %q of %s was dropped and added again", s.name, table)

@@ -1,4 +1,4 @@
-// Package views (part of the daemon) turns declared views into documents.
+// Package views turns declared views into documents.
 //
 // A view names a root table, the fields of its documents, joins to other tables (to any depth, and through link
 // tables), aggregates and merges of joined rows, and fields and a filter in CEL. Parse reads definitions, Compile

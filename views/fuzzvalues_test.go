@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/internal/expr/total"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -48,14 +47,14 @@ func FuzzValues(f *testing.F) {
 		if one, other := cmp.Compare(order.Compare([]byte(a), []byte(b)), 0), cmp.Compare(order.Compare([]byte(b), []byte(a)), 0); one != -other {
 			t.Fatalf("class %d: %q to %q is %d, the other way round %d", typ.Class, a, b, one, other)
 		}
-		v, err := celrow.Value(typ, row.Value{Kind: row.Text, Text: []byte(a)})
+		v, err := expr.ColumnValue(typ, row.Value{Kind: row.Text, Text: []byte(a)})
 		if err == nil {
 			if out, err := appendCEL(nil, v); err == nil && !json.Valid(out) {
 				t.Fatalf("class %d, %q: %q is not JSON", typ.Class, a, out)
 			}
 		}
 		_ = lookupText(typ, []byte(a))
-		var sum total.Decimal
+		var sum sqlvalue.DecimalSum
 		sum.Add([]byte(a))
 		sum.Add([]byte(b))
 		if text := sum.Append(nil); len(text) == 0 {
@@ -87,7 +86,7 @@ func FuzzNumeric(f *testing.F) {
 		if got, want := sqlvalue.ByteOrderOf(&numericType).Compare([]byte(a), []byte(b)), x.Cmp(y); got != want {
 			t.Fatalf("%s to %s is %d, want %d", a, b, got, want)
 		}
-		var sum total.Decimal
+		var sum sqlvalue.DecimalSum
 		sum.Add([]byte(a))
 		sum.Add([]byte(b))
 		got, ok := new(big.Rat).SetString(string(sum.Append(nil)))

@@ -3,7 +3,6 @@ package views
 import (
 	"bytes"
 
-	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -19,7 +18,7 @@ type counter struct {
 
 // total returns the count, 0 without rows.
 func (c *counter) total(rows []instance) row.Value {
-	var sum total.Decimal
+	var sum sqlvalue.DecimalSum
 	for _, count := range c.highest(rows, c.added) {
 		sum.Add(count)
 	}

@@ -9,7 +9,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 )
 
 // pair binds the variables of a merge function.
@@ -55,7 +55,7 @@ var errNothing = errors.New("the result is null")
 func (m *merge) folded(rows []instance) (ref.Val, error) {
 	var merged ref.Val = types.NullValue
 	for i := range rows {
-		v, err := celrow.Value(&m.join.target.slots[m.slot].typ, rows[i].values[m.slot])
+		v, err := expr.ColumnValue(&m.join.target.slots[m.slot].typ, rows[i].values[m.slot])
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %s: %w", ErrEvaluate, m.function.place, m.function.what, err)
 		}

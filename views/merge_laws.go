@@ -9,7 +9,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -179,7 +179,7 @@ func (t *trial) operand(i int) ref.Val {
 		return (*rowValue)(&t.rows[i])
 	}
 	slot := t.merge.slot
-	v, err := celrow.Value(&t.merge.join.target.slots[slot].typ, t.rows[i].values[slot])
+	v, err := expr.ColumnValue(&t.merge.join.target.slots[slot].typ, t.rows[i].values[slot])
 	if err != nil {
 		return types.WrapErr(err)
 	}

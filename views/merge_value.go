@@ -4,7 +4,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -64,11 +64,11 @@ func (m *merge) celType() *types.Type {
 	case wholeRow:
 		return types.NewObjectType(m.join.target.typ)
 	case listed:
-		return types.NewListType(celrow.Type(&m.typ))
+		return types.NewListType(expr.ColumnType(&m.typ))
 	case evaluated:
 		return m.function.celType
 	}
-	return celrow.Type(&m.typ)
+	return expr.ColumnType(&m.typ)
 }
 
 // mergeValue returns the CEL value of a merge.
@@ -93,13 +93,13 @@ func (in *instance) mergeValue(f *field) (ref.Val, error) {
 		if err != nil {
 			return nil, err
 		}
-		return in.composer.celList(len(texts), func(i int) (ref.Val, error) { return celrow.Value(&m.typ, texts[i]) }), nil
+		return in.composer.celList(len(texts), func(i int) (ref.Val, error) { return expr.ColumnValue(&m.typ, texts[i]) }), nil
 	}
 	v, err := m.value(r.all)
 	if err != nil {
 		return nil, err
 	}
-	return celrow.Value(&m.typ, v)
+	return expr.ColumnValue(&m.typ, v)
 }
 
 // mergeLookup returns the text of a merge in a lookup; "" for null.

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
 // IsName reports whether name can be the name of a view: it is used unchanged in index names, key prefixes and URLs.
-func IsName(name string) bool { return ident.Valid(name) }
+func IsName(name string) bool { return diag.IsValidName(name) }
 
 // Schemas returns the definitions of the tables that the view was compiled against, each once.
 func (v *View) Schemas() []*row.Schema { return slices.Clone(v.schemas) }
@@ -47,7 +47,7 @@ func FixedIDs(name, source string, schemas []*row.Schema) (*View, error) {
 
 func compileFixed(name, source string, schemas []*row.Schema, part func(*Definition) *Definition) (*View, error) {
 	if !IsName(name) {
-		return nil, fmt.Errorf("%q is not a name: %s", name, ident.Rule)
+		return nil, fmt.Errorf("%q is not a name: %s", name, diag.NameRule)
 	}
 	defs, err := ParseStored(name, source)
 	if err != nil {

@@ -7,10 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Parse reads the views of one file: one per YAML document, or a list of them. file is used only in messages. The error
@@ -72,8 +70,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 		case "view":
 			def.Line = key.Line
 			def.Name = p.text(value, "view").text
-			if def.Name != "" && !ident.Valid(def.Name) {
-				p.fail(value, "view name %q is not a name: %s", def.Name, ident.Rule)
+			if def.Name != "" && !diag.IsValidName(def.Name) {
+				p.fail(value, "view name %q is not a name: %s", def.Name, diag.NameRule)
 			}
 		case "from", "fields", "where":
 			p.rootKey(def, key, value)
@@ -232,7 +230,7 @@ func unknownKey(what, key string, known []string) string {
 
 // suggestion returns `; did you mean "x"?`, or "" if no candidate is similar.
 func suggestion(name string, candidates []string) string {
-	if near, ok := suggest.Nearest(name, candidates); ok {
+	if near, ok := diag.Nearest(name, candidates); ok {
 		return fmt.Sprintf("; did you mean %q?", near)
 	}
 	return ""

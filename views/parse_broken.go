@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // brokenExpression has no type, so that the uses of a broken field are not reported as well.
@@ -107,7 +107,7 @@ func intended(n *yaml.Node, wanted string, known []string) bool {
 		if foreign, ok := foreignKey(key, known); ok {
 			return slices.Contains(foreign.replaces, wanted)
 		}
-		_, near := suggest.Nearest(key, []string{wanted})
+		_, near := diag.Nearest(key, []string{wanted})
 		return near
 	})
 }

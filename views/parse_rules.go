@@ -7,9 +7,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/userexpr"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
@@ -68,8 +67,8 @@ func (p *parser) rule(n *yaml.Node) *ruleDef {
 	has := p.Pairs(n, "a rule", ruleKeys, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "rule":
-			if r.name = p.text(value, "rule"); r.name.text != "" && !ident.Valid(r.name.text) {
-				p.fail(value, "rule name %q is not a name: %s", r.name.text, ident.Rule)
+			if r.name = p.text(value, "rule"); r.name.text != "" && !diag.IsValidName(r.name.text) {
+				p.fail(value, "rule name %q is not a name: %s", r.name.text, diag.NameRule)
 			}
 		case "when":
 			r.when = p.userExpr(value, "when", "true or false", isCondition)
@@ -180,7 +179,7 @@ func (p *parser) userExpr(n *yaml.Node, what, wanted string, fits func(*types.Ty
 	if def == nil {
 		return nil
 	}
-	program, problems := userexpr.Compile(def.text)
+	program, problems := expr.CompileRule(def.text)
 	if program != nil && fits(program.Type()) {
 		return def
 	}

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
@@ -99,8 +99,8 @@ func (p *parser) union(n *yaml.Node) []branchDef {
 	}
 	var branches []branchDef
 	p.Pairs(n, "union", nil, func(key, value *yaml.Node) {
-		if !ident.Valid(key.Value) {
-			p.fail(key, "branch name %q is not a name: %s", key.Value, ident.Rule)
+		if !diag.IsValidName(key.Value) {
+			p.fail(key, "branch name %q is not a name: %s", key.Value, diag.NameRule)
 		}
 		branches = append(branches, branchDef{name: word{key.Value, key.Line}, def: p.branch(key, value)})
 	})

@@ -8,7 +8,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
@@ -70,7 +69,7 @@ func (p *parser) cache(n *yaml.Node) *cacheDef {
 	p.Pairs(n, "cache", []string{"ttl", "lookups"}, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "ttl":
-			ttl, err := duration.Parse(value.Value)
+			ttl, err := yamlfile.ParseDuration(value.Value)
 			if value.Kind != yaml.ScalarNode || err != nil || ttl < time.Second {
 				p.fail(value, "ttl must be a duration of at least 1s, such as 24h or 30d")
 				return

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/text/stem"
 	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // PostgresOptions is a view's postgres section.
@@ -75,9 +75,9 @@ func (p *parser) postgresIndexes(n *yaml.Node) (indexes [][]word) {
 
 // language reads the name of a language that has a stemmer.
 func (p *parser) language(n *yaml.Node) string {
-	if _, ok := stem.For(n.Value); !ok || n.Kind != yaml.ScalarNode || n.Value == "" {
+	if _, ok := words.Stemmer(n.Value); !ok || n.Kind != yaml.ScalarNode || n.Value == "" {
 		p.fail(n, "language must be one of %s; leave it out if words are not to be stemmed%s",
-			strings.Join(stem.Languages(), ", "), suggestion(n.Value, stem.Languages()))
+			strings.Join(words.Languages(), ", "), suggestion(n.Value, words.Languages()))
 		return ""
 	}
 	return n.Value

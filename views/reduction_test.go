@@ -13,9 +13,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // reducingAfter returns a view that reduces a join above the given number of rows. A negative number turns this off.
@@ -146,7 +145,7 @@ func TestReducedDocumentsEqualThoseOfAllRows(t *testing.T) {
 	for _, held := range []int{0, 1, 4, maxHeldRows} {
 		reducing = append(reducing, scanning(reducingAfter(compileView(t, reducedOrders), held)))
 	}
-	first := testseed.Get(t)
+	first := testplan.Seed(t)
 	for seed := first; seed < first+12; seed++ {
 		w := randomShop(t, rand.New(rand.NewPCG(seed, 0)), whole)
 		s := w.snapshot()
@@ -234,7 +233,7 @@ func liveHeap() int {
 }
 
 func TestLargeParentComposesInBoundedMemory(t *testing.T) {
-	n := testsize.Pick(300_000, 1_000_000)
+	n := testplan.Size(300_000, 1_000_000)
 	if testing.Short() {
 		n = 50_000
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/starter"
 )
@@ -174,7 +174,7 @@ const (
 
 func (g *guesser) line(indent int, format string, args ...any) {
 	g.out.WriteString(strings.Repeat("  ", indent))
-	g.out.WriteString(escape.Sprintf(format, args...)) // a name with a line end would end a comment
+	g.out.WriteString(output.Escapef(format, args...)) // a name with a line end would end a comment
 	g.out.WriteByte('\n')
 }
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -214,8 +214,8 @@ func (e *shareEvaluator) set(a *aggregate, place int, in *instance, v row.Value)
 type summaryTotals []summaryTotal
 
 type summaryTotal struct {
-	count int64        // of the inputs that are not null
-	sum   *total.Total // nil for a count
+	count int64           // of the inputs that are not null
+	sum   *sqlvalue.Total // nil for a count
 }
 
 func (s *joinSummary) decodeTotals(b []byte) (summaryTotals, error) {
@@ -223,7 +223,7 @@ func (s *joinSummary) decodeTotals(b []byte) (summaryTotals, error) {
 	for i, a := range s.totals {
 		t := &totals[i]
 		if a.op != "count" {
-			t.sum = &total.Total{Kind: total.KindOf(&a.of)}
+			t.sum = &sqlvalue.Total{Kind: sqlvalue.TotalKindOf(&a.of)}
 		}
 		if !stored {
 			continue
@@ -243,14 +243,14 @@ func (s *joinSummary) decodeTotals(b []byte) (summaryTotals, error) {
 }
 
 // Add implements mirror.Totals.
-func (all summaryTotals) Add(addends []row.Value) { all.change(addends, 1, (*total.Total).Add) }
+func (all summaryTotals) Add(addends []row.Value) { all.change(addends, 1, (*sqlvalue.Total).Add) }
 
 // Subtract implements mirror.Totals.
 func (all summaryTotals) Subtract(addends []row.Value) {
-	all.change(addends, -1, (*total.Total).Remove)
+	all.change(addends, -1, (*sqlvalue.Total).Remove)
 }
 
-func (all summaryTotals) change(addends []row.Value, by int64, change func(*total.Total, []byte)) {
+func (all summaryTotals) change(addends []row.Value, by int64, change func(*sqlvalue.Total, []byte)) {
 	for i, v := range addends {
 		if v.Kind != row.Text {
 			continue

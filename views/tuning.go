@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Tuning has the settings of the sections text and embedding that concern only queries. Like rules, they are not part
@@ -118,7 +118,7 @@ func (p *parser) synonyms(n *yaml.Node) (groups [][]string) {
 
 func (p *parser) synonymGroup(group *yaml.Node) (entries []string) {
 	for _, entry := range yamlfile.Items(group) {
-		switch words := analysis.Count(entry.Value); {
+		switch words := words.Count(entry.Value); {
 		case !yamlfile.IsText(entry):
 			p.fail(entry, "a synonym must be a word or a phrase; put a word such as null in quotes")
 		case words == 0 && entry.Value != "&" || words > synonymWordsMax:

@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // branch is one part of a union: a declared branch, or the schema of one tenant. The key of a document of the union is
@@ -114,7 +114,7 @@ func (u *union) key(id string) ([]byte, error) {
 	}
 	b := u.byName[partUnescaper.Replace(escaped)]
 	if b == nil || !strings.HasPrefix(id, b.idPrefix) {
-		return nil, fmt.Errorf("id %q: view %s has no branch %q%s", id, u.view, escaped, suggest.Hint(escaped, branchNames(u.branches)))
+		return nil, fmt.Errorf("id %q: view %s has no branch %q%s", id, u.view, escaped, diag.Suggestion(escaped, branchNames(u.branches)))
 	}
 	key, err := b.view.roots.key(own)
 	if err != nil {

@@ -3,8 +3,8 @@ package views
 import (
 	"time"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/words"
@@ -109,7 +109,7 @@ type Field struct {
 
 	// SQL is set in a searched view, for a field whose values the engines would compare as texts.
 	// It is also set for a field of the section alphabetical.
-	SQL *fieldvalue.Spec
+	SQL *sqlvalue.FieldSpec
 	// Rounded is set in such a view for a number that Elasticsearch rounds to a double, or a time that it cuts to
 	// milliseconds.
 	Rounded bool

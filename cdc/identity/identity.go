@@ -1,4 +1,4 @@
-// Package identity (part of the daemon) records what belongs together: the source with its timeline, slot and
+// Package identity records what belongs together: the source with its timeline, slot and
 // publication, the journal, the mirror, and the deployment as sinks know it. It reports what has changed. Each case has
 // its own code, the positions that are concerned, and the command to run next.
 //
@@ -8,6 +8,8 @@
 // Invariants: a record is written only after everything in it is durable, so a part that is behind its record has lost
 // something. A finding that the daemon does not resolve by itself stops the start. While there is a record, a new slot
 // is created only for a gap that an operator or source.on_gap has accepted.
+//
+// A Guard checks single sessions against the record.
 package identity
 
 import (

@@ -1,4 +1,4 @@
-// Package ingest (part of the daemon) moves committed transactions from Postgres into the two durable stores, journal
+// Package ingest moves committed transactions from Postgres into the two durable stores, journal
 // and mirror, and loads tables into the mirror for the first time.
 //
 // A batch is processed in this order:

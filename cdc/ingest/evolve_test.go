@@ -16,9 +16,9 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // change is a change of a table that the mirror must follow. In its SQL, %[1]s is the table's name.
@@ -103,7 +103,7 @@ func TestMirrorFollowsChangesOfTables(t *testing.T) {
 		d.equal(db, tables)
 
 		var writers sync.WaitGroup
-		seed := testseed.Get(t)
+		seed := testplan.Seed(t)
 		for i, c := range changes {
 			writers.Go(func() { c.run(t, db, d.cfg.Publication, rand.New(rand.NewPCG(seed, uint64(i)))) })
 		}

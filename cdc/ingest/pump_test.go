@@ -20,13 +20,13 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -239,7 +239,7 @@ func TestMirrorFollowsTheShop(t *testing.T) {
 	if err := shop.Create(ctx, db.Conn(ctx), shop.Size{Customers: 400, Products: 100, Orders: 1500}); err != nil {
 		t.Fatal(err)
 	}
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 
 	pool, err := pgxpool.New(ctx, db.URL())

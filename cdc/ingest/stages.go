@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // stages records how long each batch takes in the source, the journal and the mirror.
@@ -16,7 +16,7 @@ type stages struct {
 
 func newStages() stages {
 	all := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "lanternist_stage_seconds", Buckets: duration.Buckets[:],
+		Name: "lanternist_stage_seconds", Buckets: output.DurationBuckets[:],
 		Help: "Time of a batch of changes from its first commit until it is taken up (source), in the journal's write, and in the mirror.",
 	}, []string{"stage"})
 	return stages{all, all.WithLabelValues("source"), all.WithLabelValues("journal"), all.WithLabelValues("mirror")}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -35,7 +34,7 @@ func TestKilledWhileTablesComeAndGo(t *testing.T) {
 	testplan.Subject(t, "source")
 	t.Parallel()
 	db := devstack.Postgres(t)
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var names []string
 	for _, qualified := range killTables {
@@ -153,7 +152,7 @@ func TestChildThatIsKilled(t *testing.T) {
 	defer func() { stop() }()
 	d.must(tables.Start(t.Context()))
 	fmt.Println("running")
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for i := 0; ; i++ {
 		name := killTables[1+random.IntN(len(killTables)-1)]
 		names := tables.Names()

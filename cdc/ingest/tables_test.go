@@ -18,7 +18,6 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -346,7 +345,7 @@ func TestTablesComeAndGoUnderTraffic(t *testing.T) {
 	t.Parallel()
 	versions(t, func(t *testing.T, db *devstack.Database) {
 		rounds := 4
-		seed := testseed.Get(t)
+		seed := testplan.Seed(t)
 		random := rand.New(rand.NewPCG(seed, 0))
 		all := []string{"t0", "t1", "t2", "t3"}
 		for _, name := range all {

@@ -18,9 +18,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -97,7 +96,7 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 		}
 		names = append(names, def.Name)
 	}
-	if near, ok := suggest.Nearest(name, names); ok {
+	if near, ok := diag.Nearest(name, names); ok {
 		return nil, fmt.Errorf("no file declares a view %q; did you mean %q?", name, near)
 	}
 	return nil, fmt.Errorf("no file declares a view %q; see views in %s", name, cfg.File)
@@ -106,7 +105,7 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 // compileWithSource compiles views with the tables that the source has now, and with those of folds.
 func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.Definition) ([]*views.View, error) {
 	var memory follow.Memory
-	if healing.Of(cfg).Follows {
+	if config.HealingOf(cfg).Follows {
 		memory = check.Memory(ctx, cfg)
 	}
 	tables, err := sourceTables(ctx, cfg, memory.Tables)
@@ -126,7 +125,7 @@ func compileWithTables(ctx context.Context, cfg *config.Config, memory follow.Me
 	if err != nil {
 		return nil, badInput(err)
 	}
-	compiled, err := views.CompileContext(ctx, memory.Apply(defs, healing.Of(cfg).Follows), slices.Concat(tables, folds.Definitions(declared)))
+	compiled, err := views.CompileContext(ctx, memory.Apply(defs, config.HealingOf(cfg).Follows), slices.Concat(tables, folds.Definitions(declared)))
 	if err != nil {
 		return nil, badInput(err)
 	}

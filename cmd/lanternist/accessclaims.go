@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
 )
 
 // addViewClaims adds the claims that a principal has from a view, and a line with the source of each claim. credential
@@ -86,17 +86,17 @@ func claimsDocument(ctx context.Context, cfg *config.Config, from *access.Claims
 	}
 	view := compiled[0]
 	for _, name := range from.Claims {
-		if !slices.Contains(viewclaims.FieldNames(view), name) {
+		if !slices.Contains(rules.ClaimFields(view), name) {
 			return nil, badInput(fmt.Errorf("claims_from: view %s has no field %q; see: lanternist check", from.View, name))
 		}
 	}
-	id = viewclaims.StoredID(view, id)
+	id = rules.StoredClaimsID(view, id)
 	if _, err := view.Key(id); err != nil || view.StoredID(id) != id { // a preview accepts more spellings
 		return nil, noDocument(def, id)
 	}
 	document, err := previewDocument(ctx, cfg, def, id, "claims_from")
-	if len(document) > viewclaims.MaxBytes {
-		return nil, fmt.Errorf("document %q of view %s has %d bytes, so its caller gets 503; claims may have %d", id, from.View, len(document), viewclaims.MaxBytes)
+	if len(document) > rules.MaxClaimsBytes {
+		return nil, fmt.Errorf("document %q of view %s has %d bytes, so its caller gets 503; claims may have %d", id, from.View, len(document), rules.MaxClaimsBytes)
 	}
 	return document, err
 }

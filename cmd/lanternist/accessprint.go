@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -48,7 +48,7 @@ func (e *explanation) print(w io.Writer) (result string) {
 }
 
 func (e *explanation) add(label, text string) {
-	e.lines = append(e.lines, [2]string{escape.Line(label), escape.Line(text)})
+	e.lines = append(e.lines, [2]string{output.EscapeLine(label), output.EscapeLine(text)})
 }
 
 func (e *explanation) decide() (result string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/issuer"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // user returns the principal that the flags name. absent has the error of each claim of a JWT whose expression failed.
@@ -80,7 +80,7 @@ func keyUser(cfg *config.Config, name string) (*access.Principal, error) {
 		}
 	}
 	// The message leaves out the flag's value, which may be the key itself.
-	if near, ok := suggest.Nearest(name, names); ok {
+	if near, ok := diag.Nearest(name, names); ok {
 		return nil, badInput(fmt.Errorf("--key is not a name in access.keys; did you mean %q?", near))
 	}
 	return nil, badInput(fmt.Errorf("--key is not a name in access.keys of %s", cfg.File))

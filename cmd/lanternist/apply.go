@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
@@ -74,7 +73,7 @@ func (c *applyCmd) Run(a *app) error {
 		return err
 	}
 	if answer.File != "" && !isSameFile(answer.File, c.File) {
-		fmt.Fprintf(a.stderr, "warning: the daemon applies its own file, %s; %s only says how to reach the daemon\n", escape.Line(answer.File), c.File)
+		fmt.Fprintf(a.stderr, "warning: the daemon applies its own file, %s; %s only says how to reach the daemon\n", output.EscapeLine(answer.File), c.File)
 	}
 	if !c.JSON {
 		if !answer.Replaces.IsZero() {
@@ -109,7 +108,7 @@ func (c *applyCmd) start(a *app, cfg *config.Config, client *remote.Client) (app
 		}
 		if lost := daemon.StillConfigured(cfg, planned.Plan); len(lost) > 0 {
 			return planned, badInput(fmt.Errorf("nothing was changed: the daemon applies its own file, %s, which would remove %s; "+
-				"%[3]s still has %[2]s; make the two files agree, and apply again", escape.Line(planned.File), strings.Join(lost, ", "), c.File))
+				"%[3]s still has %[2]s; make the two files agree, and apply again", output.EscapeLine(planned.File), strings.Join(lost, ", "), c.File))
 		}
 		if c.DryRun {
 			return planned, nil

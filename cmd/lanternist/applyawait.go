@@ -7,7 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // awaitFilesInterval is the pause between two dry runs. Each reads the catalog of the source.
@@ -42,7 +42,7 @@ func (c *applyCmd) awaitFiles(a *app, client *remote.Client) error {
 			printed = err.Error()
 			fmt.Fprintln(a.stderr, "waiting:", printed)
 		}
-		if err := delay.For(a.ctx, awaitFilesInterval); err != nil {
+		if err := backoff.Sleep(a.ctx, awaitFilesInterval); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -57,7 +57,7 @@ func pollApply(ctx context.Context, client *remote.Client, stage plan.Stage, wai
 			reason = refused.Text
 			waiting(reason)
 		}
-		_ = delay.For(limited, pollEvery) // the next request returns its error
+		_ = backoff.Sleep(limited, pollEvery) // the next request returns its error
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // scriptedAnswer is what a daemon answers after some time.
@@ -32,7 +32,7 @@ func (s *applyScript) RoundTrip(r *http.Request) (*http.Response, error) {
 			*s = (*s)[1:]
 		}
 	}
-	if err := cmp.Or(r.Context().Err(), delay.For(r.Context(), next.after)); err != nil {
+	if err := cmp.Or(r.Context().Err(), backoff.Sleep(r.Context(), next.after)); err != nil {
 		return nil, err
 	}
 	return &http.Response{StatusCode: cmp.Or(next.status, http.StatusOK), Body: io.NopCloser(strings.NewReader(next.body))}, nil

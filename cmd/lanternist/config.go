@@ -10,8 +10,6 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/connurl"
-	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
 )
@@ -34,7 +32,7 @@ func (f configFlag) connect() (*config.Config, *remote.Client, error) { return r
 // connectDatabase connects to the database that a flag or the configuration names.
 func connectDatabase(ctx context.Context, url string) (*pgx.Conn, error) {
 	url = strings.TrimSpace(url)
-	if err := connurl.Check(url); err != nil {
+	if err := secret.CheckURLs(url); err != nil {
 		return nil, badInput(fmt.Errorf("the database's URL is %w", err))
 	}
 	conn, err := pgconnect.Connect(ctx, secret.Fixed(url))
@@ -68,7 +66,7 @@ func (a *app) logger(cfg config.Log) *slog.Logger {
 	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {
 		level = slog.LevelInfo // the configuration was checked; a demo may have none
 	}
-	options := &slog.HandlerOptions{Level: level, ReplaceAttr: logsafe.ReplaceAttr}
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: secret.ReplaceAttr}
 	if cfg.Format == "json" {
 		return slog.New(slog.NewJSONHandler(a.stderr, options))
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
@@ -129,7 +128,7 @@ func (c *deadlettersListCmd) Run(a *app) error {
 	}
 	fmt.Fprintf(a.stdout, "\nOne of them with its payload: lanternist deadletters show %s\n", letters[0].ID)
 	for _, line := range nextSteps(letters) {
-		fmt.Fprintln(a.stdout, escape.Line(line))
+		fmt.Fprintln(a.stdout, output.EscapeLine(line))
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type deadlettersWatchCmd struct {
@@ -70,7 +70,7 @@ func (c *deadlettersWatchCmd) Run(a *app) error {
 				continue
 			}
 			l := ch.Letter
-			_, err := fmt.Fprint(a.stdout, escape.Sprintf("%s  %-9s  %s  %s  %s  attempts %d  %s\n", ch.Time.Local().Format(time.DateTime), ch.Kind, l.Projector, shownID(l.DocumentID), l.Offset, l.Attempts, clip(l.Reason, 120)))
+			_, err := fmt.Fprint(a.stdout, output.Escapef("%s  %-9s  %s  %s  %s  attempts %d  %s\n", ch.Time.Local().Format(time.DateTime), ch.Kind, l.Projector, shownID(l.DocumentID), l.Offset, l.Attempts, clip(l.Reason, 120)))
 			if err != nil {
 				return err
 			}

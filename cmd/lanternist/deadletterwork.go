@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
@@ -144,7 +143,7 @@ func (c *letterChoice) print(a *app, w letterWork) error {
 		}
 	} else {
 		for _, line := range w.lines() {
-			fmt.Fprintln(a.stdout, escape.Line(line))
+			fmt.Fprintln(a.stdout, output.EscapeLine(line))
 		}
 	}
 	switch {

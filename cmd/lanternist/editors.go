@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/editorschema"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type editorsCmd struct {
@@ -38,7 +38,7 @@ func (c *editorsCmd) Run(a *app) error {
 		editorschema.Config: {c.File}, editorschema.View: viewFiles, editorschema.Process: processFiles,
 	})
 	for _, file := range changed {
-		fmt.Fprintln(a.stdout, "Wrote", escape.Line(file))
+		fmt.Fprintln(a.stdout, "Wrote", output.EscapeLine(file))
 	}
 	if len(changed) == 0 && err == nil {
 		fmt.Fprintln(a.stdout, "The schemas are up to date, and every file names one.")

@@ -12,9 +12,8 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/cluster/erasing"
 	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/store/erasure"
 )
 
 type eraseCmd struct {
@@ -80,7 +79,7 @@ func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
 	if err := c.printReport(a, e, again); err != nil {
 		return err
 	}
-	unconfirmed := func(s httpapi.ErasureStore) bool { return s.Store == erasing.StoreName && len(s.Left) > 0 }
+	unconfirmed := func(s httpapi.ErasureStore) bool { return s.Store == erasure.NodesStore && len(s.Left) > 0 }
 	if !e.DryRun && slices.ContainsFunc(e.Stores, unconfirmed) {
 		return fmt.Errorf("the keys are destroyed, but the nodes in the report have not confirmed the erasure; when they run, repeat: %s", again)
 	}
@@ -121,7 +120,7 @@ func (c *eraseCmd) printReport(a *app, e *httpapi.Erasure, again string) error {
 	if len(notes) > 0 {
 		fmt.Fprintf(a.stdout, "\n%s:\n", left)
 		for _, note := range notes {
-			fmt.Fprintln(a.stdout, "- "+escape.Line(note))
+			fmt.Fprintln(a.stdout, "- "+output.EscapeLine(note))
 		}
 	}
 	if e.DryRun {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -71,7 +70,7 @@ func (c *eventsChainCmd) Run(a *app) error {
 		return err
 	}
 	if answer.Missing != "" {
-		fmt.Fprint(a.stdout, escape.Sprintf("\nCause %s was not found: it is older than was looked, or no event but a command.\n", answer.Missing))
+		fmt.Fprint(a.stdout, output.Escapef("\nCause %s was not found: it is older than was looked, or no event but a command.\n", answer.Missing))
 	}
 	if !answer.Searched.Complete {
 		fmt.Fprintf(a.stdout, "\nThere may be more: the journal was read from offset %s to %s, and goes on.\n", answer.Searched.From, answer.Searched.To)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 type eventsMatchCmd struct {
@@ -67,11 +67,11 @@ func (c *eventsMatchCmd) print(out io.Writer, line []byte, e *event.Envelope, re
 	case !c.Explain && len(reasons) == 0:
 		fmt.Fprintf(out, "%s\n", line)
 	case c.Explain && len(reasons) == 0:
-		fmt.Fprint(out, escape.Sprintf("%s %s: sent\n", e.ID, e.Type))
+		fmt.Fprint(out, output.Escapef("%s %s: sent\n", e.ID, e.Type))
 	case c.Explain:
-		fmt.Fprint(out, escape.Sprintf("%s %s: not sent\n", e.ID, e.Type))
+		fmt.Fprint(out, output.Escapef("%s %s: not sent\n", e.ID, e.Type))
 		for _, reason := range reasons {
-			fmt.Fprintln(out, "  "+escape.Line(reason))
+			fmt.Fprintln(out, "  "+output.EscapeLine(reason))
 		}
 	}
 }

@@ -17,9 +17,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/duration"
-	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/cli/causes"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -87,11 +86,11 @@ type eventsGraphCmd struct {
 
 // Run reads events as export does, and prints the graph of their causes.
 func (c *eventsGraphCmd) Run(a *app) error {
-	since, err := duration.Parse(c.Since)
+	since, err := yamlfile.ParseDuration(c.Since)
 	if err != nil {
 		return badInput(fmt.Errorf("--since: %w", err))
 	}
-	graph := causes.New()
+	graph := newCauseGraph()
 	export := eventsExportCmd{eventsFilter: c.eventsFilter, Audit: c.Audit, From: time.Now().Add(-since).UTC().Format(time.RFC3339)}
 	if err := export.Run(&app{ctx: a.ctx, stdout: graph, stderr: a.stderr}); err != nil {
 		return err
@@ -346,6 +345,6 @@ func (c *eventsTailCmd) print(w io.Writer, raw json.RawMessage) error {
 	if len(e.Data.Changed) > 0 {
 		text += fmt.Sprintf("  %v", e.Data.Changed)
 	}
-	_, err := fmt.Fprintln(w, escape.Line(text))
+	_, err := fmt.Fprintln(w, output.EscapeLine(text))
 	return err
 }

@@ -9,9 +9,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 type existingRowsCmd struct {
@@ -48,24 +47,24 @@ func (c *existingSendCmd) Run(a *app) error {
 	if err := c.print(a, &status); err != nil {
 		return err
 	}
-	if status.State == existing.Canceled {
+	if status.State == consumers.RunCanceled {
 		return errors.New("the request was canceled before its end")
 	}
 	return nil
 }
 
 // follow shows the progress of a run until it ends.
-func (c *existingSendCmd) follow(a *app, client *remote.Client, status existing.Status) (existing.Status, error) {
+func (c *existingSendCmd) follow(a *app, client *remote.Client, status consumers.RunStatus) (consumers.RunStatus, error) {
 	bar := a.newProgress("existing rows "+c.Consumer, "rows")
 	defer bar.Finish()
-	for started := status.Started; status.State == existing.Running; {
+	for started := status.Started; status.State == consumers.RunRunning; {
 		bar.Set(status.Rows, status.Total)
 		var err error
 		select {
 		case <-a.ctx.Done():
 			err = context.Cause(a.ctx)
 		case <-time.After(pollEvery):
-			status = existing.Status{}
+			status = consumers.RunStatus{}
 			err = client.Get(a.ctx, c.path(), nil, &status)
 		}
 		if err != nil {
@@ -96,7 +95,7 @@ func (c *existingFlags) path() string {
 	return "/v1/consumers/" + url.PathEscape(c.Consumer) + "/existing-rows"
 }
 
-func (c *existingFlags) ask(a *app, method string, query url.Values) (client *remote.Client, status existing.Status, err error) {
+func (c *existingFlags) ask(a *app, method string, query url.Values) (client *remote.Client, status consumers.RunStatus, err error) {
 	if _, client, err = c.connect(); err != nil {
 		return nil, status, err
 	}
@@ -107,7 +106,7 @@ func (c *existingFlags) ask(a *app, method string, query url.Values) (client *re
 	return client, status, remote.Refusal(err)
 }
 
-func (c *existingFlags) print(a *app, s *existing.Status) error {
+func (c *existingFlags) print(a *app, s *consumers.RunStatus) error {
 	if c.JSON {
 		return output.JSON(a.stdout, s)
 	}
@@ -116,7 +115,7 @@ func (c *existingFlags) print(a *app, s *existing.Status) error {
 	for _, t := range s.Tables {
 		rows = append(rows, []string{t.Table, string(t.State), output.Thousands(t.Rows), output.Thousands(t.Total)})
 		if t.Reason != "" {
-			notes += escape.Sprintf("\n%s waits: %s\n", t.Table, t.Reason)
+			notes += output.Escapef("\n%s waits: %s\n", t.Table, t.Reason)
 		}
 	}
 	err := output.Table(a.stdout, []string{"TABLE", "STATE", "ROWS", "TOTAL"}, rows)

@@ -16,7 +16,6 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/docpath"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/asof"
@@ -77,12 +76,12 @@ func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
 		if change.Events == nil { // a key with claims gets neither
 			cause = "  ("
 		}
-		fmt.Fprint(w, escape.Sprintf("%s  %s%s%s)\n", change.Time.Format(time.RFC3339Nano), change.Change, cause, change.Position))
+		fmt.Fprint(w, output.Escapef("%s  %s%s%s)\n", change.Time.Format(time.RFC3339Nano), change.Change, cause, change.Position))
 		if change.CorrelationID != "" || change.Metadata != nil {
-			fmt.Fprint(w, escape.Sprintf("    said of itself: %s\n", strings.TrimSpace(strings.Join([]string{change.CorrelationID, string(change.Metadata)}, " "))))
+			fmt.Fprint(w, output.Escapef("    said of itself: %s\n", strings.TrimSpace(strings.Join([]string{change.CorrelationID, string(change.Metadata)}, " "))))
 		}
 		if change.Error != "" {
-			fmt.Fprint(w, escape.Sprintf("    no document: %s\n", change.Error))
+			fmt.Fprint(w, output.Escapef("    no document: %s\n", change.Error))
 		}
 		printFields(w, change.Fields, change.More)
 	}
@@ -90,9 +89,9 @@ func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
 	case h.Cursor != "":
 		fmt.Fprintf(w, "\nthere may be older changes; see: lanternist history %s %s --limit %d\n", c.View, c.ID, 5*c.Limit)
 	case h.End != "" && len(h.Changes) == 0:
-		fmt.Fprint(w, escape.Sprintf("No change of this document was found. %s\n", cmp.Or(h.EndSummary, h.End)))
+		fmt.Fprint(w, output.Escapef("No change of this document was found. %s\n", cmp.Or(h.EndSummary, h.End)))
 	case h.End != "":
-		fmt.Fprint(w, escape.Sprintf("\n%s\n", cmp.Or(h.EndSummary, h.End)))
+		fmt.Fprint(w, output.Escapef("\n%s\n", cmp.Or(h.EndSummary, h.End)))
 	case len(h.Changes) == 0:
 		fmt.Fprintln(w, "it has not changed")
 	}
@@ -165,7 +164,7 @@ func printFields(w io.Writer, fields []httpapi.FieldChange, more bool) {
 		widest = max(widest, min(utf8.RuneCountInString(f.Path), 40))
 	}
 	for _, f := range fields {
-		fmt.Fprint(w, escape.Sprintf("    %-*s  %s → %s\n", widest, f.Path, shownValue(f.Was), shownValue(f.Is)))
+		fmt.Fprint(w, output.Escapef("    %-*s  %s → %s\n", widest, f.Path, shownValue(f.Was), shownValue(f.Is)))
 	}
 	if more {
 		fmt.Fprintln(w, "    … and more; see them with --json")

@@ -13,7 +13,6 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/demo"
 	"github.com/lanternist/lanternist/cmd/lanternist/editorschema"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
@@ -188,7 +187,7 @@ func (c *initCmd) reportOtherFiles(out io.Writer, written map[string][]byte) err
 func printList(out io.Writer, title string, items []string) {
 	fmt.Fprintf(out, "\n%s\n", title)
 	for _, item := range items {
-		fmt.Fprintf(out, "  %s\n", escape.Line(item))
+		fmt.Fprintf(out, "  %s\n", output.EscapeLine(item))
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -33,7 +33,7 @@ type starterSource struct {
 // look reads tables and foreign keys. It refuses a connection pooler, because the daemon cannot replicate through one.
 func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 	url := strings.TrimSpace(c.URL)
-	if err := connurl.Check(url); err != nil {
+	if err := secret.CheckURLs(url); err != nil {
 		return nil, badInput(fmt.Errorf("the database's URL is %w", err))
 	}
 	conn, err := cdc.Connect(ctx, cdc.Config{URL: url})

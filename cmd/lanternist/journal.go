@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
 )
@@ -125,7 +125,7 @@ func (c *journalDumpCmd) printEnvelope(a *app, raw json.RawMessage, until event.
 		_, err = fmt.Fprintf(a.stdout, "%s\n", raw)
 		return false, err
 	}
-	_, err = fmt.Fprint(a.stdout, escape.Sprintf("%-14s %-32s %s v%d  %s\n", e.Place.Offset, e.Timestamp, e.Type, e.Version, e.Subject))
+	_, err = fmt.Fprint(a.stdout, output.Escapef("%-14s %-32s %s v%d  %s\n", e.Place.Offset, e.Timestamp, e.Type, e.Version, e.Subject))
 	return false, err
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/meter"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -33,7 +33,7 @@ func TestStatusShowsJobs(t *testing.T) {
 	printJobs(&out, []httpapi.Job{
 		{Kind: "verify", Subject: "customers", State: httpapi.JobDone, Unit: "documents"},
 		{Kind: "rebuild", Subject: "order_summary", State: httpapi.JobRunning, Unit: "documents",
-			Reading: meter.Reading{Done: 12_000, Total: 48_000, Percent: 25, Rate: 11_893.4, Left: &left}},
+			Reading: output.Reading{Done: 12_000, Total: 48_000, Percent: 25, Rate: 11_893.4, Left: &left}},
 	})
 	if want := "running  rebuild order_summary: 12,000 of 48,000 documents (25.0%), 11,893/s, 3s left\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)

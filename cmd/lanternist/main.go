@@ -16,7 +16,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -103,7 +103,7 @@ func (e *exitError) Error() string {
 func (e *exitError) Unwrap() error { return e.err }
 
 // badInput returns an error that ends the program with exitBadInput.
-func badInput(err error) error { return badinput.Mark(err) }
+func badInput(err error) error { return diag.BadInput(err) }
 
 func main() {
 	os.Exit(realMain(os.Args[1:], os.Stdout, os.Stderr))
@@ -148,7 +148,7 @@ func exitCode(err error, stderr io.Writer) int {
 		if e.err == nil {
 			return code
 		}
-	} else if _, ok := errors.AsType[*badinput.Error](err); ok {
+	} else if _, ok := errors.AsType[*diag.InputError](err); ok {
 		code = exitBadInput
 	}
 	fmt.Fprintf(stderr, "lanternist: %v\n", err)

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
@@ -75,7 +74,7 @@ func compilePreviewed(a *app, cfg *config.Config, def *views.Definition, tables 
 		}
 	}
 	for _, warning := range append(compiled[0].Refusals(), compiled[0].Warnings()...) {
-		fmt.Fprint(a.stderr, escape.Sprintf("warning: %s\n", warning.Error()))
+		fmt.Fprint(a.stderr, output.Escapef("warning: %s\n", warning.Error()))
 	}
 	return compiled[0], nil
 }
@@ -89,15 +88,15 @@ func (c *previewCmd) print(a *app, r preview.Result) error {
 	for _, doc := range r.Documents {
 		switch {
 		case doc.Body == nil:
-			fmt.Fprint(a.stderr, escape.Sprintf("no document %s: %s\n", doc.ID, doc.Message))
+			fmt.Fprint(a.stderr, output.Escapef("no document %s: %s\n", doc.ID, doc.Message))
 		case c.ID == "":
-			fmt.Fprintf(a.stdout, "%s\t%s\n", escape.Line(doc.ID), doc.Body)
+			fmt.Fprintf(a.stdout, "%s\t%s\n", output.EscapeLine(doc.ID), doc.Body)
 		default:
 			fmt.Fprintf(a.stdout, "%s\n", doc.Body)
 		}
 	}
 	if first := r.FirstSkipped; first != nil {
-		fmt.Fprint(a.stderr, escape.Sprintf("skipped %s; the first is %s: %s\n", output.Count(r.Skipped, "id", "ids"), first.ID, first.Message))
+		fmt.Fprint(a.stderr, output.Escapef("skipped %s; the first is %s: %s\n", output.Count(r.Skipped, "id", "ids"), first.ID, first.Message))
 	} else if len(r.Documents) == 0 {
 		fmt.Fprintf(a.stderr, "view %s has no documents, because no table that it names with from has rows\n", r.View)
 	}

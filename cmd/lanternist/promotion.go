@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -36,14 +35,14 @@ const refusalMark = "\x00"
 // refusalText describes a generation that was not promoted.
 func refusalText(r *projectors.MissingError) string {
 	return fmt.Sprintf("%s: generation %d was not promoted: it lacks %s of the present documents\n  the first: %s\n  %s\n",
-		r.Projector, r.Generation, output.Thousands(r.Missing), escape.Line(r.Reason), r.Hint)
+		r.Projector, r.Generation, output.Thousands(r.Missing), output.EscapeLine(r.Reason), r.Hint)
 }
 
 // lettersText describes the dead letters of a projector. reason is that of the first one, and may be empty.
 func lettersText(projector string, letters int64, reason string) string {
 	text := fmt.Sprintf("%s: %s; see: lanternist deadletters list --projector %s\n", projector, output.Count(letters, "dead letter", "dead letters"), projector)
 	if reason != "" {
-		text += "  the first: " + escape.Line(reason) + "\n"
+		text += "  the first: " + output.EscapeLine(reason) + "\n"
 	}
 	return text
 }
@@ -76,7 +75,7 @@ func (p *retryPrinter) print(reasons map[string]string) (retrying bool) {
 			continue
 		}
 		p.bar.Finish()
-		fmt.Fprintf(p.w, "%s: retrying: %s\n", subject, escape.Line(reason))
+		fmt.Fprintf(p.w, "%s: retrying: %s\n", subject, output.EscapeLine(reason))
 		p.printed[subject] = printedRetry{reason, time.Now()}
 	}
 	return retrying

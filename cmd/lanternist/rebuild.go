@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/control"
@@ -97,7 +96,7 @@ func (c *rebuildCmd) warnOfConsumers(a *app, cfg *config.Config, client *remote.
 	}
 	for _, p := range s.Projectors {
 		if _, name, _ := strings.Cut(p.Projector, "."); p.View == "" && p.State == projectors.StateWaiting && cfg.Events.Consumers[name].View == c.View {
-			fmt.Fprint(a.stderr, escape.Sprintf("Warning: %s: %s; apply the earlier files of view and consumer\n", p.Projector, p.Error))
+			fmt.Fprint(a.stderr, output.Escapef("Warning: %s: %s; apply the earlier files of view and consumer\n", p.Projector, p.Error))
 		}
 	}
 }

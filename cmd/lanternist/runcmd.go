@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/node"
+	"github.com/lanternist/lanternist/daemon/resources"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/cli/profile"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -31,7 +31,7 @@ func (c *runCmd) Run(a *app) (err error) {
 	if err != nil {
 		return err
 	}
-	profiled, err := profile.CPU(c.CPUProfile)
+	profiled, err := resources.ProfileCPU(c.CPUProfile)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
@@ -141,7 +140,7 @@ func (c *schemasShowCmd) Run(a *app) error {
 	for _, v := range t.Versions {
 		fmt.Fprintf(a.stdout, "%s version %d (definition %d), key %s\n", v.Table, v.Version, v.ID, strings.Join(v.Key, ", "))
 		for _, change := range v.Changes {
-			fmt.Fprintf(a.stdout, "  %s\n", escape.Line(change))
+			fmt.Fprintf(a.stdout, "  %s\n", output.EscapeLine(change))
 		}
 	}
 	if n := len(t.Versions); n > 0 {

@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -85,7 +84,7 @@ func notReady(s *httpapi.Status) error {
 func checkClaims(s *httpapi.Status) error {
 	var errs []error
 	for _, why := range s.WithheldClaims {
-		errs = append(errs, errors.New(escape.Line(why)))
+		errs = append(errs, errors.New(output.EscapeLine(why)))
 	}
 	return errors.Join(errs...)
 }
@@ -101,7 +100,7 @@ func printPreparation(w io.Writer, p *httpapi.Preparation) {
 		if v.Why != "" {
 			line += ": " + strings.ReplaceAll(v.Why, "\n", "; ")
 		}
-		fmt.Fprintf(w, "  %s\n", escape.Line(line))
+		fmt.Fprintf(w, "  %s\n", output.EscapeLine(line))
 	}
 }
 
@@ -113,7 +112,7 @@ func printReady(w io.Writer, s *httpapi.Status) {
 	}
 	fmt.Fprintf(w, "%s; running since %s\n", state, s.Started.Local().Format(time.DateTime))
 	for _, reason := range s.NotReady {
-		fmt.Fprintf(w, "         %s\n", escape.Line(reason))
+		fmt.Fprintf(w, "         %s\n", output.EscapeLine(reason))
 	}
 }
 
@@ -128,16 +127,16 @@ func printSource(w io.Writer, s *httpapi.SourceStatus) {
 	}
 	fmt.Fprintf(w, "source   %s, at %s, acknowledged %s, behind %s\n", source, s.WALEnd, s.Acknowledged, output.Bytes(int64(s.LagBytes)))
 	if o := s.Outage; o != nil {
-		fmt.Fprintf(w, "OUTAGE   %s\n         next: %s\n", escape.Line(strings.Join(o.What, "; ")), escape.Line(o.Next))
+		fmt.Fprintf(w, "OUTAGE   %s\n         next: %s\n", output.EscapeLine(strings.Join(o.What, "; ")), output.EscapeLine(o.Next))
 	}
 	if s.HeldBy != "" {
-		fmt.Fprintf(w, "HELD     Postgres sends no changes until the standby at slot %s has them; see: lanternist check\n", escape.Line(s.HeldBy))
+		fmt.Fprintf(w, "HELD     Postgres sends no changes until the standby at slot %s has them; see: lanternist check\n", output.EscapeLine(s.HeldBy))
 	}
 }
 
 func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	if s.Starting != "" && s.Cluster != nil {
-		fmt.Fprintf(a.stdout, "NOT READY; no leader answers: %s\n\n", escape.Line(s.Starting))
+		fmt.Fprintf(a.stdout, "NOT READY; no leader answers: %s\n\n", output.EscapeLine(s.Starting))
 		return printCluster(a.stdout, s.Cluster)
 	}
 	if s.Starting != "" {
@@ -149,11 +148,11 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printSlot(a.stdout, s.Source.Slot)
 	printRecoveries(a.stdout, s.Recoveries)
 	for _, why := range s.WithheldClaims {
-		fmt.Fprintf(a.stdout, "CLAIMS   %s\n", escape.Line(why))
+		fmt.Fprintf(a.stdout, "CLAIMS   %s\n", output.EscapeLine(why))
 	}
 	printPreparation(a.stdout, s.Preparation)
 	for _, w := range s.Warnings {
-		fmt.Fprintf(a.stdout, "WARNING  %s\n", escape.Line(w))
+		fmt.Fprintf(a.stdout, "WARNING  %s\n", output.EscapeLine(w))
 	}
 	for _, w := range s.Disks {
 		fmt.Fprintf(a.stdout, "DISK     %s waits since %s for %s: %s\n", w.Store, w.Since.Local().Format(time.DateTime), w.Path, w.Error)
@@ -170,7 +169,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	rows := make([][]string, 0, len(s.Projectors))
 	notes := ""
 	for _, t := range s.Load.Failing {
-		notes += escape.Sprintf("\n%s cannot be loaded, and is tried again (%s so far): %s\n", t.Table, output.Count(t.Attempts, "attempt", "attempts"), t.Error)
+		notes += output.Escapef("\n%s cannot be loaded, and is tried again (%s so far): %s\n", t.Table, output.Count(t.Attempts, "attempt", "attempts"), t.Error)
 		if strings.Contains(t.Error, "SQLSTATE 42501") { // insufficient_privilege
 			notes += "  the daemon's role lacks a right; `lanternist check` prints the SQL that grants it\n"
 		}
@@ -184,7 +183,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 			}
 		}
 		if p.Pending != "" {
-			notes += escape.Sprintf("\n%s: pending: %s\n", p.Projector, p.Pending)
+			notes += output.Escapef("\n%s: pending: %s\n", p.Projector, p.Pending)
 		}
 		if p.Refused != nil {
 			notes += "\n" + refusalText(p.Refused)
@@ -198,7 +197,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 				p.Projector, output.Count(p.Discarded, "document is", "documents are"), p.View)
 		}
 		if p.Error != "" {
-			notes += escape.Sprintf("\n%s: %s\n", p.Projector, p.Error)
+			notes += output.Escapef("\n%s: %s\n", p.Projector, p.Error)
 		}
 		if p.Hint != "" {
 			notes += fmt.Sprintf("  %s\n", p.Hint)
@@ -216,7 +215,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 		notes += fmt.Sprintf("\n%s is not live, so its %s no reader\n", d.Projector, letters)
 	}
 	if s.Alert != nil && s.Alert.Error != "" {
-		notes += escape.Sprintf("\nthe alert of dead letters has %s that nobody takes: %s\n", output.Count(s.Alert.Pending, "notice", "notices"), s.Alert.Error)
+		notes += output.Escapef("\nthe alert of dead letters has %s that nobody takes: %s\n", output.Count(s.Alert.Pending, "notice", "notices"), s.Alert.Error)
 	}
 	err := output.Table(a.stdout, []string{"PROJECTOR", "GEN", "STATE", "OFFSET", "LSN", "EVENTS", "BYTES", "BEHIND", "WRITES", "PARKED"}, rows)
 	err = errors.Join(err, frozenTable(a, s.Frozen))
@@ -234,7 +233,7 @@ func buildText(projector string, b *projectors.BuildProgress) string {
 	}
 	text := fmt.Sprintf("\n%s: %s, %s, %s of %s\n", projector, b.Kind, b.Step, output.Thousands(b.Done), output.Thousands(b.Total))
 	if b.HeldBack != "" {
-		text += escape.Sprintf("  held back: %s\n", b.HeldBack)
+		text += output.Escapef("  held back: %s\n", b.HeldBack)
 	}
 	return text
 }
@@ -251,7 +250,7 @@ func printSlot(w io.Writer, s *httpapi.SlotStatus) {
 	}
 	fmt.Fprintf(w, "slot     the source keeps %s of log for it (%s)\n", output.Bytes(int64(s.RetainedBytes)), s.WALStatus)
 	if s.Holder != nil {
-		fmt.Fprintf(w, "         held by %s\n", escape.Line(s.Holder.Text))
+		fmt.Fprintf(w, "         held by %s\n", output.EscapeLine(s.Holder.Text))
 	}
 }
 
@@ -262,10 +261,10 @@ func printJobs(w io.Writer, jobs []httpapi.Job) {
 			line := output.ProgressLine{Kind: j.Kind, Subject: j.Subject, Reading: j.Reading, Unit: j.Unit}
 			fmt.Fprintf(w, "running  %s\n", line.Text())
 			if j.Retrying != "" {
-				fmt.Fprintf(w, "         retrying %s\n", escape.Line(j.Retrying))
+				fmt.Fprintf(w, "         retrying %s\n", output.EscapeLine(j.Retrying))
 			}
 			if j.Waiting != "" {
-				fmt.Fprintf(w, "         waiting for %s\n", escape.Line(j.Waiting))
+				fmt.Fprintf(w, "         waiting for %s\n", output.EscapeLine(j.Waiting))
 			}
 		}
 	}
@@ -282,7 +281,7 @@ func printSinks(w io.Writer, sinks []projectors.SinkStatus) {
 		if c.Reads != projectors.CircuitClosed {
 			fmt.Fprintf(w, ", reads are refused")
 		}
-		fmt.Fprintf(w, ", probed %s: %s\n", output.Count(c.Probes, "time", "times"), escape.Line(c.Error))
+		fmt.Fprintf(w, ", probed %s: %s\n", output.Count(c.Probes, "time", "times"), output.EscapeLine(c.Error))
 	}
 }
 
@@ -296,7 +295,7 @@ func printArchive(w io.Writer, s *httpapi.ArchiveStatus) {
 		fmt.Fprintf(w, ", %s MISSING; see: lanternist journal verify", output.Count(s.Missing, "FILE", "FILES"))
 	}
 	if s.Error != "" {
-		fmt.Fprintf(w, "\n         %s", escape.Line(s.Error))
+		fmt.Fprintf(w, "\n         %s", output.EscapeLine(s.Error))
 	}
 	fmt.Fprintln(w)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -19,23 +18,23 @@ func printCluster(w io.Writer, c *httpapi.ClusterStatus) error {
 	}
 	rows, notes := make([][]string, 0, len(c.Nodes)), ""
 	if !c.Reachable {
-		notes += escape.Sprintf("node %s cannot reach the state of the cluster (journal.url), so this list may be outdated\n", c.Node)
+		notes += output.Escapef("node %s cannot reach the state of the cluster (journal.url), so this list may be outdated\n", c.Node)
 	}
 	for _, n := range c.Nodes {
 		role := "follower"
 		if n.Name == c.Leader {
 			role = "leader"
 		}
-		rows = append(rows, []string{escape.Line(n.Name), role, nodeState(&n), escape.Line(n.Version), escape.Line(n.Address), dutiesOf(c, n.Name)})
+		rows = append(rows, []string{output.EscapeLine(n.Name), role, nodeState(&n), output.EscapeLine(n.Version), output.EscapeLine(n.Address), dutiesOf(c, n.Name)})
 		notes += nodeNotes(&n)
 	}
 	for _, d := range c.Duties {
 		switch {
 		case d.Held:
 		case d.Next != "":
-			notes += escape.Sprintf("duty %s is moving to node %s\n", d.Name, d.Next)
+			notes += output.Escapef("duty %s is moving to node %s\n", d.Name, d.Next)
 		default:
-			notes += escape.Sprintf("duty %s has no live holder\n", d.Name)
+			notes += output.Escapef("duty %s has no live holder\n", d.Name)
 		}
 	}
 	err := output.Table(w, []string{"NODE", "ROLE", "STATE", "VERSION", "ADDRESS", "DUTIES"}, rows)
@@ -61,13 +60,13 @@ func nodeNotes(n *httpapi.NodeStatus) (notes string) {
 	case !n.Alive:
 		return ""
 	case n.DigestDiffers:
-		notes = escape.Sprintf("node %s has other settings than the cluster, and takes no duty; restart it with the files of the leader, "+
+		notes = output.Escapef("node %s has other settings than the cluster, and takes no duty; restart it with the files of the leader, "+
 			"finish the deployment with lanternist apply, or store its settings: lanternist step-down --to %s --adopt\n", n.Name, n.Name)
 	case !n.Ready && n.Waiting != "":
-		notes = escape.Sprintf("node %s is not ready: %s\n", n.Name, n.Waiting)
+		notes = output.Escapef("node %s is not ready: %s\n", n.Name, n.Waiting)
 	}
 	if len(n.Unreachable) > 0 {
-		notes += escape.Sprintf("node %s cannot reach: %s\n", n.Name, strings.Join(n.Unreachable, ", "))
+		notes += output.Escapef("node %s cannot reach: %s\n", n.Name, strings.Join(n.Unreachable, ", "))
 	}
 	return notes
 }
@@ -84,7 +83,7 @@ func dutiesOf(c *httpapi.ClusterStatus, node string) string {
 		case d.Name == cluster.Source:
 			parts = append(parts, fmt.Sprintf("source (term %d)", d.Term))
 		default:
-			views = append(views, escape.Line(d.Name))
+			views = append(views, output.EscapeLine(d.Name))
 		}
 	}
 	if len(views) > viewsNamedMax {

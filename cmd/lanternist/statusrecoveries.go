@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -22,7 +21,7 @@ func printRecoveries(w io.Writer, all []httpapi.Recovery) {
 			label, progress = "RECOVERY", fmt.Sprintf("%d of %s read", r.TablesDone, output.Count(r.TablesTotal, "table", "tables"))
 		}
 		fmt.Fprintf(w, "%s %s, %s: %s; %s\n", label, r.Began.Local().Format(time.DateTime),
-			escape.Line(strings.Join(r.Reasons, ", ")), progress, escape.Line(recoveryResult(&r)))
+			output.EscapeLine(strings.Join(r.Reasons, ", ")), progress, output.EscapeLine(recoveryResult(&r)))
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -16,7 +15,7 @@ func checkStreams(s *httpapi.Status) error {
 	var errs []error
 	for _, p := range s.Projectors {
 		if p.View == "" && (p.State == projectors.StateStopped || p.State == projectors.StateWaiting && s.Preparation == nil) {
-			errs = append(errs, errors.New(escape.Sprintf("%s is %s: %s", p.Projector, string(p.State), cmp.Or(p.Error, "see the daemon's log"))))
+			errs = append(errs, errors.New(output.Escapef("%s is %s: %s", p.Projector, string(p.State), cmp.Or(p.Error, "see the daemon's log"))))
 		}
 	}
 	return errors.Join(errs...)
@@ -24,12 +23,12 @@ func checkStreams(s *httpapi.Status) error {
 
 // keptText returns the note about a removed relay or queue.
 func keptText(k httpapi.KeptBacklog) string {
-	text := escape.Sprintf("\n%s is not configured; kept: its position %s", k.Projector, k.Offset.String())
+	text := output.Escapef("\n%s is not configured; kept: its position %s", k.Projector, k.Offset.String())
 	if k.Messages > 0 {
 		text += ", " + output.Count(k.Messages, "message", "messages")
 	}
 	if k.Expired {
 		text += "\n  the journal no longer has all events after that position"
 	}
-	return text + escape.Sprintf("\n  configure it again to continue, or run: lanternist apply --delete-backlog %s\n", k.Projector)
+	return text + output.Escapef("\n  configure it again to continue, or run: lanternist apply --delete-backlog %s\n", k.Projector)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -46,8 +45,8 @@ func (c *stepDownCmd) Run(a *app) error {
 		return output.JSON(a.stdout, done)
 	}
 	if done.From != "" {
-		fmt.Fprint(a.stdout, escape.Sprintf("node %s has stepped down\n", done.From))
+		fmt.Fprint(a.stdout, output.Escapef("node %s has stepped down\n", done.From))
 	}
-	fmt.Fprint(a.stdout, escape.Sprintf("node %s is the leader, in term %d\n", done.Leader, done.Term))
+	fmt.Fprint(a.stdout, output.Escapef("node %s is the leader, in term %d\n", done.Leader, done.Term))
 	return nil
 }

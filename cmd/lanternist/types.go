@@ -16,8 +16,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi/typegen"
-	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -80,7 +80,7 @@ func (c *typesCmd) printReplacement(a *app, cfg *config.Config) error {
 	defer cancel()
 	sql, err := client.ReplacementSQL(ctx, c.Views[0], cmp.Or(c.Like, pgx.Identifier{"public", c.Views[0]}.Sanitize()))
 	if err == nil {
-		_, err = a.stdout.Write(escape.AppendText(nil, []byte(sql)))
+		_, err = a.stdout.Write(output.AppendEscaped(nil, []byte(sql)))
 	}
 	return errors.Join(err, client.Close())
 }
@@ -135,5 +135,5 @@ func unknownRule(problem, rule string, defs ...*views.Definition) error {
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	return fmt.Errorf("%s %q; the rules are: %s%s", problem, rule, strings.Join(names, ", "), suggest.Hint(rule, names))
+	return fmt.Errorf("%s %q; the rules are: %s%s", problem, rule, strings.Join(names, ", "), diag.Suggestion(rule, names))
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/verify"
 )
@@ -167,7 +166,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 			fmt.Fprintf(w, "  and %s more\n", output.Thousands(hidden))
 		}
 		for _, id := range s.UnsettledIDs {
-			fmt.Fprint(w, escape.Sprintf("  %s: unsettled\n", id))
+			fmt.Fprint(w, output.Escapef("  %s: unsettled\n", id))
 		}
 		if c.Repair && answer.Result.Against == verify.AgainstSource && s.Missing+s.Extra+s.Different > s.Repaired+s.DeadLetters {
 			fmt.Fprintln(w, "  the mirror is probably wrong, and --repair writes from it; stop the daemon, remove mirror.dir, and start the daemon again")
@@ -175,7 +174,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		if s.DeadLetters > 0 {
 			fmt.Fprint(w, lettersText(answer.View+"."+s.Sink, s.DeadLetters, s.Reason))
 		} else if s.Reason != "" {
-			fmt.Fprintf(w, "  the first: %s\n", escape.Line(s.Reason))
+			fmt.Fprintf(w, "  the first: %s\n", output.EscapeLine(s.Reason))
 		}
 	}
 	if answer.Result.Seed != 0 {
@@ -192,7 +191,7 @@ func printIndexes(w io.Writer, wrong []verify.WrongIndex) {
 		if ix.Repaired {
 			next = "repaired; verify the other views of this table, too"
 		}
-		fmt.Fprint(w, escape.Sprintf("mirror: %s of %s (%s) differs from the rows; %s\n", what, ix.Table, strings.Join(ix.Columns, ", "), next))
+		fmt.Fprint(w, output.Escapef("mirror: %s of %s (%s) differs from the rows; %s\n", what, ix.Table, strings.Join(ix.Columns, ", "), next))
 	}
 }
 
@@ -204,9 +203,9 @@ func printDifference(w io.Writer, d verify.Difference) {
 	if d.Repaired {
 		words = append(words, "repaired")
 	}
-	fmt.Fprint(w, escape.Sprintf("  %s: %s\n", d.ID, strings.Join(words, ", ")))
+	fmt.Fprint(w, output.Escapef("  %s: %s\n", d.ID, strings.Join(words, ", ")))
 	for _, f := range d.Fields {
-		fmt.Fprint(w, escape.Sprintf("    %s: got %s, want %s\n", pathOf(f.Path), valueOf(f.Got), valueOf(f.Want)))
+		fmt.Fprint(w, output.Escapef("    %s: got %s, want %s\n", pathOf(f.Path), valueOf(f.Got), valueOf(f.Want)))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/capture"
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/verify"
 )
@@ -50,9 +49,9 @@ func (c *verifyCmd) compareWithQuery(ctx context.Context, bar *output.Progress) 
 // printColumns prints the names that only the view or only the query has.
 func printColumns(w io.Writer, r *verify.Result) {
 	if len(r.FieldsWithoutColumn) > 0 {
-		fmt.Fprint(w, escape.Sprintf("the query has no column for these fields: %s\n", strings.Join(r.FieldsWithoutColumn, ", ")))
+		fmt.Fprint(w, output.Escapef("the query has no column for these fields: %s\n", strings.Join(r.FieldsWithoutColumn, ", ")))
 	}
 	if len(r.ColumnsWithoutField) > 0 {
-		fmt.Fprint(w, escape.Sprintf("the view has no field for these columns: %s\n", strings.Join(r.ColumnsWithoutField, ", ")))
+		fmt.Fprint(w, output.Escapef("the view has no field for these columns: %s\n", strings.Join(r.ColumnsWithoutField, ", ")))
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -70,7 +70,7 @@ func unknownClaims(section *config.Access, defs []*views.Definition) (warnings [
 			}
 			for _, m := range claimPattern.FindAllStringSubmatch(expressions, -1) {
 				text := fmt.Sprintf("rule %s of view %s uses user.%s, which is in the claims of no key and no issuer", rule.Name, def.Name, m[1])
-				if near, ok := suggest.Nearest(m[1], known); ok {
+				if near, ok := diag.Nearest(m[1], known); ok {
 					text += fmt.Sprintf("; did you mean %q?", near)
 				}
 				if !slices.Contains(known, m[1]) && !slices.Contains(warnings, text) {
@@ -121,7 +121,7 @@ func unknownScope(scope access.Scope, names map[access.Scope][]string) string {
 		return ""
 	}
 	text := fmt.Sprintf("%q names no configured %s", scope, noun)
-	if near, ok := suggest.Nearest(name, names[kind]); ok {
+	if near, ok := diag.Nearest(name, names[kind]); ok {
 		return fmt.Sprintf("%s; did you mean %q?", text, kind.Of(near))
 	}
 	return text + "; correct the name, or remove the scope"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -55,7 +55,7 @@ func CheckClaims(cfg *config.Config, compiled []*views.View, waiting ...*views.D
 	}
 	var problems []error
 	add := func(at, text, name string, known []string, fix string) {
-		if near, ok := suggest.Nearest(name, known); ok {
+		if near, ok := diag.Nearest(name, known); ok {
 			fix = fmt.Sprintf("did you mean %q?", near)
 		}
 		problems = append(problems, cfg.Problem(at, fmt.Sprintf("%s %q; %s", text, name, fix)))
@@ -73,7 +73,7 @@ func CheckClaims(cfg *config.Config, compiled []*views.View, waiting ...*views.D
 		if !exists {
 			continue
 		}
-		known := viewclaims.FieldNames(v)
+		known := rules.ClaimFields(v)
 		for _, name := range from.Claims {
 			if !slices.Contains(known, name) {
 				add(at+".claims", "the documents of view "+from.View+" have no top-level field", name, known, "add it to the view, or remove it here")
@@ -147,7 +147,7 @@ func (a *Control) changedClaim(other *views.Definition, fields []string) string 
 	if inForce == nil {
 		return slices.Min(fields)
 	}
-	for _, name := range viewclaims.ChangedFields(inForce, other) {
+	for _, name := range rules.ChangedFields(inForce, other) {
 		if slices.Contains(fields, name) {
 			return name
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/issuer"
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -81,7 +81,7 @@ func describeIssuer(s issuer.Settings) plan.Object {
 	o := plan.Object{Name: "issuer." + s.Name, Secrets: map[string]string{"jwks": s.JWKS}}
 	addSetting(&o, "issuer", s.Issuer)
 	addSetting(&o, "audience", s.Audience)
-	addSetting(&o, "jwks", connurl.Mask(s.JWKS))
+	addSetting(&o, "jwks", secret.MaskURLs(s.JWKS))
 	addSetting(&o, "ca_file", s.CAFile)
 	addSetting(&o, "require", s.Require)
 	if s.Secret != "" {

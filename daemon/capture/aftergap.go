@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/recoverylog"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
@@ -36,7 +35,7 @@ func (p *PendingGap) beginRecovery(ctx context.Context, s *Source, tables []*row
 			s.log.Warn("undelivered events lost with the earlier journal", "events", p.Undelivered)
 		}
 	}
-	entry := recoverylog.Entry{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: httpapi.Recovery{
+	entry := StoredRecovery{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: httpapi.Recovery{
 		Reasons: p.Info.Reasons, What: p.Info.What, From: p.Info.From, To: p.Info.To, Began: p.Info.Accepted, TablesTotal: len(tables),
 	}}
 	if p.Bridged {
@@ -50,7 +49,7 @@ func (p *PendingGap) beginRecovery(ctx context.Context, s *Source, tables []*row
 			return fmt.Errorf("find the commits that the source has lost: %w", err)
 		}
 	}
-	return recoverylog.Add(ctx, s.stores.Control, entry)
+	return AddRecovery(ctx, s.stores.Control, entry)
 }
 
 // isOfOtherHistory reports whether the source may lack transactions of the journal after a finding with a code.

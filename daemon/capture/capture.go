@@ -15,8 +15,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/engine/healing"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/cluster"
@@ -53,7 +52,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
 	c.Pump = ingest.NewPump(ingest.PumpConfig{
 		Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch(),
-		SendTenants: healing.Of(s.cfg).Follows,
+		SendTenants: config.HealingOf(s.cfg).Follows,
 	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
@@ -216,7 +215,7 @@ func (s *Source) maintain(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-tick.C:
 		case <-s.stores.Journal.Pressed(mirrorReader):
-			if err := delay.For(ctx, pressedPause); err != nil {
+			if err := backoff.Sleep(ctx, pressedPause); err != nil {
 				return context.Cause(ctx)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/schemas"
@@ -59,12 +59,12 @@ func (s *Source) namesInSource(ctx context.Context, configured []string, lost []
 	if len(s.stores.Registry.Tables()) == 0 {
 		return configured, nil
 	}
-	if healing.Of(s.cfg).Follows {
+	if config.HealingOf(s.cfg).Follows {
 		names, differences, err := follow.TablesOf(s.stores.Registry, lost...).Read(ctx, s.Config(), configured)
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
-		if err != nil || !healing.Of(s.cfg).Follows {
+		if err != nil || !config.HealingOf(s.cfg).Follows {
 			return names, err
 		}
 		names, awaited, err := s.WithoutAwaited(ctx, names)

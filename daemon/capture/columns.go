@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // settleColumns checks source.exclude_columns, and from then on stores which columns are withheld. It is called when
@@ -29,7 +29,7 @@ func (s *Source) settleColumns(ctx context.Context, sameDatabase bool) (err erro
 		return fmt.Errorf("look at the source: %w", err)
 	}
 	if !report.OK() {
-		return badinput.Mark(preflightError(report))
+		return diag.BadInput(preflightError(report))
 	}
 	for _, p := range slices.Concat(report.Problems, report.Notes) {
 		if p.Code != "exclude-copy" { // the memory logs each copy once

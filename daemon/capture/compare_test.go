@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // create creates tables with rows. The column big is stored out of line, so that updates do not send it.
@@ -44,7 +44,7 @@ func randomChange(names ...string) func(*rand.Rand) string {
 // traffic runs random statements until stop is called. Each one waits for the source to sleep a moment.
 func (w *world) traffic(statement func(*rand.Rand) string) (stop func()) {
 	w.trafficRuns++
-	conn, r := w.db.Conn(w.t.Context()), rand.New(rand.NewPCG(testseed.Get(w.t), w.trafficRuns))
+	conn, r := w.db.Conn(w.t.Context()), rand.New(rand.NewPCG(testplan.Seed(w.t), w.trafficRuns))
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {

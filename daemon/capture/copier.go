@@ -18,9 +18,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/store/cluster"
 )
 
 const (
@@ -45,16 +45,16 @@ type copier struct {
 	folds  func() []*envelopes.Fold
 	ask    func(pglogrepl.LSN)
 
-	wanted  atomic.Pointer[map[uint32]loads.Table] // nil while stopped
-	loader  atomic.Pointer[ingest.Loader]          // nil while no copy runs
-	problem atomic.Pointer[string]                 // the last error that is not the loader's; may be nil
+	wanted  atomic.Pointer[map[uint32]cluster.TableLoad] // nil while stopped
+	loader  atomic.Pointer[ingest.Loader]                // nil while no copy runs
+	problem atomic.Pointer[string]                       // the last error that is not the loader's; may be nil
 
 	cancel context.CancelFunc
 	done   chan struct{} // closed when the goroutine has ended; nil if none was started
 }
 
 // start loads those of the tables that are missing. Since the last stop, no table may have got another load.
-func (c *copier) start(ctx context.Context, wanted map[uint32]loads.Table) {
+func (c *copier) start(ctx context.Context, wanted map[uint32]cluster.TableLoad) {
 	c.wanted.Store(&wanted)
 	if c.done != nil {
 		select {

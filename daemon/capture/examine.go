@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
@@ -31,7 +31,7 @@ type StoredIdentity struct {
 // Examine compares what is stored with the source while no daemon runs.
 func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, err error) {
 	if !stores.AnyExist(cfg) {
-		return report, badinput.Mark(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
+		return report, diag.BadInput(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
 	}
 	var s *stores.Stores
 	if stores.HasBackend(cfg) {

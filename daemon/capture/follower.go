@@ -19,10 +19,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/cluster/feed"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -45,7 +45,7 @@ type FollowOptions struct {
 }
 
 // Follower keeps the mirror of a node equal to the leader's. It applies the journal, and loads the tables that the
-// leader has loaded; see package loads. It writes only to the mirror. In the source it creates only temporary slots.
+// leader has loaded; see package cluster. It writes only to the mirror. In the source it creates only temporary slots.
 // Its methods are safe for concurrent use.
 type Follower struct {
 	cfg      *config.Config
@@ -56,7 +56,7 @@ type Follower struct {
 	rewind   identity.Rewind  // as it was at the opening
 	mirrorID string
 	opened   uint64 // sequence of the journal's last batch at the opening
-	feed     *feed.Client
+	feed     *cluster.FeedClient
 	copier   *copier
 
 	leader   atomic.Pointer[leaderState]
@@ -74,7 +74,7 @@ func OpenFollower(ctx context.Context, cfg *config.Config, open *stores.Stores, 
 	if o.Folds == nil {
 		o.Folds = func() []*envelopes.Fold { return nil }
 	}
-	f := &Follower{cfg: cfg, log: log, stores: open, options: o, feed: feed.NewClient(o.Leader, o.Client, log)}
+	f := &Follower{cfg: cfg, log: log, stores: open, options: o, feed: cluster.NewFeedClient(o.Leader, o.Client, log)}
 	if err := f.awaitLeader(ctx); err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (f *Follower) awaitLeader(ctx context.Context) error {
 		if first {
 			f.log.Info("waiting for a leader to start")
 		}
-		if err := delay.For(ctx, pollEvery); err != nil {
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
 			return err
 		}
 	}

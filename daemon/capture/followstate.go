@@ -9,14 +9,14 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/views/trust"
 )
 
 // leaderState is what a follower has read of the leader's tables. It never changes.
 type leaderState struct {
-	loads     *loads.Record
+	loads     *cluster.Loads
 	numbered  bool          // loads is valid: the last writer was a node of a cluster
 	mirror    string        // otherwise, the identity of that writer's mirror
 	tables    []*row.Schema // see Follower.Tables
@@ -24,8 +24,8 @@ type leaderState struct {
 }
 
 // complete returns the loads that a follower must have, by OID.
-func (l *leaderState) complete() map[uint32]loads.Table {
-	complete := map[uint32]loads.Table{}
+func (l *leaderState) complete() map[uint32]cluster.TableLoad {
+	complete := map[uint32]cluster.TableLoad{}
 	for oid, t := range l.loads.Tables {
 		if t.Complete() && !slices.Contains(l.loads.Stopped, oid) && !slices.Contains(l.postponed, oid) {
 			complete[oid] = t
@@ -45,7 +45,7 @@ func (f *Follower) readLeader(ctx context.Context, all bool) error {
 		return fmt.Errorf("%w: the leader has a new journal, a gap, or another epoch of the source", ErrReopen)
 	}
 	before, l := f.leader.Load(), &leaderState{mirror: r.Mirror}
-	if l.loads, err = loads.Read(ctx, f.stores.Control); err != nil {
+	if l.loads, err = cluster.ReadLoads(ctx, f.stores.Control); err != nil {
 		return err
 	}
 	l.numbered = r.Mirror == "" && l.loads.Journal == r.Journal.ID
@@ -84,7 +84,7 @@ func (f *Follower) readPostponed(ctx context.Context, tables []*row.Schema) ([]u
 }
 
 // readTables returns the definitions of the captured tables, and of the folds that are complete or declared.
-func (f *Follower) readTables(ctx context.Context, r *loads.Record) (tables []*row.Schema, err error) {
+func (f *Follower) readTables(ctx context.Context, r *cluster.Loads) (tables []*row.Schema, err error) {
 	captured, err := ingest.CapturedSince(ctx, f.stores.Control)
 	if err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
+	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -48,7 +48,7 @@ func (f *Follower) follow(ctx context.Context) error {
 		case isAny(err, journal.ErrTrimmed, journal.ErrReplaced, journal.ErrBehind):
 			return fmt.Errorf("%w: %w", ErrReopen, err)
 		case errors.As(err, new(mirrorError)),
-			isAny(err, ErrReopen, loads.ErrUnreadable, journal.ErrNewer, journal.ErrSealed, journal.ErrMalformed, journal.ErrClosed):
+			isAny(err, ErrReopen, cluster.ErrUnreadableLoads, journal.ErrNewer, journal.ErrSealed, journal.ErrMalformed, journal.ErrClosed):
 			return err
 		case err != nil:
 			f.log.Warn("journal not followed, trying again", "error", err)
@@ -77,7 +77,7 @@ func isAny(err error, targets ...error) bool {
 	return false
 }
 
-// step moves the mirror to the leader's position. The order matters: see package loads.
+// step moves the mirror to the leader's position. The order matters: see package cluster.
 func (f *Follower) step(ctx context.Context) error {
 	var to position
 	p, _, live := f.feed.Last()
@@ -196,7 +196,7 @@ func (f *Follower) dropOutdated() error {
 	return dropOutdated(l.loads, f.stores.Mirror)
 }
 
-func dropOutdated(r *loads.Record, m *mirror.Mirror) error {
+func dropOutdated(r *cluster.Loads, m *mirror.Mirror) error {
 	oids, err := r.Outdated(m)
 	for _, oid := range oids {
 		if err := m.DropTable(oid); err != nil {

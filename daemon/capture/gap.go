@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/control"
@@ -142,10 +142,10 @@ func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 // finishGap does the rest.
 func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap, losses catalogLosses) (err error) {
 	if err := checkAcceptable(findings); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if reader := facts.Reader(); reader != nil {
-		return badinput.Mark(identity.Findings{*reader})
+		return diag.BadInput(identity.Findings{*reader})
 	}
 	if p == nil {
 		p = newPending(facts, findings)

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -31,7 +31,7 @@ func StoredSource(ctx context.Context, kv control.Store) (event.Source, error) {
 	}
 	system, database, ok := strings.Cut(early, "/")
 	if !ok {
-		return event.Source{}, badinput.Mark(errors.New("nothing is stored yet"))
+		return event.Source{}, diag.BadInput(errors.New("nothing is stored yet"))
 	}
 	return event.Source{SystemID: system, Database: database}, nil
 }
@@ -282,7 +282,7 @@ func (s *Source) explain(err error) error {
 	case findings.Has(identity.SourceUpgraded) && !findings.Stops():
 		return fmt.Errorf("%w: %w", ErrUpgraded, err)
 	case findings.Has(identity.SlotInUse):
-		return badinput.Mark(findings)
+		return diag.BadInput(findings)
 	case !findings.Stops():
 		return fmt.Errorf("%w\nsee: lanternist source show", err)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/identity"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // reopenPause precedes the next attempt after an interrupted start.
@@ -30,7 +30,7 @@ func Interrupted(ctx context.Context, s *Source, err error) error {
 
 // Resume pauses, and returns ErrResumable with the text of an error that needs no person.
 func Resume(ctx context.Context, err error) error {
-	return errors.Join(fmt.Errorf("%w after: %s", ErrResumable, err.Error()), delay.For(ctx, reopenPause))
+	return errors.Join(fmt.Errorf("%w after: %s", ErrResumable, err.Error()), backoff.Sleep(ctx, reopenPause))
 }
 
 // MetMigration reports whether a migration during a start can have caused its error. It pauses before it reports true.
@@ -45,7 +45,7 @@ func MetMigration(ctx context.Context, s *Source, err error) bool {
 			return false
 		}
 	}
-	return delay.For(ctx, reopenPause) == nil
+	return backoff.Sleep(ctx, reopenPause) == nil
 }
 
 // digestTables returns a text that changes with each migration of a table, a column or a schema. A start causes none.

@@ -9,8 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/cdc/ingest"
-	"github.com/lanternist/lanternist/internal/cluster/feed"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -53,7 +51,7 @@ func (s *Source) openLoads(ctx context.Context) error {
 	if s.cfg.Cluster == nil && !afterCluster {
 		return nil
 	}
-	r, err := loads.Read(ctx, open.Control)
+	r, err := cluster.ReadLoads(ctx, open.Control)
 	if err != nil {
 		return err
 	}
@@ -69,9 +67,9 @@ func (s *Source) openLoads(ctx context.Context) error {
 			err = s.identity.Write(ctx, open.Control)
 		}
 	case valid:
-		s.loads, err = loads.Continue(ctx, open.Control, r, open.Mirror)
+		s.loads, err = cluster.ContinueLoads(ctx, open.Control, r, open.Mirror)
 	default:
-		s.loads, err = loads.Begin(ctx, open.Control, r, open.Journal.Identity(), open.Mirror)
+		s.loads, err = cluster.BeginLoads(ctx, open.Control, r, open.Journal.Identity(), open.Mirror)
 	}
 	return err
 }
@@ -145,11 +143,11 @@ func every(ctx context.Context, interval time.Duration, do func() error) error {
 	}
 }
 
-// Position implements feed.Leader. It may be called only in a cluster.
-func (c *Capture) Position() (feed.Position, <-chan struct{}) {
+// Position implements cluster.FeedSource. It may be called only in a cluster.
+func (c *Capture) Position() (cluster.LeaderPosition, <-chan struct{}) {
 	s, stats := c.source, c.Stats()
 	progress, changed := s.stores.Mirror.Progress()
-	p := feed.Position{Journal: s.stores.Journal.Identity(), Epoch: s.epoch(), LSN: progress.LSN, Connected: stats.Connected, HeldBy: stats.HeldBy}
+	p := cluster.LeaderPosition{Journal: s.stores.Journal.Identity(), Epoch: s.epoch(), LSN: progress.LSN, Connected: stats.Connected, HeldBy: stats.HeldBy}
 	p.Sequence = s.stores.Journal.Head().Offset.Sequence()
 	p.Loads = s.loads.Revision()
 	if k := stats.Keepalive; !k.Time.IsZero() {
@@ -158,7 +156,7 @@ func (c *Capture) Position() (feed.Position, <-chan struct{}) {
 	return p, changed
 }
 
-// Ask implements feed.Leader.
+// Ask implements cluster.FeedSource.
 func (c *Capture) Ask(until pglogrepl.LSN) {
 	c.Reader.RequestPosition(until)
 	c.Reader.RequestKeepalive()

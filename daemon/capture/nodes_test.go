@@ -23,7 +23,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/cluster/feed"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/cluster"
@@ -70,7 +69,7 @@ func newWorld(t *testing.T, tables ...string) *world {
 func newWorldOn(t *testing.T, db *devstack.Database, tables ...string) *world {
 	w := &world{t: t, db: db, state: devstack.Postgres(t), conn: db.Conn(t.Context()), tables: tables}
 	w.roster.Store(&cluster.Roster{})
-	w.server = httptest.NewServer(feed.Handler(func() feed.Leader {
+	w.server = httptest.NewServer(cluster.FeedHandler(func() cluster.FeedSource {
 		if c := w.leader.Load(); c != nil && !w.noFeed.Load() {
 			return c
 		}

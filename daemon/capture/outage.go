@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/cluster/pgstate"
 )
 
@@ -114,7 +114,7 @@ func (w *outageWatch) awaitSource(ctx context.Context) error {
 		default:
 			w.source.setOutage(findings, err, next)
 		}
-		if delay.For(ctx, outageEvery) != nil {
+		if backoff.Sleep(ctx, outageEvery) != nil {
 			return context.Cause(ctx)
 		}
 	}

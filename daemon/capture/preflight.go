@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -98,24 +98,24 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	}
 	switch {
 	case findings.Has(identity.SlotInUse), pending == nil && findings.Stops() && !o.AcceptGap:
-		return badinput.Mark(refused(findings, report))
+		return diag.BadInput(refused(findings, report))
 	case facts.Source == nil || problemsBesideIdentity(report) != nil:
 		if isTemporary(report) {
 			return preflightError(report)
 		}
-		return badinput.Mark(preflightError(report))
+		return diag.BadInput(preflightError(report))
 	case pending != nil || findings.Stops() || o.AcceptGap && report.Has("slot-lost"):
 		return s.acceptGap(ctx, facts, findings, pending, losses)
 	}
 	if !report.OK() {
-		return badinput.Mark(preflightError(report))
+		return diag.BadInput(preflightError(report))
 	}
 	if err := s.settleColumns(ctx, true); err != nil {
 		return err
 	}
 	if facts.Record == nil && facts.Early == "" {
 		if err := o.CheckFirstStart(report.Tables); err != nil {
-			return badinput.Mark(err)
+			return diag.BadInput(err)
 		}
 		s.IsFirst = true
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 )
 
@@ -116,7 +115,7 @@ func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) 
 // mayRecover returns the zero remedy if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
 func (w *outageWatch) mayRecover(ctx context.Context, e examination) (remedy, error) {
 	for _, f := range e.findings {
-		if !f.Heals && (!healing.Of(w.source.cfg).AcceptsGaps || !onlyLostChanges(identity.Findings{f})) {
+		if !f.Heals && (!config.HealingOf(w.source.cfg).AcceptsGaps || !onlyLostChanges(identity.Findings{f})) {
 			return remedy{text: f.Next}, nil
 		}
 	}

@@ -2,9 +2,11 @@
 //
 // A Source makes sure that the stores belong to the database, and has the steps of a start that write. They are called
 // in this order: SetUp, OpenJournal, Settle. A Capture then runs the reader, the pump and the loader. Which tables are
-// wanted, and what becomes of the events, is left to package engine.
+// wanted, and what becomes of the events, is left to package daemon.
 //
 // In a cluster, only the leader has a Source. On the other nodes, a Follower keeps the mirror equal to the leader's.
+//
+// A RecoveryTracker records what the daemon has found after each gap.
 package capture
 
 import (
@@ -25,7 +27,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -72,7 +73,7 @@ type Source struct {
 	system atomic.Pointer[string]         // see httpapi.Outage.System; may be nil
 
 	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
-	loads   *loads.Keeper               // set by OpenJournal; nil without a cluster
+	loads   *cluster.LoadKeeper         // set by OpenJournal; nil without a cluster
 }
 
 // OpenSource returns the source of open stores, which have the log and the mirror. It neither connects nor writes.

@@ -6,20 +6,20 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/engine/sourceguard"
 )
 
 // storeGuard implements kind.SourceGuard.
 type storeGuard struct {
 	source   *Source
-	database *sourceguard.Guard
+	database *identity.Guard
 	timeline int32
 }
 
 // GuardOf returns the guard of a source that is set up.
 func GuardOf(s *Source) kind.SourceGuard {
-	return storeGuard{s, sourceguard.New(s.stores.Control), s.source.Timeline}
+	return storeGuard{s, identity.NewGuard(s.stores.Control), s.source.Timeline}
 }
 
 // IsAway implements kind.SourceGuard.
@@ -31,7 +31,7 @@ func (g storeGuard) Timeline() int32 { return g.timeline }
 // Admit implements kind.SourceGuard.
 func (g storeGuard) Admit(ctx context.Context, conn *pgx.Conn) error {
 	if outage := g.source.outage.Load(); outage != nil && slices.ContainsFunc(outage.Reasons, isOfOtherHistory) {
-		return sourceguard.ErrOther
+		return identity.ErrOtherSource
 	}
 	return g.database.Check(ctx, conn)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -62,7 +62,7 @@ func adoptPrepared(ctx context.Context, store control.Store, facts *identity.Fac
 // refuses while a daemon runs, or if the slot has changes that the journal lacks.
 func PrepareUpgrade(ctx context.Context, cfg *config.Config) (pglogrepl.LSN, error) {
 	if !stores.AnyExist(cfg) {
-		return 0, badinput.Mark(fmt.Errorf("nothing has run with %s yet, so there is no slot to keep", cfg.File))
+		return 0, diag.BadInput(fmt.Errorf("nothing has run with %s yet, so there is no slot to keep", cfg.File))
 	}
 	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
 	defer cancel()
@@ -101,7 +101,7 @@ func (s idleSlot) recordPreparation(ctx context.Context, open *stores.Stores) er
 		return err
 	}
 	if err := checkUpgradable(facts, compareFor(s.cfg, facts)); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	if facts.Source.Slot.ConfirmedFlush < facts.Durable() {
 		if err := s.advance(ctx, facts.Durable()); err != nil {
@@ -147,7 +147,7 @@ func (s idleSlot) readEnd(ctx context.Context) (pglogrepl.LSN, error) {
 		return 0, fmt.Errorf("look for unread changes in slot %s: %w", s.cfg.Source.Slot, err)
 	}
 	if unread {
-		return 0, badinput.Mark(fmt.Errorf("slot %s has changes that are not in the journal\n"+
+		return 0, diag.BadInput(fmt.Errorf("slot %s has changes that are not in the journal\n"+
 			"  next: stop the application's writes, run the daemon until it has caught up, stop it, and repeat this command", s.cfg.Source.Slot))
 	}
 	return pglogrepl.ParseLSN(end)

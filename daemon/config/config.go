@@ -1,4 +1,4 @@
-// Package config (part of the daemon) reads the YAML file that a user writes. It has the file's structure and defaults,
+// Package config reads the YAML file that a user writes. It has the file's structure and defaults,
 // and reports all errors at once.
 //
 // Nothing else reads YAML settings, flags or the environment; every other package is handed its own Config.
@@ -11,11 +11,7 @@
 // variable happens to be set, and the settings that need a sink stand beside it.
 package config
 
-import (
-	"time"
-
-	"github.com/lanternist/lanternist/internal/configtexts"
-)
+import "time"
 
 // Config is the content of lanternist.yaml.
 type Config struct {
@@ -67,7 +63,7 @@ type Config struct {
 	// File is the path the configuration was read from, for messages.
 	File string `yaml:"-"`
 	// Texts has the files that a daemon has accepted. Load sets only the text of this one, and no method uses it.
-	Texts configtexts.Set `yaml:"-"`
+	Texts Texts `yaml:"-"`
 
 	lines    map[string]int     // of the file: dotted path of a key → its line
 	warnings Problems           // see Overlooked

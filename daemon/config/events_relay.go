@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // Relay configures where the events of a consumer are sent. Exactly one target is set. In YAML a URL is enough:
@@ -97,7 +97,7 @@ func (r *Relay) Address() Secret {
 // The URLs of an SQS queue and of a Service Bus namespace. Other URLs with sqs or servicebus in their host are webhooks.
 const (
 	queueURL     = `^https://sqs[.-]([^/]*/([^?]*/)?[0-9]{12}/|[^/]*\.(amazonaws\.(com|com\.cn|eu)|api\.aws|localstack\.cloud)[:/])`
-	namespaceURL = `^https://[^/]*` + connurl.AzureNamespaceSuffix + `([:/?]|$)`
+	namespaceURL = `^https://[^/]*` + secret.AzureNamespaceSuffix + `([:/?]|$)`
 )
 
 // beginnings tell the kind of a target by its address.

@@ -17,11 +17,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Problem is one mistake in the file.
@@ -268,7 +267,7 @@ func didYouMean(word, path string, fields map[string]reflect.Type) string {
 		names = append(names, environmentsKey)
 	}
 	slices.Sort(names)
-	if near, ok := suggest.Nearest(word, names); ok {
+	if near, ok := diag.Nearest(word, names); ok {
 		return fmt.Sprintf("; did you mean %q?", near)
 	}
 	return "; known here: " + strings.Join(names, ", ")
@@ -292,7 +291,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 		*n = nullNode(n.Line) // selects the default
 	}
 	if t == reflect.TypeFor[Secret]() && isURL(path) {
-		if err := connurl.Check(n.Value); err != nil {
+		if err := secret.CheckURLs(n.Value); err != nil {
 			p.addFor(path, n.Line, "%s: %v", path, err)
 			n.Value = ""
 		}
@@ -333,7 +332,7 @@ func (p *parser) retype(n *yaml.Node, t reflect.Type, path, what string) {
 
 // holdsSecret reports whether literal text in a Secret is one: a URL without a password is not.
 func holdsSecret(text, path string) bool {
-	return text != "" && (!isURL(path) || connurl.HoldsSecret(text))
+	return text != "" && (!isURL(path) || secret.InURL(text))
 }
 
 // isURL reports whether the setting at path is a URL.

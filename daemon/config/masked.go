@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // withHiddenEndpoints returns a copy in which the URLs of webhooks and other HTTP endpoints have only scheme and host.
 // Their paths and queries often are the secret.
 func (c *Config) withHiddenEndpoints() *Config {
-	hide := func(url *Secret) { *url = NewSecret(connurl.MaskEndpoint(url.Reveal())) }
+	hide := func(url *Secret) { *url = NewSecret(secret.MaskEndpoint(url.Reveal())) }
 	shown := *c
 	if c.DeadLetters.Alert != nil {
 		alert := *c.DeadLetters.Alert
@@ -33,7 +33,7 @@ func (c *Config) withHiddenEndpoints() *Config {
 			}
 			relay.Headers = maps.Clone(relay.Headers)
 			for header, value := range relay.Headers {
-				if connurl.IsSecretHeader(header, value) {
+				if secret.IsSecretHeader(header, value) {
 					relay.Headers[header] = NewSecret("hidden").String()
 				}
 			}
@@ -61,7 +61,7 @@ func (c *Config) withHiddenEndpoints() *Config {
 			if !i.Secret.IsZero() {
 				i.Secret = NewSecret("hidden") // also a value that looks like a URL
 			}
-			i.JWKS = connurl.Mask(i.JWKS)
+			i.JWKS = secret.MaskURLs(i.JWKS)
 			shown.Access.Issuers[name] = i
 		}
 	}

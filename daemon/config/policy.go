@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // What can happen after a permanent failure.
@@ -93,7 +93,7 @@ func (c *Config) UnknownProjectors(projectors []string) Problems {
 			continue
 		}
 		hint := "; there are: " + strings.Join(slices.Sorted(slices.Values(projectors)), ", ")
-		if near, ok := suggest.Nearest(name, projectors); ok {
+		if near, ok := diag.Nearest(name, projectors); ok {
 			hint = fmt.Sprintf("; did you mean %q?", near)
 		} else if len(projectors) == 0 {
 			hint = ""

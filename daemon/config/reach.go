@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/access/origin"
+	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // prefixPattern matches a path that needs no escapes and has no slash at its end.
@@ -28,7 +28,7 @@ func (p *parser) validateReach(h *HTTP, hasAccess bool) {
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and http.token exclude each other; list the origins of your applications, such as https://app.example.com`, i)
 		case text == "*" && hasAccess:
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and the section access exclude each other; list the origins of your applications, such as https://app.example.com`, i)
-		case text == sent && strings.Contains(text, "*") && !origin.IsPattern(text):
+		case text == sent && strings.Contains(text, "*") && !access.IsOriginPattern(text):
 			p.add(p.line("http.cors"), "http.cors[%d]: %q matches no origin; write * as the whole first label before your domain, as in https://*.app.example.com", i, text)
 		case text == "*" || text == sent:
 		case ok:

@@ -7,7 +7,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -32,10 +31,10 @@ func (s Secret) IsZero() bool { return s.text == "" }
 
 // String returns the masked text: a URL without its secrets, or asterisks.
 func (s Secret) String() string {
-	if len(connurl.Split(s.text)) > 1 {
+	if len(secret.SplitURLs(s.text)) > 1 {
 		return "****" // a list of URLs is masked as a whole
 	}
-	return connurl.Mask(s.text)
+	return secret.MaskURLs(s.text)
 }
 
 // GoString keeps %#v from printing the text.
@@ -51,7 +50,7 @@ func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 func (s *Secret) UnmarshalYAML(n *yaml.Node) error {
 	*s = NewSecret(n.Value)
 	if n.Kind == yaml.ScalarNode && len(n.Content) > 0 {
-		isURL := strings.Contains(s.text, "://") && connurl.Check(s.text) == nil
+		isURL := strings.Contains(s.text, "://") && secret.CheckURLs(s.text) == nil
 		s.value = secret.New(s.text, func() (string, error) { return readParts(n.Content, isURL) })
 	}
 	return nil
@@ -100,7 +99,7 @@ func readParts(parts []*yaml.Node, isURL bool) (string, error) {
 		text.WriteString(trimLineBreaks(string(data)))
 	}
 	if isURL {
-		if err := connurl.Check(text.String()); err != nil {
+		if err := secret.CheckURLs(text.String()); err != nil {
 			return "", err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // Duration is a time.Duration that YAML writes as "500ms", "2s", "7d".
@@ -28,7 +28,7 @@ func (d Duration) String() string {
 
 // ParseDuration reads what Duration prints: Go's durations and, besides, whole days.
 func ParseDuration(s string) (Duration, error) {
-	d, err := duration.Parse(s)
+	d, err := yamlfile.ParseDuration(s)
 	return Duration(d), err
 }
 

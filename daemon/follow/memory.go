@@ -7,7 +7,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -52,7 +51,7 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 		return Memory{}, err
 	}
 	deployed, err := AcceptedViews(ctx, store, registry)
-	return Remember(deployed, healing.Of(cfg).Follows, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+	return Remember(deployed, config.HealingOf(cfg).Follows, registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
 }
 
 // AcceptedViews returns the stored views as they were accepted.

@@ -46,7 +46,7 @@ type Options struct {
 	StepDown func(ctx context.Context, to string, adopt bool) error
 }
 
-// Reader answers documents, lookups and searches without a token from the sinks. It is a *sinkreader.Reader.
+// Reader answers documents, lookups and searches without a token from the sinks. It is a *node.sinkReader.
 type Reader interface {
 	http.Handler
 	// Views returns the names of the cluster's views. It reports false until it has read them.

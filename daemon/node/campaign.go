@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
@@ -90,10 +90,10 @@ func (n *node) awaitNoLeader(ctx context.Context) error {
 		case !ok || !holder.Alive || holder.Name == n.name:
 			return nil
 		case holder.Beat != first.Beat:
-			return badinput.Mark(fmt.Errorf("--adopt is refused while node %s leads; start without it, and run lanternist apply, "+
+			return diag.BadInput(fmt.Errorf("--adopt is refused while node %s leads; start without it, and run lanternist apply, "+
 				"or for other settings: lanternist step-down --to %s --adopt", holder.Name, n.name))
 		}
-		if delay.For(ctx, watchEvery) != nil {
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
 		}
 	}

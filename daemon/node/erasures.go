@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/past"
-	"github.com/lanternist/lanternist/internal/cluster/erasing"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/erasure"
@@ -21,14 +20,14 @@ import (
 // its methods then do nothing.
 type nodeErasures struct {
 	cfg  *config.Config
-	node *erasing.Node
+	node *erasure.Node
 }
 
 func newNodeErasures(cfg *config.Config, roster func() cluster.Roster, log *slog.Logger) *nodeErasures {
 	if cfg.Privacy == nil {
 		return nil
 	}
-	return &nodeErasures{cfg: cfg, node: erasing.NewNode(cfg.Cluster.Node, roster, log)}
+	return &nodeErasures{cfg: cfg, node: erasure.NewNode(cfg.Cluster.Node, roster, log)}
 }
 
 // report completes a heartbeat whose Ready is already set.
@@ -63,9 +62,9 @@ func (e *nodeErasures) openFollower(ctx context.Context, local daemon.PersonalDa
 	return role.Run, nil
 }
 
-func (e *nodeErasures) open(ctx context.Context, local daemon.PersonalData) (*erasing.Role, error) {
+func (e *nodeErasures) open(ctx context.Context, local daemon.PersonalData) (*erasure.Role, error) {
 	s := local.Stores
-	return e.node.Open(ctx, erasing.Parts{
+	return e.node.Open(ctx, erasure.RoleParts{
 		Control: s.Control, Journal: s.Journal, Mirror: s.Mirror, MirrorDir: e.cfg.Path(e.cfg.Mirror.Dir),
 		Personal: local.InTable,
 		Forget: func(ctx context.Context) error {
@@ -116,6 +115,6 @@ func (e *nodeErasures) lead(ctx context.Context, local daemon.PersonalData, part
 		})
 	}
 	letters := slices.IndexFunc(parts.Stores, func(s erasure.Store) bool { return s.Name == daemon.LettersStore })
-	parts.Stores = slices.Insert(parts.Stores, letters, erasure.Store{Name: erasing.StoreName, Eraser: leader})
+	parts.Stores = slices.Insert(parts.Stores, letters, erasure.Store{Name: erasure.NodesStore, Eraser: leader})
 	return []func(context.Context) error{leader.Run, leader.RecordNodes}, nil
 }

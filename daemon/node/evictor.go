@@ -12,7 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/cluster/evict"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -80,7 +79,7 @@ func (e *evictor) from(ctx context.Context, other cluster.Node, service string) 
 
 func (e *evictor) evict(ctx context.Context, other cluster.Node, service string, url config.Secret) error {
 	_, err, _ := e.calls.Do(service+" "+other.Name, func() (any, error) {
-		return nil, evict.Node(ctx, url.Renewable(), cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name))
+		return nil, cluster.TerminateSessions(ctx, url.Renewable(), cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name))
 	})
 	return err
 }

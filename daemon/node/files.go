@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/front"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/cluster/feed"
+	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -55,7 +55,7 @@ func (n *node) handlePeers() {
 		}
 		return hostReport{}, nil
 	}))
-	n.front.Handle(feed.Path, feed.Handler(func() feed.Leader {
+	n.front.Handle(cluster.FeedPath, cluster.FeedHandler(func() cluster.FeedSource {
 		if l := n.leading.Load(); l != nil {
 			if c := l.feed.Load(); c != nil {
 				return c

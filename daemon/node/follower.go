@@ -19,8 +19,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/cluster"
@@ -64,7 +63,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 	})
 	running.Go(func() {
 		// A signal waits for a leader, which may be this node.
-		for !n.hasLeader() && delay.For(role, watchEvery) == nil {
+		for !n.hasLeader() && backoff.Sleep(role, watchEvery) == nil {
 		}
 		n.engine.ServeHangUps(role, n.hangUp)
 	})
@@ -138,7 +137,7 @@ func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
 			return now, nil
 		}
 		f.wait(sectionExclusions + " differs from the cluster's")
-		if delay.For(ctx, watchEvery) != nil {
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return nil, context.Cause(ctx)
 		}
 	}
@@ -194,7 +193,7 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 		Backend: f.backend, Fence: cluster.ReadOnly, LockWait: stores.DaemonLockWait,
 	})
 	if errors.Is(err, control.ErrLocked) {
-		err = badinput.Mark(err)
+		err = diag.BadInput(err)
 	}
 	if err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/daemon"
-	"github.com/lanternist/lanternist/internal/access/viewclaims"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -22,7 +22,7 @@ type claimsAssignment struct {
 	Name    string `json:"name"`
 	Refusal string `json:"refusal,omitempty"` // why the view gives no claims; the rest is then empty
 
-	Version   string            `json:"version,omitempty"` // see viewclaims.VersionOf
+	Version   string            `json:"version,omitempty"` // see rules.ClaimsVersionOf
 	Key       string            `json:"key,omitempty"`     // changes when the follower must compile the view again
 	Source    string            `json:"source,omitempty"`
 	Tables    map[uint32]uint32 `json:"tables,omitempty"` // as in viewVersion
@@ -41,12 +41,12 @@ func (p *placer) claimsAssignments(now daemon.Snapshot) (all []claimsAssignment)
 		}
 		source, err := now.Claims(name)
 		switch v := source.View; {
-		case errors.Is(err, viewclaims.ErrPending):
+		case errors.Is(err, rules.ErrClaimsPending):
 		case err != nil:
 			all = append(all, claimsAssignment{Name: name, Refusal: err.Error()})
 		default:
 			a := claimsAssignment{
-				Name: name, Version: viewclaims.VersionOf(v), Source: v.Stored(), Tables: daemon.DefinitionIDs(v),
+				Name: name, Version: rules.ClaimsVersionOf(v), Source: v.Stored(), Tables: daemon.DefinitionIDs(v),
 				Projector: source.Projector, Withheld: source.Withheld, Rewrites: rewrites,
 			}
 			a.Key = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, a.Version, a.Source, a.Tables)))
@@ -93,11 +93,11 @@ func (c *hostedClaims) run(ctx context.Context) error {
 				err = c.host.standby.local.Index(ctx, view)
 			}
 			if err != nil {
-				err = fmt.Errorf("%w: %w", viewclaims.ErrPending, err)
+				err = fmt.Errorf("%w: %w", rules.ErrClaimsPending, err)
 			}
 			c.prepared.Store(a.Name, &preparedClaims{a.Key, view, err})
 		}
-		if delay.For(ctx, watchEvery) != nil {
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
 		}
 	}
@@ -108,27 +108,27 @@ func (c *hostedClaims) viewOf(a *claimsAssignment) (*views.View, error) {
 	if p, ok := known.(*preparedClaims); ok && p.key == a.Key {
 		return p.view, p.err
 	}
-	return nil, viewclaims.ErrPending
+	return nil, rules.ErrClaimsPending
 }
 
-// source is the viewclaims.Finder of a follower.
-func (c *hostedClaims) source(view string) (viewclaims.Source, error) {
+// source is the rules.ClaimsFinder of a follower.
+func (c *hostedClaims) source(view string) (rules.ClaimsSource, error) {
 	h := c.host
 	all := h.assigned.Load()
 	i := slices.IndexFunc(all.Claims, func(a claimsAssignment) bool { return a.Name == view })
 	if i < 0 || all.Epoch != h.standby.local.Epoch() {
-		return viewclaims.Source{}, viewclaims.ErrPending
+		return rules.ClaimsSource{}, rules.ErrClaimsPending
 	}
 	a := &all.Claims[i]
 	if a.Refusal != "" {
-		return viewclaims.Source{}, errors.New(a.Refusal)
+		return rules.ClaimsSource{}, errors.New(a.Refusal)
 	}
 	h.mu.Lock()
 	unchecked := h.hasUnchecked(a.Tables, all)
 	h.mu.Unlock()
 	if unchecked || lastRewrite(h.standby.Mirror, a.Tables) > a.Rewrites {
-		return viewclaims.Source{}, fmt.Errorf("%w: %w", viewclaims.ErrPending, errTableChanged)
+		return rules.ClaimsSource{}, fmt.Errorf("%w: %w", rules.ErrClaimsPending, errTableChanged)
 	}
 	compiled, err := c.viewOf(a)
-	return viewclaims.Source{View: compiled, Withheld: a.Withheld, Projector: a.Projector, Version: a.Version}, err
+	return rules.ClaimsSource{View: compiled, Withheld: a.Withheld, Projector: a.Projector, Version: a.Version}, err
 }

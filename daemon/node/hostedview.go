@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/cluster"
@@ -54,7 +54,7 @@ func (v *hostedView) run(ctx context.Context) {
 	def, err := v.prepare(ctx)
 	for err != nil {
 		v.set(func() { v.refusal = err.Error() })
-		if delay.For(ctx, filesEvery) != nil {
+		if backoff.Sleep(ctx, filesEvery) != nil {
 			return
 		}
 		def, err = v.prepare(ctx)
@@ -69,7 +69,7 @@ func (v *hostedView) run(ctx context.Context) {
 		}
 		if ctx.Err() == nil {
 			h.log.Info("view returns to the leader", "view", v.Name, "why", err)
-			_ = delay.For(ctx, instructEvery) // the loop ends with ctx
+			_ = backoff.Sleep(ctx, instructEvery) // the loop ends with ctx
 		}
 	}
 }
@@ -222,7 +222,7 @@ func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.
 // watch returns when the view must return to the leader.
 func (v *hostedView) watch(ctx context.Context, list []daemon.HostedProjector, lease *cluster.Lease) (why error) {
 	for same := time.Now(); why == nil; {
-		if delay.For(ctx, watchEvery) != nil {
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
 		}
 		if isLost(lease) {

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -53,7 +53,7 @@ func (w *leaderWatch) run(ctx context.Context) {
 	w.alike, w.progressed = map[string]time.Time{}, time.Now()
 	var known cluster.Roster
 	for checked := time.Now(); ; checked = time.Now() {
-		if delay.For(ctx, watchEvery) != nil {
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return
 		}
 		roster := w.member.Roster()

@@ -18,10 +18,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/cluster/loads"
-	"github.com/lanternist/lanternist/internal/engine/sinkreader"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
@@ -46,8 +44,8 @@ type nodeParts struct {
 	evictor  *evictor
 	erasures *nodeErasures // nil without a privacy section
 
-	sinkReader atomic.Pointer[sinkreader.Reader] // nil if none is open
-	started    atomic.Bool                       // a reader has tried all views once
+	sinkReader atomic.Pointer[sinkReader] // nil if none is open
+	started    atomic.Bool                // a reader has tried all views once
 }
 
 // node is a daemon in a cluster. It is a follower until it holds the duty cluster.Source, and then the leader until it
@@ -116,7 +114,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o daemon.O
 // open opens the parts. It listens on the API's port first, so a second daemon with the same files does not join.
 func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
 	if n.settings, err = newNodeSettings(cfg, n.engine.Access(), n.log); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	n.onClose(n.settings.access.close)
 	n.settings.replacing = n.adopt
@@ -158,7 +156,7 @@ func (n *node) join(ctx context.Context, cfg *config.Config) (err error) {
 	}
 	n.reach = &reach{settings: n.settings, log: n.log}
 	if err := n.reach.open(); err != nil {
-		return errors.Join(badinput.Mark(err), n.reach.sinks.Close())
+		return errors.Join(diag.BadInput(err), n.reach.sinks.Close())
 	}
 	n.onClose(n.reach.sinks.Close)
 	n.evictor = &evictor{settings: n.settings, reach: n.reach, log: n.log}
@@ -256,11 +254,11 @@ func needsPerson(err error) bool {
 	if errors.Is(err, shared.ErrOtherSettings) {
 		return false
 	}
-	_, bad := errors.AsType[*badinput.Error](err)
+	_, bad := errors.AsType[*diag.InputError](err)
 	_, newer := errors.AsType[*shared.FormatError](err)
 	return bad || newer || slices.ContainsFunc([]error{
 		daemon.ErrStuck, stores.ErrDisk, stores.ErrWaits, journal.ErrNewer, journal.ErrCorrupt, control.ErrDamaged, mirror.ErrDamaged,
-		ingest.ErrJournalBehind, loads.ErrUnreadable,
+		ingest.ErrJournalBehind, cluster.ErrUnreadableLoads,
 	}, func(fatal error) bool { return errors.Is(err, fatal) })
 }
 
@@ -271,7 +269,7 @@ func (n *node) maintain(ctx context.Context) error {
 	failed := ""
 	for {
 		err := errors.Join(n.reach.open(), reader.update(ctx))
-		if delay.For(ctx, storedEvery) != nil {
+		if backoff.Sleep(ctx, storedEvery) != nil {
 			return context.Cause(ctx)
 		}
 		limited, cancel := context.WithTimeout(ctx, n.timeout)

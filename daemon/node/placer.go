@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
@@ -187,7 +187,7 @@ func (p *placer) AwaitRollbacks(ctx context.Context) {
 		return link.asked.Before(began) || len(report.Statuses) == 0 || report.Returns
 	}
 	for ctx.Err() == nil && slices.ContainsFunc(p.views.Snapshot().Views(), mayHideOne) {
-		_ = delay.For(ctx, instructEvery/10) // the loop ends with ctx
+		_ = backoff.Sleep(ctx, instructEvery/10) // the loop ends with ctx
 	}
 }
 
@@ -265,7 +265,7 @@ func (p *placer) campaign(ctx context.Context, duty string) (*cluster.Lease, err
 	defer forcing.Wait()
 	defer cancel()
 	forcing.Go(func() {
-		for delay.For(ctx, p.timeout) == nil {
+		for backoff.Sleep(ctx, p.timeout) == nil {
 			roster := p.member.Roster()
 			holder, ok := roster.Holder(duty)
 			if !ok || !holder.Alive || holder.Name == p.name || p.lease.Confirm(ctx) != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -68,7 +68,7 @@ func (r *reach) watch(ctx context.Context, name string, ping func(context.Contex
 		if cancel(); ctx.Err() != nil {
 			return
 		}
-		if r.record(name, began, err); delay.For(ctx, probeEvery) != nil {
+		if r.record(name, began, err); backoff.Sleep(ctx, probeEvery) != nil {
 			return
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/engine/sinkreader"
 )
 
 // nodeReader gives the front a reader of the sinks while the node has the cluster's sinks. It is not safe for
@@ -35,7 +34,7 @@ func (r *nodeReader) update(ctx context.Context) error {
 	}
 	api := r.engine.APIConfig(now.cfg)
 	api.Embed = r.engine.Embedders().Query
-	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions, Reports: r.front.Reports}, r.log)
+	reader, err := openSinkReader(now.cfg, readerOptions{Control: r.settings.store, API: api, Positions: r.front.Positions, Reports: r.front.Reports}, r.log)
 	if err != nil {
 		return err
 	}

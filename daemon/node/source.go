@@ -8,8 +8,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/capture"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -29,7 +29,7 @@ func (n *node) recognizeSource(ctx context.Context, limit time.Duration) error {
 	case err != nil:
 		n.log.Debug("source not compared with the shared state, trying again", "error", err) // reach warns of an outage
 	case len(findings) > 0:
-		return badinput.Mark(fmt.Errorf("%w\nIf the database is a copy, as for staging, do not accept the gap. "+
+		return diag.BadInput(fmt.Errorf("%w\nIf the database is a copy, as for staging, do not accept the gap. "+
 			"Give the copy an empty state, and its own slot and sinks", findings))
 	default:
 		n.evictor.enabled.Store(true)
@@ -48,7 +48,7 @@ func (n *node) compareSource(ctx context.Context) (identity.Findings, error) {
 
 // awaitSource repeats recognizeSource until the source has answered. It returns its error, or when ctx ends.
 func (n *node) awaitSource(ctx context.Context) error {
-	for !n.evictor.enabled.Load() && delay.For(ctx, storedEvery) == nil {
+	for !n.evictor.enabled.Load() && backoff.Sleep(ctx, storedEvery) == nil {
 		if err := n.recognizeSource(ctx, recognizeLater); err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -40,7 +40,7 @@ func (x *standbyIndexes) missing() string {
 func (x *standbyIndexes) run(ctx context.Context) error {
 	var tables []*row.Schema
 	var last time.Time
-	for wait := time.Duration(0); delay.For(ctx, wait) == nil; {
+	for wait := time.Duration(0); backoff.Sleep(ctx, wait) == nil; {
 		wait = watchEvery
 		target, now := x.settings.get().stored.Target, x.standby.capture.Tables()
 		if target == nil || target == x.built.Load() && time.Since(last) < indexesEvery && slices.EqualFunc(tables, now, sameDefinition) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/privacy"
 )
 
@@ -41,13 +41,13 @@ func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Version
 }
 
 // Columns has the entries of a setting, by the names of table and column.
-type Columns map[[2]string][]columnname.Name
+type Columns map[[2]string][]tablename.Column
 
 // ParseColumns reads entries in the form of source.exclude_columns.
 func ParseColumns(entries []string) Columns {
 	list := Columns{}
 	for _, entry := range entries {
-		if n, err := columnname.Parse(entry); err == nil { // package config reports the others
+		if n, err := tablename.ParseColumn(entry); err == nil { // package config reports the others
 			key := [2]string{n.Table, n.Column}
 			list[key] = append(list[key], n)
 		}
@@ -57,7 +57,7 @@ func ParseColumns(entries []string) Columns {
 
 // Has reports whether an entry names a column of a table.
 func (l Columns) Has(s *row.Schema, column string) bool {
-	return slices.ContainsFunc(l[[2]string{s.Name, column}], func(n columnname.Name) bool { return n.MatchesTable(s.Namespace, s.Name) })
+	return slices.ContainsFunc(l[[2]string{s.Name, column}], func(n tablename.Column) bool { return n.MatchesTable(s.Namespace, s.Name) })
 }
 
 // describe names a column of the first table, and counts the other tables.
@@ -70,7 +70,7 @@ func describe(tables []*row.Schema, column string) string {
 }
 
 func entryOf(schema, table, column string) string {
-	return columnname.Name{Schema: schema, Table: table, Column: column}.String()
+	return tablename.Column{Schema: schema, Table: table, Column: column}.String()
 }
 
 // yamlText returns a name as it is written in the configuration.

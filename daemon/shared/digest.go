@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/configtexts"
 )
 
 // Digest has a hash of each section of the settings that must be equal on all nodes, by the section's name.
@@ -136,7 +135,7 @@ func FilesHash(cfg *config.Config) (string, error) {
 	rules, rulesErr := cfg.Texts.Rules.OrRead(cfg.RuleFiles)
 	contracts, contractsErr := hashContracts(cfg)
 	text, err := os.ReadFile(cfg.File)
-	own := []configtexts.File{{Text: text, Err: err}}
+	own := []config.File{{Text: text, Err: err}}
 	hashes, err := hashFiles(slices.Concat(own, views, folds, processes, rules), errors.Join(viewsErr, foldsErr, processesErr, rulesErr, contractsErr))
 	return hashLines(append(hashes, contracts...)), err
 }
@@ -172,7 +171,7 @@ func hash(text []byte) string {
 }
 
 // hashFiles returns a hash of the content of each file. It passes on the error of listing them.
-func hashFiles(files []configtexts.File, listing error) (hashes []string, err error) {
+func hashFiles(files []config.File, listing error) (hashes []string, err error) {
 	for _, file := range files {
 		if file.Err != nil {
 			return nil, file.Err

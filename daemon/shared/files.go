@@ -6,7 +6,6 @@ import (
 	"os"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -19,7 +18,7 @@ const (
 // storedFiles has the texts of the files in force. They outlast the files on the disk, which a release replaces first.
 type storedFiles struct {
 	Format int    `json:"format"`
-	Texts  []byte `json:"texts"` // see configtexts.Set.Pack
+	Texts  []byte `json:"texts"` // see config.Texts.Pack
 }
 
 // WriteFiles stores the texts of a configuration as those in force.
@@ -41,14 +40,14 @@ func ReadFiles(ctx context.Context, store control.Store, path string) (*config.C
 	if found, err := jsonrecord.Read(ctx, store, keyFiles, filesFormat, &stored); err != nil || !found {
 		return nil, err
 	}
-	texts, contracts, err := configtexts.Unpack(stored.Texts)
+	texts, contracts, err := config.UnpackTexts(stored.Texts)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", keyFiles, err)
 	}
 	cfg, err := config.Parse(path, texts.Config, os.LookupEnv)
 	if cfg != nil {
 		cfg.Texts = texts
-		cfg.Texts.Contracts = configtexts.LoadContracts(contracts, cfg.Path(cfg.Events.Contracts.Dir), cfg.Events.Contracts.Compatibility)
+		cfg.Texts.Contracts = config.LoadContracts(contracts, cfg.Path(cfg.Events.Contracts.Dir), cfg.Events.Contracts.Compatibility)
 	}
 	return cfg, err
 }

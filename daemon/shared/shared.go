@@ -2,7 +2,7 @@
 //
 // The Target has the tables, the views and their placement. A leader uses it instead of its own files, so a node with
 // outdated files deletes nothing. The Digest identifies the other settings that must be equal on all nodes. Neither has
-// a secret. When they change is left to package engine.
+// a secret. When they change is left to package daemon.
 package shared
 
 import (

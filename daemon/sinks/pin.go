@@ -7,19 +7,19 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/engine/sourceguard"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/store/control"
 )
 
 // sourcePin ties the Postgres sink to the recorded source.
-type sourcePin struct{ *sourceguard.Guard }
+type sourcePin struct{ *identity.Guard }
 
 func (p sourcePin) Refusal(ctx context.Context, conn *pgx.Conn) (string, error) {
 	err := p.Check(ctx, conn)
-	if errors.Is(err, sourceguard.ErrOther) {
+	if errors.Is(err, identity.ErrOtherSource) {
 		return err.Error(), nil
 	}
 	return "", err
@@ -30,7 +30,7 @@ func pinFor(c *config.Config, store control.Store) postgres.Pin {
 	if store == nil || !sameDatabase(c.Source.URL, c.Postgres.URL) {
 		return nil
 	}
-	return sourcePin{sourceguard.New(store)}
+	return sourcePin{identity.NewGuard(store)}
 }
 
 // sameDatabase reports whether two valid URLs have the same first host and database. Their roles may differ.

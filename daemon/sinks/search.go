@@ -6,7 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -79,7 +79,7 @@ func SearchClient(c *config.Config, circuit *projectors.Circuit) (*search.Client
 		return nil, nil
 	}
 	return search.NewClient(search.Config{
-		URLs:     connurl.Split(e.URL.Reveal()),
+		URLs:     secret.SplitURLs(e.URL.Reveal()),
 		Username: e.Username, Password: e.Password.Reveal(), APIKey: e.APIKey.Reveal(), AWSRegion: e.AWSRegion,
 		CAFile: c.Path(e.CAFile), Fingerprint: e.Fingerprint, Prefix: e.Prefix, BulkBytes: int(e.BulkBytes),
 		BulkTimeout: e.BulkTimeout.D(), Circuit: circuit,

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
 	_ "github.com/lanternist/lanternist/internal/blob/azure" // the stores that package bloburl opens
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	_ "github.com/lanternist/lanternist/internal/blob/gcs"
 	_ "github.com/lanternist/lanternist/internal/blob/s3"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
 )
@@ -75,7 +75,7 @@ func attachArchive(ctx context.Context, s *Stores) error {
 }
 
 // ErrNoArchive means that a command needs an archive.
-var ErrNoArchive = badinput.Mark(errors.New("the configuration has no archive; see docs/reference/configuration.md"))
+var ErrNoArchive = diag.BadInput(errors.New("the configuration has no archive; see docs/reference/configuration.md"))
 
 // OpenArchive opens the archive of any journal, and lists its files. The caller closes the store.
 func OpenArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {

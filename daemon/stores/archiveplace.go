@@ -9,9 +9,9 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
@@ -47,7 +47,7 @@ func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *blobu
 func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journal.ID, err error) {
 	if named != "" {
 		if id, err = journal.ParseID(named); err != nil {
-			return id, badinput.Mark(fmt.Errorf("--journal: %w", err))
+			return id, diag.BadInput(fmt.Errorf("--journal: %w", err))
 		}
 		return id, nil
 	}
@@ -58,7 +58,7 @@ func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journ
 	case len(ids) == 0:
 		return archivedAtRoot(ctx, cfg)
 	case len(ids) > 1:
-		return id, badinput.Mark(fmt.Errorf("the archive has several journals; name one with --journal: %v", ids))
+		return id, diag.BadInput(fmt.Errorf("the archive has several journals; name one with --journal: %v", ids))
 	}
 	return ids[0], nil
 }
@@ -73,7 +73,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 		}
 	}
 	if len(ids) == 0 {
-		return id, badinput.Mark(errors.New("the archive has no journal"))
+		return id, diag.BadInput(errors.New("the archive has no journal"))
 	}
 	own, err := RecordedJournal(ctx, cfg)
 	if err != nil && !errors.Is(err, control.ErrLocked) {
@@ -82,7 +82,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 	if i := slices.IndexFunc(ids, func(id journal.ID) bool { return id.String() == own }); i >= 0 {
 		return ids[i], nil
 	}
-	return id, badinput.Mark(fmt.Errorf("the archive has no journal below its path. The root of the bucket, where earlier releases wrote, has %v; "+
+	return id, diag.BadInput(fmt.Errorf("the archive has no journal below its path. The root of the bucket, where earlier releases wrote, has %v; "+
 		"if one belongs to this deployment, name it with --journal", ids))
 }
 

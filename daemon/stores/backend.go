@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/cluster/natsstate"
@@ -65,7 +65,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 		}
 		return state, nil
 	}
-	return nil, badinput.Mark(errors.New("a journal in a folder cannot be shared; set journal.url"))
+	return nil, diag.BadInput(errors.New("a journal in a folder cannot be shared; set journal.url"))
 }
 
 // switchoverPatience is how long a start waits for one of the state's hosts to accept writes.
@@ -81,7 +81,7 @@ func openState(ctx context.Context, c pgstate.Config, log *slog.Logger) (*pgstat
 			return state, err
 		}
 		log.Warn("state database not reached, trying again", "error", err)
-		if delay.For(ctx, time.Second) != nil {
+		if backoff.Sleep(ctx, time.Second) != nil {
 			return nil, err
 		}
 	}

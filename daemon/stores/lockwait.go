@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // DaemonLockWait is Options.LockWait for a daemon. Commands such as status open the folders while no daemon answers.
@@ -21,7 +21,7 @@ func whenUnlocked(ctx context.Context, s *Stores, locked error, open func() erro
 	}
 	s.log.Info("waiting for a folder that another process has open", "timeout", s.lockWait)
 	for deadline := time.Now().Add(s.lockWait); errors.Is(err, locked) && time.Now().Before(deadline); err = open() {
-		if stopped := delay.For(ctx, lockPollInterval); stopped != nil {
+		if stopped := backoff.Sleep(ctx, lockPollInterval); stopped != nil {
 			return errors.Join(err, stopped)
 		}
 	}

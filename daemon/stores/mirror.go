@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -17,7 +17,7 @@ func openMirror(ctx context.Context, s *Stores) error {
 		}
 		return s.Mirror.Close()
 	})
-	s.Vectors = vectorstore.New(filepath.Clean(s.cfg.Path(s.cfg.Mirror.Dir))+"-vectors", s.disks.mirror, s.log)
+	s.Vectors = vectors.NewStore(filepath.Clean(s.cfg.Path(s.cfg.Mirror.Dir))+"-vectors", s.disks.mirror, s.log)
 	s.OnClose(s.Vectors.Close)
 	return whenUnlocked(ctx, s, mirror.ErrLocked, func() error { return openMirrorFolder(s) })
 }

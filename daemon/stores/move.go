@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -44,7 +44,7 @@ func Move(ctx context.Context, cfg *config.Config, o MoveOptions) (moved Moved, 
 		from = inFolders(cfg)
 	}
 	if err := checkPlaces(from, cfg); err != nil {
-		return moved, badinput.Mark(err)
+		return moved, diag.BadInput(err)
 	}
 	m := mover{progress: o.Progress}
 	if m.progress == nil {
@@ -71,7 +71,7 @@ func Move(ctx context.Context, cfg *config.Config, o MoveOptions) (moved Moved, 
 }
 
 func errNoJournal(from *config.Config) error {
-	return badinput.Mark(fmt.Errorf("there is no journal in %s; name the previous configuration file with --from", JournalPlace(from)))
+	return diag.BadInput(fmt.Errorf("there is no journal in %s; name the previous configuration file with --from", JournalPlace(from)))
 }
 
 func checkPlaces(from, to *config.Config) error {
@@ -89,7 +89,7 @@ func checkPlaces(from, to *config.Config) error {
 // openOld opens and locks the stores that are moved. Only the mirror's folder shows a daemon that uses NATS alone.
 func openOld(ctx context.Context, cfg *config.Config, log *slog.Logger) (*Stores, error) {
 	if cfg.Journal.URL.IsZero() && !(folderExists(cfg, cfg.Journal.Dir) && folderExists(cfg, cfg.Control.Dir)) {
-		return nil, badinput.Mark(fmt.Errorf("%s and %s do not both exist; name the previous configuration file with --from",
+		return nil, diag.BadInput(fmt.Errorf("%s and %s do not both exist; name the previous configuration file with --from",
 			cfg.Path(cfg.Journal.Dir), cfg.Path(cfg.Control.Dir)))
 	}
 	parts := Log
@@ -163,7 +163,7 @@ func (m *mover) checkTarget(ctx context.Context) (complete bool, err error) {
 		return false, err
 	}
 	if old != nil && !old.Left {
-		return false, badinput.Mark(fmt.Errorf("%s has only a part of a copy; move the journal from %s instead", m.From, old.From))
+		return false, diag.BadInput(fmt.Errorf("%s has only a part of a copy; move the journal from %s instead", m.From, old.From))
 	}
 	mark, err := readMark(ctx, m.to.Control)
 	if err != nil || mark != nil && !mark.Left && mark.Journal == m.Journal {
@@ -178,7 +178,7 @@ func (m *mover) checkTarget(ctx context.Context) (complete bool, err error) {
 	}
 	used, err := hasRecord(ctx, m.to.Control)
 	if err == nil && (used || found || mark != nil) {
-		err = badinput.Mark(fmt.Errorf("%s is not empty: it has the state of a deployment; choose another journal.schema or journal.stream", m.To))
+		err = diag.BadInput(fmt.Errorf("%s is not empty: it has the state of a deployment; choose another journal.schema or journal.stream", m.To))
 	}
 	return false, err
 }

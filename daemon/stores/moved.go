@@ -7,7 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
@@ -52,10 +52,10 @@ func CheckMove(ctx context.Context, cfg *config.Config, kv control.Store) error 
 		case err != nil:
 			return err
 		case m != nil && m.Left:
-			return badinput.Mark(fmt.Errorf("the journal and the control store were moved to %s, so the copy in %s is outdated; set journal.url in %s to the new place",
+			return diag.BadInput(fmt.Errorf("the journal and the control store were moved to %s, so the copy in %s is outdated; set journal.url in %s to the new place",
 				m.To, JournalPlace(cfg), cfg.File))
 		case m != nil:
-			return badinput.Mark(fmt.Errorf("the journal is being moved from %s, and its copy in %s is not complete; wait for the command, or repeat it: lanternist journal move",
+			return diag.BadInput(fmt.Errorf("the journal is being moved from %s, and its copy in %s is not complete; wait for the command, or repeat it: lanternist journal move",
 				m.From, JournalPlace(cfg)))
 		}
 	}
@@ -75,7 +75,7 @@ func CheckMove(ctx context.Context, cfg *config.Config, kv control.Store) error 
 	if !used && !errors.Is(err, control.ErrLocked) {
 		return err
 	}
-	return badinput.Mark(fmt.Errorf("%s is empty, but %s has the state of a deployment. To continue it, stop its daemon and run: lanternist journal move --config %s\n"+
+	return diag.BadInput(fmt.Errorf("%s is empty, but %s has the state of a deployment. To continue it, stop its daemon and run: lanternist journal move --config %s\n"+
 		"To begin a new deployment instead, remove that folder, or set another control.dir", JournalPlace(cfg), cfg.Path(cfg.Control.Dir), cfg.File))
 }
 

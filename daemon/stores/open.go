@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
@@ -66,7 +66,7 @@ type Options struct {
 var ErrNothingStored = errors.New("nothing has run")
 
 func nothingStored(cfg *config.Config, evidence string) error {
-	return badinput.Mark(fmt.Errorf("%s: %w with %s yet; start with: lanternist run --config %s", evidence, ErrNothingStored, cfg.File, cfg.File))
+	return diag.BadInput(fmt.Errorf("%s: %w with %s yet; start with: lanternist run --config %s", evidence, ErrNothingStored, cfg.File, cfg.File))
 }
 
 // Open opens the stores of a configuration. The error wraps control.ErrLocked if another process has the folders open,
@@ -188,7 +188,7 @@ func (s *Stores) OpenSinks(cfg *config.Config) error {
 	s.OnClose(s.Sinks.Close)
 	s.Sinks.Control = s.Control
 	if err := s.Sinks.Open(cfg, s.log); err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	return nil
 }

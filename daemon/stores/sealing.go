@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/control"
@@ -61,7 +61,7 @@ func keysConfig(s *Stores) (keys.Config, error) {
 	c := s.cfg.Privacy.Keys
 	master, err := c.Master()
 	if err != nil {
-		return keys.Config{}, badinput.Mark(fmt.Errorf("privacy.keys.key: %w", err))
+		return keys.Config{}, diag.BadInput(fmt.Errorf("privacy.keys.key: %w", err))
 	}
 	return keys.Config{Dir: s.cfg.Path(c.Dir), Master: master, Disk: s.disks.control}, nil
 }
@@ -83,7 +83,7 @@ func openFolderKeys(ctx context.Context, s *Stores, record []byte) (Sealing, err
 	}
 	s.OnClose(folder.Close)
 	if len(record) > 0 && string(record) != folder.ID() {
-		return Sealing{}, badinput.Mark(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
+		return Sealing{}, diag.BadInput(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
 			c.Dir, folder.ID(), record))
 	}
 	if _, err := erasure.Again(ctx, s.Control, folder); err != nil {

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/erasure"
 	"github.com/lanternist/lanternist/store/privacy/keys"
@@ -36,12 +36,12 @@ func openSharedKeys(ctx context.Context, s *Stores, record []byte) (Sealing, err
 		}
 		old.open = inFolder.Keys
 	case len(record) > 0:
-		return Sealing{}, badinput.Mark(fmt.Errorf("the keys of personal data (%s) are still in a folder, and %s does not have them; "+
+		return Sealing{}, diag.BadInput(fmt.Errorf("the keys of personal data (%s) are still in a folder, and %s does not have them; "+
 			"first start the node that has the folder, which copies them to the journal's servers, or let privacy.keys.dir name it", record, c.Dir))
 	}
 	shared, err := keys.OpenShared(ctx, keys.SharedConfig{Control: s.Control, Master: c.Master, Folder: old.open})
 	if errors.Is(err, keys.ErrMaster) {
-		return Sealing{}, badinput.Mark(err)
+		return Sealing{}, diag.BadInput(err)
 	}
 	if err != nil {
 		return Sealing{}, err

@@ -9,8 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/cluster/pgstate"
 )
@@ -24,14 +24,14 @@ func CheckStateExists(cfg *config.Config) error {
 	if files, _ := os.ReadDir(dir); len(files) == 0 || stateExists(cfg) { // Open reports a folder that cannot be read
 		return nil
 	}
-	return badinput.Mark(fmt.Errorf("%s: journal.url leads to a database without a state, but %s has a mirror; "+
+	return diag.BadInput(fmt.Errorf("%s: journal.url leads to a database without a state, but %s has a mirror; "+
 		"correct journal.url, or begin a new journal there: %s",
 		identity.ControlLost, dir, identity.AcceptCommand))
 }
 
 // AwaitState blocks until CheckStateExists passes. It reports false if ctx has ended.
 func AwaitState(ctx context.Context, cfg *config.Config) bool {
-	for CheckStateExists(cfg) != nil && delay.For(ctx, time.Second) == nil {
+	for CheckStateExists(cfg) != nil && backoff.Sleep(ctx, time.Second) == nil {
 	}
 	return ctx.Err() == nil
 }
@@ -48,9 +48,9 @@ func (s *Stores) RefusesStateCopy() *time.Time {
 // copy of the open state, because only a person can accept that.
 func ExitAtStateCopy(ctx context.Context, cfg *config.Config, backend cluster.Backend) error {
 	state, inPostgres := backend.(*pgstate.State)
-	for inPostgres && cfg.Source.Exits() && delay.For(ctx, time.Second) == nil {
+	for inPostgres && cfg.Source.Exits() && backoff.Sleep(ctx, time.Second) == nil {
 		if state.RefusesCopy() != nil {
-			return badinput.Mark(fmt.Errorf("%w; correct journal.url or, if that database replaces the old one, run: %s", pgstate.ErrCopy, identity.AcceptCommand))
+			return diag.BadInput(fmt.Errorf("%w; correct journal.url or, if that database replaces the old one, run: %s", pgstate.ErrCopy, identity.AcceptCommand))
 		}
 	}
 	<-ctx.Done()

@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
@@ -36,7 +36,7 @@ type Stores struct {
 	Journal   *journal.Journal
 	Archiving Archiving
 	Mirror    *mirror.Mirror
-	Vectors   *vectorstore.Store // opened with the mirror
+	Vectors   *vectors.Store // opened with the mirror
 	Sinks     sinks.Set
 
 	withheld *withholding

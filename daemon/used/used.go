@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/configtexts"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/schemas"
@@ -57,7 +56,7 @@ func ReadersOf(cfg *config.Config) Readers {
 		for _, source := range p.Rows {
 			one.tables = append(one.tables, source.Table)
 		}
-		if at := slices.IndexFunc(files, func(f configtexts.File) bool { return f.Path == p.File }); at >= 0 {
+		if at := slices.IndexFunc(files, func(f config.File) bool { return f.Path == p.File }); at >= 0 {
 			one.text = comment.ReplaceAllString(string(files[at].Text), "")
 		}
 		r.list = append(r.list, one)

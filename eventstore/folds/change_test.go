@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // put adds or replaces the fold of a text, and returns the number of its table.
@@ -30,7 +30,7 @@ func (w *world) put(declared string) (oid uint32) {
 // restart continues them.
 func TestChangesWhileThePumpRuns(t *testing.T) {
 	w := newWorld(t)
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	underTraffic := func(change func()) {
 		t.Helper()
 		var writing sync.WaitGroup

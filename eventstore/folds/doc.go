@@ -1,4 +1,4 @@
-// Package folds (part of the daemon) keeps a table in the mirror for each declared fold (envelopes.Fold). It has a row for
+// Package folds keeps a table in the mirror for each declared fold (envelopes.Fold). It has a row for
 // each stream of the event store, which is the result of the stream's events. Views use these tables like those of the
 // source.
 //
@@ -11,5 +11,5 @@
 // the present declaration of the fold. It is built again when the fold, the contracts that it casts by, or the load of
 // the event store has changed. Put and Remove change the folds while the pump runs, with the same result as a start.
 //
-// It does not read definitions or evaluate them: that is package domain's.
+// It does not read definitions or evaluate them: that is package envelopes's.
 package folds

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const orders = `
@@ -42,7 +42,7 @@ on:
 // another definition, after the fold was not declared for a while, and while the event store is loaded again.
 func TestFollowsTheEventStore(t *testing.T) {
 	w := newWorld(t)
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	w.traffic(seed, 40) // is loaded
 	w.start(orders)
 	w.traffic(seed+1, 40) // comes while that is built

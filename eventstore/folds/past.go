@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/mirror"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views/trust"
 )
 
@@ -48,7 +48,7 @@ func (s *Set) foldOf(name, stream string) (*envelopes.Fold, error) {
 		for _, t := range s.all() {
 			names = append(names, t.Name)
 		}
-		return nil, fmt.Errorf("%w: there is no fold %q%s", ErrNoRow, name, suggest.Hint(name, names))
+		return nil, fmt.Errorf("%w: there is no fold %q%s", ErrNoRow, name, diag.Suggestion(name, names))
 	}
 	if !strings.HasPrefix(stream, t.Category+"-") || strings.ContainsRune(stream, 0) { // a zero ends a part of a key
 		return nil, fmt.Errorf("%w: the streams of fold %s have names such as %s-42, and not %q", ErrNoRow, name, t.Category, stream)

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Code is a process whose transitions a Go function decides. Timers, calls, compensation and operators' requests are
@@ -40,7 +40,7 @@ type Transition struct {
 
 // FromCode returns the process that a Go function decides.
 func FromCode(c Code) (*Process, error) {
-	if !ident.Valid(c.Name) || c.Start == "" || c.Key == nil || c.Decide == nil {
+	if !diag.IsValidName(c.Name) || c.Start == "" || c.Key == nil || c.Decide == nil {
 		return nil, fmt.Errorf("process %q needs a name of lower-case letters, digits and _, Start, Key and Decide", c.Name)
 	}
 	for typ, version := range c.Versions.Named {
@@ -95,7 +95,7 @@ func (d *decider) transition() (t Transition, err error) {
 	}
 	enters := t.To != "" && t.To != ToUndo && t.To != ToCompleted
 	switch {
-	case enters && (!ident.Valid(t.To) || t.To == WaitingForLock):
+	case enters && (!diag.IsValidName(t.To) || t.To == WaitingForLock):
 		err = fmt.Errorf("%q is no name of a state", t.To)
 	case !enters && (t.After != nil || t.Do != nil || t.Undo != nil):
 		err = errors.New("timers, calls and their undo belong to a state; set To")

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // MaxStates is how many states or steps a definition may have.
@@ -235,7 +235,7 @@ func (s *State) timer(name string) *StateTimer {
 			return t
 		}
 	}
-	if after, err := duration.Parse(name); err == nil {
+	if after, err := yamlfile.ParseDuration(name); err == nil {
 		for _, t := range s.After {
 			if t.Time == nil && t.After == after {
 				return t

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // TimerLabel returns the name of a timer as the definition has it: "2d" of "2d/7".
@@ -111,7 +111,7 @@ func (r *Record) change(typ string) (text string) {
 func (r *Record) timers() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
 		text := "timer " + TimerLabel(name)
-		if ident.Valid(TimerLabel(name)) {
+		if diag.IsValidName(TimerLabel(name)) {
 			text += " (" + r.Timers[name].UTC().Format(time.RFC3339) + ")"
 		}
 		all = append(all, text)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // pendingTable has the requests of calls, with the values of their rows.
@@ -24,7 +23,7 @@ func FindTable(tables []*row.Schema, name string) (*row.Schema, error) {
 	case slices.Contains(names, pendingTable):
 		return nil, fmt.Errorf("%s is captured, so the journal would keep the values of rows; remove it from source.tables", pendingTable)
 	case at < 0:
-		return nil, fmt.Errorf("the table %s is not captured%s; add it to source.tables", name, suggest.Hint(name, names))
+		return nil, fmt.Errorf("the table %s is not captured%s; add it to source.tables", name, diag.Suggestion(name, names))
 	}
 	return tables[at], nil
 }
@@ -38,7 +37,7 @@ func FindColumn(table *row.Schema, name string) (*row.Column, error) {
 	for n := range names {
 		names[n] = table.Columns[n].Name
 	}
-	return nil, fmt.Errorf("%s has no column %q%s", table.QualifiedName(), name, suggest.Hint(name, names))
+	return nil, fmt.Errorf("%s has no column %q%s", table.QualifiedName(), name, diag.Suggestion(name, names))
 }
 
 // CheckKey returns an error unless the key of a table has a number of columns.

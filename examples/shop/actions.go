@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/internal/testing/traffic"
 )
 
 // Actions pick a random key and use the next row from there, which is cheap for tables of any size. The key comes from
@@ -25,7 +23,7 @@ const (
 	anyParcel   = `(SELECT tracking FROM shipments WHERE tracking >= (SELECT 'TRACK/' || lpad((random() * max(id))::bigint::text, 9, '0') FROM orders) ORDER BY tracking LIMIT 1)`
 )
 
-var actions = []traffic.Action{
+var actions = []Action{
 	{Kind: "place order", Weight: 20, Run: placeOrder},
 	{Kind: "order status", Weight: 20, Run: sql(`UPDATE orders SET status = (ARRAY['draft','placed','paid','shipped','delivered','cancelled'])[1 + floor(random()*6)::int] WHERE id = ` + anyOrder)},
 	{Kind: "item quantity", Weight: 15, Run: sql(`UPDATE order_items SET qty = 1 + floor(random()*9)::int WHERE order_id = ` + anyOrder)},
@@ -108,7 +106,7 @@ func rolledBack(ctx context.Context, tx pgx.Tx, _ *rand.Rand) error {
 	if _, err := tx.Exec(ctx, `UPDATE orders SET note = 'never to be seen', status = 'paid' WHERE id = `+anyOrder); err != nil {
 		return err
 	}
-	return traffic.ErrRollback
+	return ErrRollback
 }
 
 // partlyRolledBack keeps one statement and rolls another back to a savepoint.

@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"github.com/jackc/pgx/v5/pgxpool"
-
-	"github.com/lanternist/lanternist/internal/testing/traffic"
 )
 
 // Traffic changes the shop as its users do, and in ways that an application should avoid: inserts, updates, moved
@@ -23,7 +21,7 @@ type Traffic struct {
 	// Seed of the random choices. The same seed gives the same choices, but not the same interleaving.
 	Seed uint64
 
-	loop traffic.Loop
+	loop Loop
 }
 
 // Counts are what the traffic has done so far.
@@ -39,5 +37,5 @@ func (t *Traffic) Counts() Counts { return Counts(t.loop.Counts()) }
 
 // Run changes the shop until ctx ends or a transaction fails unexpectedly, and returns the cause.
 func (t *Traffic) Run(ctx context.Context) error {
-	return t.loop.Run(ctx, traffic.Config{Pool: t.Pool, Workers: t.Workers, Rate: t.Rate, Hold: t.Hold, Seed: t.Seed}, actions)
+	return t.loop.Run(ctx, LoopConfig{Pool: t.Pool, Workers: t.Workers, Rate: t.Rate, Hold: t.Hold, Seed: t.Seed}, actions)
 }

@@ -7,7 +7,7 @@
 //	web/live.js         follows a live query with EventSource
 //	web/app.js          logs in, searches, writes, and shows the orders
 //
-// The backend is in internal/cli/demo/pageserver.
+// The backend is in cmd/lanternist/demo.
 package storefront
 
 import "embed"

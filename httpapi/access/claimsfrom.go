@@ -10,7 +10,6 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/userexpr"
 )
 
 // ClaimsFrom names the document of a view whose fields are further claims of a principal. It is immutable.
@@ -24,7 +23,7 @@ type ClaimsFrom struct {
 
 // NewClaimsFrom compiles the expression of the id, and returns its mistakes. With a mistake, DocumentID always fails.
 func NewClaimsFrom(view, id string, claims []string) (_ *ClaimsFrom, mistakes []string) {
-	program, problems := userexpr.Compile(id)
+	program, problems := expr.CompileRule(id)
 	for _, p := range problems {
 		mistakes = append(mistakes, p.String())
 	}
@@ -40,7 +39,7 @@ func NewClaimsFrom(view, id string, claims []string) (_ *ClaimsFrom, mistakes []
 
 // Inputs returns the names of the claims that the id reads.
 func (f *ClaimsFrom) Inputs() (names []string) {
-	for _, path := range userexpr.Paths(f.id) {
+	for _, path := range expr.ClaimPaths(f.id) {
 		if parts := strings.Split(path, "."); len(parts) > 1 {
 			names = append(names, parts[1])
 		}
@@ -53,7 +52,7 @@ func (f *ClaimsFrom) DocumentID(own map[string]any) (string, error) {
 	if f.id == nil {
 		return "", errors.New("the expression of the id is not valid")
 	}
-	result, err := f.id.Eval(userexpr.Claims(own))
+	result, err := f.id.Eval(expr.Claims(own))
 	if err != nil {
 		return "", fmt.Errorf("%s has failed: %w", f.ID, err)
 	}

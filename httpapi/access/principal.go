@@ -2,6 +2,8 @@
 //
 // A program has a key with scopes. An end user has claims, from a JWT or from a key, and reads only what the rules of a
 // view grant.
+//
+// A Limiter bounds the requests of each caller. MatchesOrigin decides which web pages may call.
 package access
 
 import (

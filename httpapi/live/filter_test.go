@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// The suite in package storetest compares the results with those of the engines.
+// The suite in package sinktest compares the results with those of the engines.
 
 const definition = `
 view: orders
@@ -59,13 +59,13 @@ func orders(t testing.TB) *views.View {
 	}})
 }
 
-func compile(t testing.TB, v *views.View, engine filter.Engine, expression string, visible func(string) bool) (*filter.Filter, error) {
+func compile(t testing.TB, v *views.View, engine live.Engine, expression string, visible func(string) bool) (*live.Filter, error) {
 	t.Helper()
 	filters, err := query.ParseFilters(expression)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return filter.Compile(v, engine, filters, visible)
+	return live.CompileFilter(v, engine, filters, visible)
 }
 
 func TestFilterRefusals(t *testing.T) {
@@ -98,7 +98,7 @@ func TestFilterRefusals(t *testing.T) {
 		"status>" + strings.Repeat("a", 1001): "at most 1000 bytes",
 		"statsu:a folded:a":                   `"status"?; filter: a live query cannot use "folded"`,
 	} {
-		for _, engine := range []filter.Engine{filter.Postgres, filter.Elasticsearch} {
+		for _, engine := range []live.Engine{live.Postgres, live.Elasticsearch} {
 			if _, err := compile(t, v, engine, expression, nil); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%.40s: got %v, want %s", expression, err, want)
 			}
@@ -109,7 +109,7 @@ func TestFilterRefusals(t *testing.T) {
 func TestHiddenFieldsAreUnknown(t *testing.T) {
 	v, visible := orders(t), func(path string) bool { return path == "id" || path == "status" }
 	for _, path := range []string{"secret", "secrets", "note", "note.keyword", "folded", "attrs", "data.color", "lines", "lines.status"} {
-		_, err := compile(t, v, filter.Postgres, path+":a", visible)
+		_, err := compile(t, v, live.Postgres, path+":a", visible)
 		if want := fmt.Sprintf("the view has no field %q; it has id, status", path); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}
@@ -118,11 +118,11 @@ func TestHiddenFieldsAreUnknown(t *testing.T) {
 
 func TestFilterEqualities(t *testing.T) {
 	v := orders(t)
-	f, err := compile(t, v, filter.Postgres, "id:+07,7,10 note.keyword:b,a paid:true -status:a status:a* total:1 day:2026 words:* (status:a | id:1) -(id:2)", nil)
+	f, err := compile(t, v, live.Postgres, "id:+07,7,10 note.keyword:b,a paid:true -status:a status:a* total:1 day:2026 words:* (status:a | id:1) -(id:2)", nil)
 	if got := fmt.Sprint(f.Equalities()); err != nil || got != "[{id [10 7]} {note [a b]} {paid [true]}]" {
 		t.Errorf("filter: %s, %v", got, err)
 	}
-	f, err = filter.OfLookup(v, v.Cache().Lookups[1], []string{"Ada@B", "7"})
+	f, err = live.FilterOfLookup(v, v.Cache().Lookups[1], []string{"Ada@B", "7"})
 	if got := fmt.Sprint(f.Equalities()); err != nil || got != "[{id [7]}]" || !f.Matches([]byte(`{"id":7,"mail":"ADA@b"}`)) {
 		t.Errorf("lookup: %s, %v", got, err)
 	}
@@ -133,14 +133,14 @@ func TestFilterEqualities(t *testing.T) {
 
 func TestLookupNeedsItsFieldsInTheDocument(t *testing.T) {
 	v := orders(t)
-	if _, err := filter.OfLookup(v, v.Cache().Lookups[2], []string{"7"}); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), `"parent" cannot be live`) {
+	if _, err := live.FilterOfLookup(v, v.Cache().Lookups[2], []string{"7"}); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), `"parent" cannot be live`) {
 		t.Error(err)
 	}
 }
 
 func TestFilterValues(t *testing.T) {
 	var got []string
-	filter.Values([]byte(`{"b":0,"a":[{"b":"x\ny"},null,{"b":[1.50,null,{"b":2},[true]]},"b",{"c":3}]}`), "a.b", func(value []byte) { got = append(got, string(value)) })
+	live.EachValue([]byte(`{"b":0,"a":[{"b":"x\ny"},null,{"b":[1.50,null,{"b":2},[true]]},"b",{"c":3}]}`), "a.b", func(value []byte) { got = append(got, string(value)) })
 	if text := fmt.Sprintf("%q", got); text != `["x\ny" "1.50" "true"]` {
 		t.Error(text)
 	}
@@ -149,7 +149,7 @@ func TestFilterValues(t *testing.T) {
 // TestFilterDecimals compares the order of numbers with that of package big.
 func TestFilterDecimals(t *testing.T) {
 	v := orders(t)
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	number := func() (string, *big.Rat) {
 		text := ""
 		for _, parts := range [][]string{{"", "-"}, {"0", "1", "10", "15", "100"}, {"", ".0", ".5", ".05", ".50", ".015"}, {"", "", "e1", "E-2"}} {
@@ -161,7 +161,7 @@ func TestFilterDecimals(t *testing.T) {
 	for range 100 {
 		bound, b := number()
 		for op, want := range map[string]int{"<": -1, ":": 0, ">": 1} {
-			f, err := compile(t, v, filter.Postgres, "total"+op+bound, nil)
+			f, err := compile(t, v, live.Postgres, "total"+op+bound, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -177,9 +177,9 @@ func TestFilterDecimals(t *testing.T) {
 func TestMatchesDoesNotAllocate(t *testing.T) {
 	v := orders(t)
 	document := []byte(`{"id":7,"status":"paid","note":"a lamp","total":99.50,"paid":true,"at":"2026-01-31T12:00:00.123456+00:00","day":"2026-01-31"}`)
-	lookup, err := filter.OfLookup(v, v.Cache().Lookups[0], []string{"paid", "true"})
-	all := []*filter.Filter{lookup}
-	for _, engine := range []filter.Engine{filter.Postgres, filter.Elasticsearch} {
+	lookup, err := live.FilterOfLookup(v, v.Cache().Lookups[0], []string{"paid", "true"})
+	all := []*live.Filter{lookup}
+	for _, engine := range []live.Engine{live.Postgres, live.Elasticsearch} {
 		f, compileErr := compile(t, v, engine, "id:7,8 status:pa* -note:b total>99.4 paid:true at:2026-01 day<2027 note:*", nil)
 		all, err = append(all, f), errors.Join(err, compileErr)
 	}
@@ -202,8 +202,8 @@ func FuzzFilterMatches(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, engine := range []filter.Engine{filter.Postgres, filter.Elasticsearch} {
-			compiled, err := filter.Compile(v, engine, filters, nil)
+		for _, engine := range []live.Engine{live.Postgres, live.Elasticsearch} {
+			compiled, err := live.CompileFilter(v, engine, filters, nil)
 			if err != nil && !errors.Is(err, query.ErrBadQuery) {
 				t.Fatal(err)
 			}

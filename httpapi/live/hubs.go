@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -21,10 +20,10 @@ type Query struct {
 	ID    string
 	HasID bool
 	// Equalities has conditions that every document of the result meets. The subscription is indexed by one of them.
-	Equalities []filter.Equality
+	Equalities []Equality
 	// Alternatives is optional. Every document of the result meets all conditions of one list. So the subscription can
 	// also be indexed by one condition of each list.
-	Alternatives [][]filter.Equality
+	Alternatives [][]Equality
 	// Select returns the visible body of a document that is in the result, and nil for any other. It may return its
 	// argument. It must not change the argument, or a body that it has returned.
 	Select func(document []byte) []byte

@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"sync"
-
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 )
 
 // group is a set of subscriptions. Most groups have one, which needs no map. Hubs.mu guards it.
@@ -91,7 +89,7 @@ type index struct {
 // place is where the index has a subscription.
 type place struct {
 	kind placeKind
-	keys []filter.Equality // no field and no value occurs twice; only placeValues has fields
+	keys []Equality // no field and no value occurs twice; only placeValues has fields
 }
 
 // entries iterates over the fields and values under which the index has the subscription.
@@ -106,10 +104,10 @@ func (p place) entries(yield func(field, value string) bool) {
 }
 
 // include adds the values of an equality to the place.
-func (p *place) include(e *filter.Equality) {
-	i := slices.IndexFunc(p.keys, func(key filter.Equality) bool { return key.Field == e.Field })
+func (p *place) include(e *Equality) {
+	i := slices.IndexFunc(p.keys, func(key Equality) bool { return key.Field == e.Field })
 	if i < 0 {
-		i, p.keys = len(p.keys), append(p.keys, filter.Equality{Field: e.Field})
+		i, p.keys = len(p.keys), append(p.keys, Equality{Field: e.Field})
 	}
 	values := slices.Concat(p.keys[i].Values, e.Values)
 	slices.Sort(values)
@@ -130,7 +128,7 @@ const booleanLoad = 100
 // choose returns the place with the least load for a query: one of its equalities, or one of each alternative.
 func (x *index) choose(q Query) place {
 	if q.HasID {
-		return place{kind: placeID, keys: []filter.Equality{{Values: []string{q.ID}}}}
+		return place{kind: placeID, keys: []Equality{{Values: []string{q.ID}}}}
 	}
 	single, singleLoad := x.cover(q.Equalities)
 	several, severalLoad := x.cover(q.Alternatives...)
@@ -140,14 +138,14 @@ func (x *index) choose(q Query) place {
 	case singleLoad < noPlace:
 		return single
 	}
-	return place{kind: placeBroad, keys: []filter.Equality{{Values: []string{""}}}}
+	return place{kind: placeBroad, keys: []Equality{{Values: []string{""}}}}
 }
 
 // noPlace is the load of conditions that cannot be indexed.
 const noPlace = math.MaxInt
 
 // cover returns the place that has the best equality of each list, and its load.
-func (x *index) cover(lists ...[]filter.Equality) (p place, total int) {
+func (x *index) cover(lists ...[]Equality) (p place, total int) {
 	if len(lists) == 0 {
 		return place{}, noPlace
 	}
@@ -165,7 +163,7 @@ func (x *index) cover(lists ...[]filter.Equality) (p place, total int) {
 
 // best returns the equality whose values have the fewest subscriptions so far, or nil. Of equal ones, it is the one
 // whose field has the most values in the index, and then the last.
-func (x *index) best(equalities []filter.Equality) (best *filter.Equality, least int) {
+func (x *index) best(equalities []Equality) (best *Equality, least int) {
 	for i := range equalities {
 		e := &equalities[i]
 		if len(e.Values) > MaxValues {
@@ -179,7 +177,7 @@ func (x *index) best(equalities []filter.Equality) (best *filter.Equality, least
 	return best, least
 }
 
-func (x *index) load(e *filter.Equality) (load int) {
+func (x *index) load(e *Equality) (load int) {
 	for _, value := range e.Values {
 		load += 1 + x.byValue[e.Field][value].size()
 		if value == "true" || value == "false" {
@@ -246,7 +244,7 @@ func (x *index) route(id string, document []byte) (candidates []*group, serial u
 		add(x.broad[""])
 		add(x.byID[id])
 		for field, values := range x.byValue {
-			filter.Values(document, field, func(value []byte) { add(values[string(value)]) })
+			EachValue(document, field, func(value []byte) { add(values[string(value)]) })
 		}
 	}
 	return candidates, x.serial, x.reading > 0 || x.holders.any(keyOf(id))

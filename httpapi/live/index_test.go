@@ -5,12 +5,10 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
-
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 )
 
-func equal(field string, values ...string) filter.Equality {
-	return filter.Equality{Field: field, Values: values}
+func equal(field string, values ...string) Equality {
+	return Equality{Field: field, Values: values}
 }
 
 func numbers(n int) (texts []string) {
@@ -20,7 +18,7 @@ func numbers(n int) (texts []string) {
 	return texts
 }
 
-func where(equalities ...filter.Equality) Query {
+func where(equalities ...Equality) Query {
 	q := everything()
 	q.Equalities = equalities
 	return q
@@ -91,11 +89,11 @@ func TestAlternativesAreIndexed(t *testing.T) {
 		var all []*Subscription
 		for _, user := range numbers(2 * MaxBroad) {
 			q := everything()
-			q.Alternatives = [][]filter.Equality{{equal("owner", user)}, {equal("open", "true"), equal("team", user)}, {equal("owner", user, "x"+user)}}
+			q.Alternatives = [][]Equality{{equal("owner", user)}, {equal("open", "true"), equal("team", user)}, {equal("owner", user, "x"+user)}}
 			all = append(all, w.follow(counted(q, &calls)))
 		}
 		partly := everything()
-		partly.Alternatives = [][]filter.Equality{{equal("owner", "0")}, nil}
+		partly.Alternatives = [][]Equality{{equal("owner", "0")}, nil}
 		broad := w.follow(partly)
 		w.round("1", `{"owner":[7,"x8"],"team":[7,9],"open":true}`)
 		for _, s := range []*Subscription{all[7], all[8], all[9], broad} {

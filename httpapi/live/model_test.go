@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestModel interleaves commits, rounds, repairs, first reads and clients at random. After each batch, a client must
@@ -34,7 +34,7 @@ func runModels(t *testing.T, windows bool) {
 			t.Fatal(err)
 		}
 	}
-	first := testseed.Get(t)
+	first := testplan.Seed(t)
 	for n := range uint64(seeds) {
 		seed := first + n
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -127,7 +126,7 @@ func visible(owner, note string) string { return string(withoutSecret([]byte(ord
 func ownedBy(owner string) Query {
 	prefix := fmt.Appendf(nil, `{"owner":%q`, owner)
 	return Query{
-		Equalities: []filter.Equality{{Field: "owner", Values: []string{owner}}},
+		Equalities: []Equality{{Field: "owner", Values: []string{owner}}},
 		Select: func(document []byte) []byte {
 			if !bytes.HasPrefix(document, prefix) {
 				return nil

@@ -1,13 +1,12 @@
-// Package backoff (part of the daemon) spaces repeated attempts. The bound of the wait doubles from Min to Max, and
-// each wait is a random part of it ("full jitter"). So clients that failed together do not retry together.
+// Package backoff spaces repeated attempts. The bound of the wait doubles from Min to Max, and each wait is a random
+// part of it ("full jitter"). So clients that failed together do not retry together. Sleep and RetryAfter serve waits
+// of a given length.
 package backoff
 
 import (
 	"context"
 	"math/rand/v2"
 	"time"
-
-	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Default bounds, for a zero Config.
@@ -66,4 +65,4 @@ func (b *Backoff) Attempts() int { return b.attempts }
 func (b *Backoff) Reset() { b.attempts = 0 }
 
 // Wait waits for the duration that Next returns, or until the context is done, and then returns the context's cause.
-func (b *Backoff) Wait(ctx context.Context) error { return delay.For(ctx, b.Next()) }
+func (b *Backoff) Wait(ctx context.Context) error { return Sleep(ctx, b.Next()) }

@@ -1,4 +1,4 @@
-// Package broadcast lets any number of goroutines wait for the next change of a value.
+// Package broadcast lets any number of goroutines wait for the next change of a value, or raise it.
 package broadcast
 
 import (

@@ -1,5 +1,6 @@
-// Package diag collects the mistakes in files that users write, each with its place, so that all are reported at once.
-// The Problem types of views, config and contracts are built on it.
+// Package diag describes the mistakes of users. It collects those in files, each with its place, so that all are
+// reported at once. The Problem types of views, config and contracts are built on it. It also checks names, suggests
+// the word that was most likely meant, and marks the errors that a user can correct.
 package diag
 
 import (

@@ -8,7 +8,6 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -59,7 +58,7 @@ func compileOver(t *testing.T, text string, columns map[string]row.Type) *expr.P
 		return expr.OriginOf(&typ)
 	}}}
 	for name, typ := range columns {
-		cfg.Variables[name] = celrow.Type(&typ)
+		cfg.Variables[name] = expr.ColumnType(&typ)
 	}
 	program, problems := expr.NewEnv(cfg).Compile(text)
 	if program == nil {
@@ -126,8 +125,8 @@ func TestComparisonsEqualSQL(t *testing.T) {
 				t.Fatal(err)
 			}
 			variables := expr.Variables{}
-			variables["a"], _ = celrow.Value(&a.typ, row.Value{Kind: row.Text, Text: x})
-			variables["b"], _ = celrow.Value(&b.typ, row.Value{Kind: row.Text, Text: y})
+			variables["a"], _ = expr.ColumnValue(&a.typ, row.Value{Kind: row.Text, Text: x})
+			variables["b"], _ = expr.ColumnValue(&b.typ, row.Value{Kind: row.Text, Text: y})
 			for i, p := range programs {
 				result, err := p.Eval(variables)
 				if got := jsonOf(result.Value, err); got != strings.ReplaceAll(want[i], ", ", ",") || p.Findings().Impossible != nil {
@@ -148,7 +147,7 @@ func TestComparisonsEqualSQL(t *testing.T) {
 			forms = append(append(forms, comparisons...), oneType...)
 		}
 		for _, literal := range s.values {
-			if celrow.Type(&s.typ).Kind() == cel.StringKind {
+			if expr.ColumnType(&s.typ).Kind() == cel.StringKind {
 				q := "'" + literal + "'"
 				forms = append(forms, [2]string{"a == " + q, "a = " + q}, [2]string{q + " < a", q + " < a"}, [2]string{"a in [" + q + "]", "a IN (" + q + ")"},
 					[2]string{"(a == b ? " + q + " : b) >= a", "CASE WHEN a = b THEN " + q + " ELSE b END >= a"})

@@ -134,7 +134,7 @@ func (d *Decimal) String() string {
 	return x.Text('f')
 }
 
-// AppendJSON implements celjson.Appender.
+// AppendJSON implements JSONAppender.
 func (d *Decimal) AppendJSON(dst []byte) ([]byte, error) {
 	switch f, ok := d.asFloat(); {
 	case !ok:

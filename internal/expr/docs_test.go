@@ -8,7 +8,6 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
 // TestDocumentedResults evaluates the rows of the manual's tables that have an expression and its result.
@@ -22,7 +21,7 @@ func TestDocumentedResults(t *testing.T) {
 	if sample == nil || len(rows) == 0 {
 		t.Fatal("the page has no examples")
 	}
-	data, err := celrow.JSON(sample[1])
+	data, err := expr.JSONValue(sample[1])
 	if err != nil {
 		t.Fatal(err)
 	}

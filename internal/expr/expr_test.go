@@ -11,8 +11,6 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
 // declared has typed variables, as columns are, and data, as JSON is.
@@ -34,7 +32,7 @@ func run(t *testing.T, cfg expr.Config, text string) (expr.Result, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	data, err := celrow.JSON([]byte(`{"id": 1234567890123456789, "n": 99, "percent": 15, "price": 12345.67, "none": null, "tags": ["b", null, "a", "b"]}`))
+	data, err := expr.JSONValue([]byte(`{"id": 1234567890123456789, "n": 99, "percent": 15, "price": 12345.67, "none": null, "tags": ["b", null, "a", "b"]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +48,7 @@ func expect(t *testing.T, cfg expr.Config, cases map[string]string) {
 		result, err := run(t, cfg, text)
 		var got []byte
 		if err == nil {
-			got, err = celjson.Append(nil, result.Value)
+			got, err = expr.AppendJSON(nil, result.Value)
 		}
 		if part, fails := strings.CutPrefix(want, "error: "); fails && err != nil && strings.Contains(err.Error(), part) {
 			continue

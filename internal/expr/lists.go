@@ -7,8 +7,6 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
-
-	"github.com/lanternist/lanternist/internal/expr/celjson"
 )
 
 // sortByKeys is the function that the macro sortBy calls, with a list and its keys.
@@ -113,7 +111,7 @@ func hash(f *frame, v ref.Val) (sum uint64) {
 		}
 		return sum
 	}
-	text, err := celjson.Append(nil, v)
+	text, err := AppendJSON(nil, v)
 	if err != nil {
 		return 0 // values without JSON are compared with each other
 	}

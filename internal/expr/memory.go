@@ -11,13 +11,11 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 	"cel.dev/cel-go/interpreter"
-
-	"github.com/lanternist/lanternist/internal/expr/celjson"
 )
 
 // maxBytes bounds the values that one evaluation holds. The limit of work cannot do that, because cel-go charges a call
 // after it has run. Sizes are computed from the values, so every node and every replay has the same result.
-const maxBytes = celjson.MaxBytes
+const maxBytes = MaxJSONBytes
 
 // Approximate sizes in bytes.
 const (

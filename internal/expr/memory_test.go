@@ -8,8 +8,6 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
-
-	"github.com/lanternist/lanternist/internal/expr/celjson"
 )
 
 // evalLarge evaluates an expression with a view's limit of work. It returns its JSON or its error, and what it allocated.
@@ -26,7 +24,7 @@ func evalLarge(t *testing.T, text string) (got string, allocated uint64) {
 	result, err := program.Eval(values)
 	var encoded []byte
 	if err == nil {
-		encoded, err = celjson.Append(nil, result.Value)
+		encoded, err = AppendJSON(nil, result.Value)
 	}
 	runtime.ReadMemStats(&after)
 	if err != nil {

@@ -13,10 +13,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // typedNumber is a value of a column. Its text is "" for null.
@@ -53,7 +52,7 @@ func TestPowersEqualSQL(t *testing.T) {
 				value = row.Value{Kind: row.Null}
 			}
 			var err error
-			if variables[name], err = celrow.Value(&n.typ, value); err != nil {
+			if variables[name], err = expr.ColumnValue(&n.typ, value); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -69,7 +68,7 @@ func TestPowersEqualSQL(t *testing.T) {
 			t.Errorf("%s of %s and %s is %s, and %s in Postgres", call, a.sql(), b.sql(), got, want)
 		}
 	}
-	numbers := numbersForPowers(rand.New(rand.NewPCG(testseed.Get(t), 0)))
+	numbers := numbersForPowers(rand.New(rand.NewPCG(testplan.Seed(t), 0)))
 	for _, a := range numbers {
 		for _, call := range []string{"ln(a)", "log10(a)", "sqrt(a)"} {
 			check(call, a, a)
@@ -98,7 +97,7 @@ func isSameResult(got, want string) bool {
 
 func TestPowersOfUnusualArguments(t *testing.T) {
 	env := expr.NewEnv(expr.Config{Variables: map[string]*cel.Type{"data": cel.DynType}})
-	data, err := celrow.JSON([]byte(`{"text": "a", "n": 1000, "huge": 1e400, "near": 1.00000000000000000001}`))
+	data, err := expr.JSONValue([]byte(`{"text": "a", "n": 1000, "huge": 1e400, "near": 1.00000000000000000001}`))
 	if err != nil {
 		t.Fatal(err)
 	}

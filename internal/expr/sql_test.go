@@ -11,11 +11,9 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // forms has expressions in CEL and in SQL, by their kind: I an integer, D a decimal, B a condition, S a text, and N any
@@ -98,7 +96,7 @@ func randomRow(t *testing.T, random *rand.Rand) (expr.Variables, string) {
 			literal = "'" + string(value.Text) + "'"
 		}
 		var err error
-		if variables[c.name], err = celrow.Value(&c.typ, value); err != nil {
+		if variables[c.name], err = expr.ColumnValue(&c.typ, value); err != nil {
 			t.Fatal(err)
 		}
 		selected = append(selected, literal+"::"+c.typ.Name+" AS "+c.name)
@@ -110,10 +108,10 @@ func randomRow(t *testing.T, random *rand.Rand) (expr.Variables, string) {
 func TestArithmeticAndNullsEqualSQL(t *testing.T) {
 	const rounds, expressions, rows = 10, 200, 8
 	conn := devstack.Postgres(t).Conn(t.Context())
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	columns := map[string]*cel.Type{}
 	for _, c := range sqlColumns {
-		columns[c.name] = celrow.Type(&c.typ)
+		columns[c.name] = expr.ColumnType(&c.typ)
 	}
 	env := expr.NewEnv(expr.Config{Variables: columns})
 	for range rounds {
@@ -152,7 +150,7 @@ func TestArithmeticAndNullsEqualSQL(t *testing.T) {
 func jsonOf(v ref.Val, err error) string {
 	var text []byte
 	if err == nil {
-		text, err = celjson.Append(nil, v)
+		text, err = expr.AppendJSON(nil, v)
 	}
 	if err != nil {
 		text = row.AppendJSONString(nil, []byte(err.Error()))

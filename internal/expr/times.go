@@ -12,7 +12,6 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
@@ -25,8 +24,8 @@ const maxSeconds = 1e15
 
 // String returns the duration as CEL writes it.
 func (d longDuration) String() string {
-	if celtime.InfinitySign(d.end) != 0 {
-		return string(celtime.AppendText(nil, d.end))
+	if InfinitySign(d.end) != 0 {
+		return string(AppendTimeText(nil, d.end))
 	}
 	return strconv.FormatFloat(d.seconds(), 'f', -1, 64) + "s"
 }
@@ -35,7 +34,7 @@ func (d longDuration) seconds() float64 {
 	return float64(d.end.Unix()) + float64(d.end.Nanosecond())/1e9
 }
 
-// AppendJSON implements celjson.Appender.
+// AppendJSON implements JSONAppender.
 func (d longDuration) AppendJSON(dst []byte) ([]byte, error) {
 	return strconv.AppendQuote(dst, d.String()), nil
 }
@@ -69,7 +68,7 @@ func (d longDuration) Value() any { return d }
 func isUnusualTime(v ref.Val) bool {
 	switch v := v.(type) {
 	case types.Timestamp:
-		return !celtime.IsOrdinary(v.Time)
+		return !IsOrdinaryTime(v.Time)
 	case longDuration:
 		return true
 	}
@@ -92,7 +91,7 @@ func instantOf(v ref.Val) (time.Time, bool) {
 // IntervalOf returns a duration as the interval that Postgres has for the difference of two timestamps.
 func IntervalOf(duration ref.Val) sqlvalue.Interval {
 	end, _ := instantOf(duration)
-	switch celtime.InfinitySign(end) {
+	switch InfinitySign(end) {
 	case 1:
 		return sqlvalue.Infinity
 	case -1:
@@ -149,13 +148,13 @@ func timeSum(sign int64) function {
 
 // addInstants returns x + sign * y, or an error of CEL.
 func addInstants(x, y time.Time, sign int64) (sum time.Time, err ref.Val) {
-	switch a, b := celtime.InfinitySign(x), sign*celtime.InfinitySign(y); {
+	switch a, b := InfinitySign(x), sign*InfinitySign(y); {
 	case a*b < 0:
 		return sum, types.NewErr("infinity minus infinity has no value")
 	case a != 0:
 		return x, nil
 	case b != 0:
-		return celtime.Infinity(b), nil
+		return InfiniteTime(b), nil
 	}
 	sum = time.Unix(x.Unix()+sign*y.Unix(), int64(x.Nanosecond())+sign*int64(y.Nanosecond())).UTC()
 	if max(sum.Unix(), -sum.Unix()) > maxSeconds {
@@ -184,7 +183,7 @@ func (c *call) withUnusualTime(args []ref.Val, i int) ref.Val {
 		return args[i].ConvertToType(types.TypeType)
 	case c.name == operators.Negate && isLong:
 		return timeSum(-1)(c, nil, []ref.Val{types.Duration{}, long})
-	case celtime.InfinitySign(at) != 0:
+	case InfinitySign(at) != 0:
 		return types.NewErr("%s has no value for %s; compare it with a time or a duration first", c.name, unusualText(args[i]))
 	case isLong && durationUnits[c.name] != 0:
 		return types.Int(long.seconds() / durationUnits[c.name])
@@ -204,5 +203,5 @@ func unusualText(v ref.Val) types.String {
 		return types.String(d.String())
 	}
 	at, _ := instantOf(v)
-	return types.String(celtime.AppendISO(nil, at))
+	return types.String(AppendTimeISO(nil, at))
 }

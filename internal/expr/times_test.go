@@ -7,15 +7,13 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
 func TestAllTimes(t *testing.T) {
 	cfg, variables := expr.Config{AllTimes: true, Variables: map[string]*cel.Type{}}, expr.Variables{}
 	for name, text := range map[string]string{"never": "infinity", "always": "-infinity", "ides": "0044-03-15 BC", "day": "2026-01-01", "last": "9999-12-31"} {
-		v, err := celrow.Value(&row.Type{Class: row.Date}, row.Value{Kind: row.Text, Text: []byte(text)})
+		v, err := expr.ColumnValue(&row.Type{Class: row.Date}, row.Value{Kind: row.Text, Text: []byte(text)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +44,7 @@ func TestAllTimes(t *testing.T) {
 		result, err := program.Eval(variables)
 		var got []byte
 		if err == nil {
-			got, err = celjson.Append(nil, result.Value)
+			got, err = expr.AppendJSON(nil, result.Value)
 		}
 		if string(got) != want && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s is %s, %v; want %s", text, got, err, want)

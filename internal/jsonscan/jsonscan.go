@@ -1,4 +1,5 @@
-// Package jsonscan reads JSON from left to right, without decoding it and without allocations.
+// Package jsonscan reads JSON from left to right, without decoding it and without allocations. Same and Diff compare
+// two documents; they do decode them.
 //
 // It does not validate. With invalid JSON its results mean nothing, but it does not panic, and a loop over More ends.
 package jsonscan

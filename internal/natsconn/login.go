@@ -9,7 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -18,14 +18,14 @@ import (
 func Open(urls string, renewable *secret.Value, name string, log *slog.Logger, options ...nats.Option) (*nats.Conn, error) {
 	a, err := parseAddress(urls)
 	if err != nil {
-		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))
+		return nil, diag.BadInput(fmt.Errorf("journal.url: %w", err))
 	}
 	for _, why := range a.ignored {
 		log.Warn("option of journal.url ignored", "why", why)
 	}
 	all, err := a.files.Options()
 	if err != nil {
-		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))
+		return nil, diag.BadInput(fmt.Errorf("journal.url: %w", err))
 	}
 	l := &login{urls: renewable.Or(urls)}
 	l.current.Store(&a.login)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Codes with which a server refuses a size, or a message beyond it.
@@ -38,9 +38,9 @@ func SizeRefused(err error) bool {
 func ExplainSize(err error) error {
 	switch code := Code(err); {
 	case code == codeSizeRequired:
-		return badinput.Mark(fmt.Errorf("%w: set journal.stream_size", err))
+		return diag.BadInput(fmt.Errorf("%w: set journal.stream_size", err))
 	case code == codeSizeTooLarge:
-		return badinput.Mark(fmt.Errorf("%w: lower journal.stream_size", err))
+		return diag.BadInput(fmt.Errorf("%w: lower journal.stream_size", err))
 	case code == codeNoStorage:
 		return fmt.Errorf("%w: add storage, or lower journal.stream_size, which each of three streams reserves", err)
 	case code == codeNotStored && strings.Contains(err.Error(), "maximum bytes"):

@@ -4,6 +4,8 @@
 // Invariants: TLS has at least version 1.2. A client follows no redirect unless its user has a policy for that, because
 // requests have credentials for one host. Clients share no connections. Login repeats a request once after a secret has
 // changed. Other retries, and limits on the size of answers, are left to the user.
+//
+// Sockets and SetUserTimeout end connections that a client library would keep open.
 package outgoing
 
 import (

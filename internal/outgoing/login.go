@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -103,7 +102,7 @@ func (l *Login) URL(configured string, v *secret.Value) string {
 
 // NodeURL is URL for a value that has the URLs of several nodes, separated by commas.
 func (l *Login) NodeURL(configured string, v *secret.Value) string {
-	return l.withLogin(configured, connurl.Split(l.Text(configured, v)))
+	return l.withLogin(configured, secret.SplitURLs(l.Text(configured, v)))
 }
 
 func (l *Login) withLogin(configured string, renewed []string) string {

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"golang.org/x/term"
-
-	"github.com/lanternist/lanternist/internal/base/escape"
 )
 
 // JSON prints one value as indented JSON.
@@ -28,7 +26,7 @@ func Table(w io.Writer, header []string, rows [][]string) error {
 	for _, r := range append([][]string{header}, rows...) {
 		cells := make([]string, len(r))
 		for i, cell := range r {
-			cells[i] = escape.Line(cell)
+			cells[i] = EscapeLine(cell)
 		}
 		fmt.Fprintln(tw, strings.Join(cells, "\t"))
 	}

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/lanternist/lanternist/internal/base/meter"
 )
 
 // Intervals between two lines of progress.
@@ -32,7 +30,7 @@ type Progress struct {
 	every time.Duration
 	eager bool // also show the start and the end of short work
 
-	meter meter.Meter
+	meter Meter
 	begun bool
 	told  time.Time // time of the last line, or of the start
 	said  bool      // a line was shown
@@ -44,7 +42,7 @@ type ProgressLine struct {
 	Kind    string    `json:"kind"`
 	Subject string    `json:"subject"`
 	Step    string    `json:"step,omitempty"`
-	meter.Reading
+	Reading
 	Unit string `json:"unit"`
 }
 
@@ -140,7 +138,7 @@ func (p *Progress) Finish() {
 	if now := time.Now(); p.eager || p.every == 0 || p.said {
 		p.show(p.line(now), true)
 	}
-	p.meter, p.begun, p.said, p.told = meter.Meter{}, false, false, time.Time{}
+	p.meter, p.begun, p.said, p.told = Meter{}, false, false, time.Time{}
 }
 
 func (p *Progress) line(now time.Time) ProgressLine {

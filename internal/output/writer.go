@@ -5,12 +5,10 @@ import (
 	"io"
 	"sync"
 	"unicode/utf8"
-
-	"github.com/lanternist/lanternist/internal/base/escape"
 )
 
 // Writer escapes all control characters except line ends and tabs, so that no data controls the terminal. JSON keeps
-// its value. A Writer cannot know which line ends are data: print such values with escape.Sprintf or Table. It is safe for
+// its value. A Writer cannot know which line ends are data: print such values with Escapef or Table. It is safe for
 // concurrent use.
 type Writer struct {
 	mu      sync.Mutex
@@ -31,7 +29,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 		text = append(w.partial[:len(w.partial):len(w.partial)], p...)
 	}
 	end := completeLength(text)
-	w.escaped = escape.AppendText(w.escaped[:0], text[:end])
+	w.escaped = AppendEscaped(w.escaped[:0], text[:end])
 	w.partial = append(w.partial[:0], text[end:]...)
 	if _, err := w.to.Write(w.escaped); err != nil {
 		return 0, err
@@ -59,5 +57,5 @@ func underlying(w io.Writer) io.Writer {
 
 // ReplaceLine replaces the current line of a terminal by text.
 func ReplaceLine(w io.Writer, text string) {
-	fmt.Fprint(underlying(w), "\r\x1b[K"+escape.Line(text))
+	fmt.Fprint(underlying(w), "\r\x1b[K"+EscapeLine(text))
 }

@@ -3,6 +3,8 @@
 // It accepts the parameters of libpq, chooses the writable one of several hosts, limits the time to connect, and reads
 // a refused login again from its file. Its errors contain no password. Session settings and the sizes of pools are left
 // to the callers.
+//
+// Dependents and TrimPageHeader have the facts about a server that several folders need.
 package pgconnect
 
 import (
@@ -18,7 +20,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -96,7 +97,7 @@ func parse(text string) (*pgxpool.Config, error) {
 		return pool, nil
 	}
 	invalid := parseError{cause: err}
-	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok && connurl.Check(text) == nil {
+	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok && secret.CheckURLs(text) == nil {
 		bare := *e
 		bare.ConnString = ""
 		if why, ok := strings.CutPrefix(bare.Error(), "cannot parse ``"); ok && !strings.HasPrefix(why, ": failed to parse") {

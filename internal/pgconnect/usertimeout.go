@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/usertimeout"
+	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
 // setUserTimeout limits how long sent data may stay unacknowledged. As in libpq, it has an effect only on Linux.
@@ -14,6 +14,6 @@ func setUserTimeout(d *net.Dialer, millis int) {
 		if network == "unix" {
 			return nil
 		}
-		return usertimeout.Set(socket, time.Duration(millis)*time.Millisecond)
+		return outgoing.SetUserTimeout(socket, time.Duration(millis)*time.Millisecond)
 	}
 }

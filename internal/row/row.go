@@ -1,4 +1,4 @@
-// Package row (part of the daemon) holds table rows the way Postgres sends them: column values in text form, in one
+// Package row holds table rows the way Postgres sends them: column values in text form, in one
 // contiguous slice, beside a Schema that describes the columns.
 //
 // A Row is the TupleData of the pgoutput protocol, byte for byte. So a row passes from the wire through the journal and

@@ -1,4 +1,5 @@
-// Package secret keeps a password, a token or a URL that can be replaced while the process runs.
+// Package secret keeps a password, a token or a URL that can be replaced while the process runs. It also masks the
+// secrets in URLs, and keeps data out of the log.
 //
 // A secret is read again only after a service has refused it. So the file and the service can be changed in either
 // order: the old secret is used for as long as it works.

@@ -5,6 +5,8 @@
 // values, so that rows can be found by bytes. Parse turns a literal that a user wrote into such a text. Each of them
 // answers as Postgres does, or returns the reason why it cannot. The exceptions concern collations, and docs/views/values.md
 // lists them.
+//
+// A Total adds values exactly. A Comparer makes the keys that sinks store for filters and sorts.
 package sqlvalue
 
 import (

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // ErrNoLiterals is in the error of Parse if it cannot read any literal of the type.
@@ -29,7 +29,7 @@ func Parse(t *row.Type, literal string) (string, error) {
 	case row.Enum:
 		labels := Labels(t)
 		if !slices.Contains(labels, literal) {
-			hint := suggest.Hint(literal, labels)
+			hint := diag.Suggestion(literal, labels)
 			if hint == "" && len(labels) <= shownLabelsMax {
 				hint = fmt.Sprintf(", which has %q", labels)
 			}

@@ -1,10 +1,10 @@
-// Package tablename matches the names of tables, and finds the one that a person most likely meant.
+// Package tablename matches the names of tables and columns, and finds the one that a person most likely meant.
 package tablename
 
 import (
 	"strings"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Nearest returns the table that is most similar to name, and whether one is similar enough to be offered. The name and
@@ -27,16 +27,16 @@ func Nearest(name string, tables []string) (string, bool) {
 			others, owners[n] = append(others, n), t
 		}
 	}
-	if near, ok := suggest.Nearest(schema, namesakes); ok {
+	if near, ok := diag.Nearest(schema, namesakes); ok {
 		return near + "." + table, true
 	}
 	if len(namesakes) > 0 {
 		return namesakes[0] + "." + table, true
 	}
-	if near, ok := suggest.Nearest(table, neighbours); ok {
+	if near, ok := diag.Nearest(table, neighbours); ok {
 		return schema + "." + near, true
 	}
-	near, ok := suggest.Nearest(table, others)
+	near, ok := diag.Nearest(table, others)
 	return owners[near], ok
 }
 
@@ -47,7 +47,7 @@ func similarAfterPrefix(a, b string) bool {
 		wordA, restA, moreA := strings.Cut(a, "_")
 		wordB, restB, moreB := strings.Cut(b, "_")
 		if !moreA || !moreB || wordA != wordB {
-			_, ok := suggest.Nearest(a, []string{b})
+			_, ok := diag.Nearest(a, []string{b})
 			return ok
 		}
 		a, b = restA, restB

@@ -3,8 +3,6 @@ package yamlfile
 import (
 	"bytes"
 	"unicode/utf8"
-
-	"github.com/lanternist/lanternist/internal/base/textfile"
 )
 
 // toUTF8 returns a text in UTF-8 without a byte-order mark. UTF-16 is recognized by its mark.
@@ -12,7 +10,7 @@ func toUTF8(data []byte) ([]byte, *Error) {
 	if len(data)%2 != 0 && (bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff"))) {
 		return nil, new(mistake(0, "the file is UTF-16 and ends within a character; save it as UTF-8"))
 	}
-	data = textfile.Decode(data)
+	data = DecodeText(data)
 	for at, line := 0, 1; at < len(data); {
 		r, size := utf8.DecodeRune(data[at:])
 		switch {

@@ -1,5 +1,6 @@
-// Package yamlfile reads the YAML files that users write. It accepts the encodings in which editors save them, and
-// names the cause of mistakes that are hard to see. A Walker helps the callers to interpret the contents.
+// Package yamlfile reads the YAML files and other texts that users write. It accepts the encodings in which editors
+// save them, and names the cause of mistakes that are hard to see. A Walker helps the callers to interpret the
+// contents.
 package yamlfile
 
 import (

@@ -8,7 +8,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Limits of the parts of a definition that can nest: the fields of views, and the data of events and calls.
@@ -84,7 +83,7 @@ func (w *Walker) unknownKey(what, key string, known []string) string {
 	if w.UnknownKey != nil {
 		return w.UnknownKey(what, key, known)
 	}
-	return fmt.Sprintf("%s has no %q%s; it has %s", what, key, suggest.Hint(key, known), strings.Join(known, ", "))
+	return fmt.Sprintf("%s has no %q%s; it has %s", what, key, diag.Suggestion(key, known), strings.Join(known, ", "))
 }
 
 // Text returns a scalar that is not empty. Any other node is a mistake, and results in "".

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // randomScalar returns a string of up to eight pieces.
@@ -24,7 +24,7 @@ func mapping(style yaml.Style, value *yaml.Node) *yaml.Node {
 }
 
 func seeded(t *testing.T) *rand.Rand {
-	return rand.New(rand.NewPCG(testseed.Get(t), 0))
+	return rand.New(rand.NewPCG(testplan.Seed(t), 0))
 }
 
 func TestWriteKeepsValuesOfEveryStyle(t *testing.T) {

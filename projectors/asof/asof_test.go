@@ -19,10 +19,10 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror/copies"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // made makes a view, and removes it again.
@@ -77,7 +77,7 @@ type committed struct {
 // and of its time. Transactions share batches or span several, clocks go back, a column comes, copies of the mirror are
 // made in between.
 func TestEveryMoment(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	w := newWorld(t, journal.Retention{})
 	w.load(customers)
 	w.load(ordersThen)

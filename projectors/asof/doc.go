@@ -1,4 +1,4 @@
-// Package asof (part of the daemon) makes views as of a moment: a copy of a view's documents as the source was at one
+// Package asof makes views as of a moment: a copy of a view's documents as the source was at one
 // point in commit order. The copy has a name of its own, and stays until it is removed.
 //
 // A moment is a time or a position. It stands for all transactions up to a point in commit order. For a position, these

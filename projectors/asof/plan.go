@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/walpage"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 	"github.com/lanternist/lanternist/views"
@@ -140,7 +140,7 @@ func (s *Service) Locate(ctx context.Context, m Moment) (event.Offset, error) {
 
 // await waits until everything that committed before the moment has been received, for Config.Patience at most.
 func (s *Service) await(ctx context.Context, m Moment) error {
-	lsn := walpage.TrimHeader(m.LSN)
+	lsn := pgconnect.TrimPageHeader(m.LSN)
 	if lsn == 0 {
 		end, err := s.seek(ctx, m)
 		if err != nil && !errors.Is(err, journal.ErrTrimmed) {

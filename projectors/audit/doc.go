@@ -1,4 +1,4 @@
-// Package audit (part of the daemon) keeps every event in Elasticsearch, in one index for each day or month, so that
+// Package audit keeps every event in Elasticsearch, in one index for each day or month, so that
 // what happened can be searched long after the journal has dropped it.
 //
 // An Index is a stream.Handler. It takes the journal's events in order, translates them into the envelopes that GET

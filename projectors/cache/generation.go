@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -51,7 +51,7 @@ func (g *generation) lose() error {
 }
 
 // saw notes a count of writes.
-func (g *generation) saw(writes int64) { highest.Raise(&g.seen, writes) }
+func (g *generation) saw(writes int64) { broadcast.Raise(&g.seen, writes) }
 
 // Checkpoint returns the checkpoint that was saved last. Runners and followers call it regularly, so it also checks
 // for evictions.
@@ -76,7 +76,7 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 		g.fillsFrom.Store(uint64(cp.Offset))
 	}
 	if !g.store.peeked.Load() && g.highest.Load() == 0 {
-		highest.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
+		broadcast.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,7 +17,7 @@ import (
 // Write puts and deletes documents. If a transient error occurs after some of them were written, only the others fail.
 // Without this, a Redis so slow that it never completes a whole Write would get the same documents for ever.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	highest.Raise(&g.highest, uint64(version))
+	broadcast.Raise(&g.highest, uint64(version))
 	done, err := g.write(ctx, version, docs)
 	err = g.store.classify("write documents", err)
 	if err == nil || done == 0 || ctx.Err() != nil || projectors.Class(err) != projectors.Transient || errors.Is(err, projectors.ErrLost) {

@@ -1,4 +1,4 @@
-// Package consumers (part of the daemon) determines what each consumer of events is given: which types, in which
+// Package consumers determines what each consumer of events is given: which types, in which
 // version, and how much of them.
 //
 // Producers need not know their consumers. The configuration of a consumer applies to all events in the journal, also
@@ -10,5 +10,6 @@
 //   - Every consumer is given the gaps in the journal, whatever it reads.
 //   - No filter decides about a change that lacks a table or column which the filter names: see Names.
 //
-// Other packages read and send the events.
+// A Sender supplies the rows that tables had before, and a DocumentFeed the documents of a view. Packages relay and
+// queue deliver the events.
 package consumers

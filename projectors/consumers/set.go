@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/schemas/contracts"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // ErrUnknown is wrapped when there is no consumer of a name.
@@ -57,7 +57,7 @@ func (s *Set) Get(name string) (*Consumer, error) {
 	if len(names) > 0 {
 		known = "; there are " + strings.Join(names, ", ")
 	}
-	return nil, fmt.Errorf("consumer %q is %w in events.consumers%s%s", name, ErrUnknown, suggest.Hint(name, names), known)
+	return nil, fmt.Errorf("consumer %q is %w in events.consumers%s%s", name, ErrUnknown, diag.Suggestion(name, names), known)
 }
 
 // Usage returns what all consumers read, ordered by name.

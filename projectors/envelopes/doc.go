@@ -1,4 +1,4 @@
-// Package domain (part of the daemon) turns the journal's events into the envelopes that consumers get.
+// Package envelopes turns the journal's events into the envelopes that consumers get.
 //
 // The journal holds changes of rows and logical messages. A Translator makes envelopes of them. Each change has an
 // envelope of its own, such as orders.updated. Rows of an outbox and messages are events that the application wrote.

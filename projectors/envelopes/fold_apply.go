@@ -13,8 +13,6 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -85,7 +83,7 @@ func (e *StoredEvent) TypeVersion() int {
 
 // RecordedAt returns when the event was appended, by the database's clock.
 func (e *StoredEvent) RecordedAt() (time.Time, error) {
-	at, err := celtime.Parse(string(e.values[storedRecordedAt].Text))
+	at, err := expr.ParseTime(string(e.values[storedRecordedAt].Text))
 	if err != nil {
 		return at, fmt.Errorf("recorded_at of event %d of stream %q: %w", e.Version, e.Stream, err)
 	}
@@ -168,7 +166,7 @@ func (f *Fold) evaluate(c *foldCase, was, is []row.Value, e *StoredEvent) error 
 		}
 	}
 	jsonType := &storedEvents.Columns[storedData].Type
-	value, err := celrow.Value(jsonType, row.Value{Kind: row.Text, Text: data})
+	value, err := expr.ColumnValue(jsonType, row.Value{Kind: row.Text, Text: data})
 	if err != nil {
 		return errors.New("its data is no JSON")
 	}
@@ -197,7 +195,7 @@ func (a *assignment) value(t *row.Type, variables map[string]any, data json.RawM
 		case t.Class == row.JSON:
 			return row.Value{Kind: row.Text, Text: text}, nil
 		case t.Class == row.Numeric && text[0] != '"':
-			return celrow.Text(t, types.String(text))
+			return expr.ColumnText(t, types.String(text))
 		}
 	}
 	result, err := a.program.program.Eval(expr.Variables(variables))
@@ -207,7 +205,7 @@ func (a *assignment) value(t *row.Type, variables map[string]any, data json.RawM
 	if err != nil {
 		return row.Value{}, err
 	}
-	return celrow.Text(t, result.Value)
+	return expr.ColumnText(t, result.Value)
 }
 
 // valueAt returns the JSON at a path, as it is written, or nil if the path does not exist.

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -83,7 +82,7 @@ func (f *Fold) assignment(s *scope, typ string, a *assignment) []ruleMistake {
 		for i := range f.columns {
 			names[i] = f.columns[i].Name
 		}
-		return []ruleMistake{{a.line, fmt.Sprintf("%s: columns has no %q%s", what, a.column, suggest.Hint(a.column, names))}}
+		return []ruleMistake{{a.line, fmt.Sprintf("%s: columns has no %q%s", what, a.column, diag.Suggestion(a.column, names))}}
 	}
 	a.at = len(foldHead) + at
 	if a.text == "" {

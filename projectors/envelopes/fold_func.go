@@ -10,9 +10,9 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -44,7 +44,7 @@ func NewFold(of FoldFunc) (*Fold, error) {
 	for _, c := range of.Columns {
 		t, ok := foldType(c.Type)
 		if !ok {
-			errs = append(errs, fmt.Errorf("column %s: there is no type %q here%s", c.Name, c.Type, suggest.Hint(c.Type, foldTypeNames())))
+			errs = append(errs, fmt.Errorf("column %s: there is no type %q here%s", c.Name, c.Type, diag.Suggestion(c.Type, foldTypeNames())))
 		}
 		if !views.IsName(c.Name) || newFoldSchema("", f.columns).Column(c.Name) >= 0 {
 			errs = append(errs, fmt.Errorf("column %q: there is one already, or it is no name", c.Name))
@@ -100,12 +100,12 @@ func given(t *row.Type, text string) (row.Value, error) {
 		if err != nil {
 			return row.Value{}, errors.New("the text is neither true nor false")
 		}
-		return celrow.Text(t, types.Bool(is))
+		return expr.ColumnText(t, types.Bool(is))
 	case row.JSON:
 		if !json.Valid([]byte(text)) {
 			return row.Value{}, errors.New("the text is no JSON")
 		}
 		return row.Value{Kind: row.Text, Text: []byte(text)}, nil
 	}
-	return celrow.Text(t, types.String(text))
+	return expr.ColumnText(t, types.String(text))
 }

@@ -6,7 +6,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/yamlfile"
@@ -38,8 +37,8 @@ func (p *ruleParser) fold(n *yaml.Node) *Fold {
 	p.Pairs(n, "a fold", foldKeys, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "fold":
-			if f.Name = p.Text(value, "fold"); f.Name != "" && !ident.Valid(f.Name) {
-				p.Addf(value.Line, "fold: %q is no name: %s", f.Name, ident.Rule)
+			if f.Name = p.Text(value, "fold"); f.Name != "" && !diag.IsValidName(f.Name) {
+				p.Addf(value.Line, "fold: %q is no name: %s", f.Name, diag.NameRule)
 			}
 		case "category":
 			if f.Category = p.Text(value, "category"); strings.Contains(f.Category, "-") {
@@ -73,7 +72,7 @@ func (p *ruleParser) foldColumn(f *Fold, key, value *yaml.Node) {
 	case slices.ContainsFunc(foldHead, own), slices.ContainsFunc(foldTail, own):
 		p.Addf(key.Line, "columns: every fold has a column %q already", name)
 		return
-	case name == "delete", !ident.Valid(name):
+	case name == "delete", !diag.IsValidName(name):
 		p.Addf(key.Line, "columns: %q cannot be the name of a column here", name)
 		return
 	}

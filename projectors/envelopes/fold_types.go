@@ -10,8 +10,8 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 var textType = row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}
@@ -59,7 +59,7 @@ func foldType(name string) (row.Type, bool) {
 func ColumnType(name string) (row.Type, error) {
 	t, ok := foldType(name)
 	if !ok {
-		return t, fmt.Errorf("there is no type %q here%s; there are %s and numeric(12,2)", name, suggest.Hint(name, foldTypeNames()), strings.Join(foldTypeNames(), ", "))
+		return t, fmt.Errorf("there is no type %q here%s; there are %s and numeric(12,2)", name, diag.Suggestion(name, foldTypeNames()), strings.Join(foldTypeNames(), ", "))
 	}
 	return t, nil
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // Outbox is a table whose inserted rows are events. It need not keep them: a row that is deleted in the transaction
@@ -39,7 +39,7 @@ func (o *Outbox) Validate() error {
 	for _, part := range slices.Sorted(maps.Keys(o.Columns)) {
 		if !slices.Contains(OutboxColumns, part) {
 			errs = append(errs, fmt.Errorf("outbox %s: events have no attribute %q%s; want one of %s",
-				o.Table, part, suggest.Hint(part, OutboxColumns), strings.Join(OutboxColumns, ", ")))
+				o.Table, part, diag.Suggestion(part, OutboxColumns), strings.Join(OutboxColumns, ", ")))
 		}
 	}
 	return errors.Join(errs...)
@@ -78,7 +78,7 @@ func (o *Outbox) in(s *row.Schema) (*written, error) {
 	for column, part := range names {
 		if s.Column(column) < 0 && (slices.Contains([]string{"id", "type", "aggregateid"}, part) || o.Columns[part] != "") {
 			errs = append(errs, fmt.Errorf("%s has no column %q for the event's %s%s; name it in events.outbox.columns",
-				s.QualifiedName(), column, part, suggest.Hint(column, columnNames(s))))
+				s.QualifiedName(), column, part, diag.Suggestion(column, columnNames(s))))
 		}
 	}
 	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
@@ -96,7 +96,7 @@ func CheckOutboxes(outboxes []Outbox, tables []*row.Schema) error {
 			for i, s := range tables {
 				names[i] = s.QualifiedName()
 			}
-			errs = append(errs, fmt.Errorf("outbox %s is not captured%s; add it to source.tables", o.Table, suggest.Hint(o.Table, names)))
+			errs = append(errs, fmt.Errorf("outbox %s is not captured%s; add it to source.tables", o.Table, diag.Suggestion(o.Table, names)))
 			continue
 		}
 		_, err := o.in(tables[at])

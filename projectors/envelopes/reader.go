@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -145,7 +145,7 @@ const unfitPause = 250 * time.Millisecond
 // Wait waits until there may be something to read, or the span has been read to its end.
 func (r *Reader) Wait(ctx context.Context) error {
 	if r.unfit != nil {
-		return delay.For(ctx, unfitPause)
+		return backoff.Sleep(ctx, unfitPause)
 	}
 	if len(r.rest) > 0 {
 		return nil // Read waits

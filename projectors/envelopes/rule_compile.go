@@ -12,7 +12,6 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -58,7 +57,7 @@ func (r *Rule) compile(versions tableVersions) (*compiledRule, []ruleMistake) {
 			column := versions.column(on.ours)
 			if column == nil {
 				mistakes = append(mistakes, ruleMistake{on.line, fmt.Sprintf("with.%s.on: %s has no column %q%s",
-					w.name, r.Table, on.ours, suggest.Hint(on.ours, columnNames(versions.then)))})
+					w.name, r.Table, on.ours, diag.Suggestion(on.ours, columnNames(versions.then)))})
 			}
 			columns = append(columns, column)
 		}
@@ -98,7 +97,7 @@ func (w *withRows) compile(versions tableVersions) (*compiledData, []ruleMistake
 	for _, on := range w.on {
 		if versions.column(on.theirs) == nil {
 			mistakes = append(mistakes, ruleMistake{on.line, fmt.Sprintf("with.%s.on: %s has no column %q%s",
-				w.name, w.table, on.theirs, suggest.Hint(on.theirs, columnNames(versions.then)))})
+				w.name, w.table, on.theirs, diag.Suggestion(on.theirs, columnNames(versions.then)))})
 		}
 	}
 	return d, mistakes
@@ -138,7 +137,7 @@ func CheckRules(rules []*Rule, tables []*row.Schema, versions func(oid uint32) [
 			}
 		}
 		missing := func(line int, table string) {
-			note([]ruleMistake{{line, fmt.Sprintf("table %s is not captured%s; source.tables names those that are", table, suggest.Hint(table, names))}})
+			note([]ruleMistake{{line, fmt.Sprintf("table %s is not captured%s; source.tables names those that are", table, diag.Suggestion(table, names))}})
 		}
 		if v, ok := known[r.Table]; ok {
 			_, mistakes := r.compile(v)

@@ -13,10 +13,9 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // scope has the variables that expressions can name.
@@ -112,7 +111,7 @@ func (s *scope) meant(message string) (hint string, isName bool) {
 			names = append(names, columnNames(v.then)...)
 		}
 		slices.Sort(names)
-		hint = suggest.Hint(m[1], slices.Compact(names))
+		hint = diag.Suggestion(m[1], slices.Compact(names))
 	}
 	return hint, hint != ""
 }
@@ -144,7 +143,7 @@ func (p *program) appendJSON(ctx context.Context, dst []byte, variables expr.Var
 	if err != nil {
 		return dst, err
 	}
-	return celjson.Append(dst, result.Value)
+	return expr.AppendJSON(dst, result.Value)
 }
 
 var errNotBool = errors.New("it is neither true nor false")

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -122,7 +121,7 @@ func (p *ruleParser) on(r *Rule, n *yaml.Node) {
 		for _, item := range yamlfile.Items(value) {
 			op, ok := changes[item.Value]
 			if !ok {
-				p.Addf(item.Line, "%q is no change%s; want insert, update or delete", item.Value, suggest.Hint(item.Value, []string{"insert", "update", "delete"}))
+				p.Addf(item.Line, "%q is no change%s; want insert, update or delete", item.Value, diag.Suggestion(item.Value, []string{"insert", "update", "delete"}))
 			}
 			r.Ops = append(r.Ops, op)
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
@@ -67,7 +66,7 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 		return nil, false
 	}
 	return &types.FieldType{
-		Type: celrow.Type(&c.typ),
+		Type: expr.ColumnType(&c.typ),
 		IsSet: func(target any) bool {
 			r, ok := target.(*rowValue)
 			return ok && c.value(r).IsText()
@@ -81,7 +80,7 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 			if value.Kind == row.Unchanged {
 				return nil, fmt.Errorf("column %s is not known: the row changed before its table was loaded, or while the column was unused", member)
 			}
-			return celrow.Value(&c.typ, value)
+			return expr.ColumnValue(&c.typ, value)
 		},
 	}, true
 }
@@ -178,7 +177,7 @@ func newRow(s *row.Schema, r row.Row, complete bool) ref.Val {
 	return &rowValue{schema: s, values: r.Values(nil), complete: complete}
 }
 
-// AppendJSON implements celjson.Appender: the whole row is an object of its columns.
+// AppendJSON implements expr.JSONAppender: the whole row is an object of its columns.
 func (r *rowValue) AppendJSON(dst []byte) ([]byte, error) {
 	if err := checkStored(r, ""); err != nil {
 		return dst, err

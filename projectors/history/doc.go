@@ -1,4 +1,4 @@
-// Package history (part of the daemon) returns earlier states of one document: as of a moment, after each of its
+// Package history returns earlier states of one document: as of a moment, after each of its
 // changes, and the difference between two moments.
 //
 // It stores nothing. The events in the journal have the rows as they were before each change. So the past of a document

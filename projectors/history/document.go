@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -32,7 +32,7 @@ func (d *Document) same(other *Document) bool {
 	if (d.Body == nil) != (other.Body == nil) || d.Failure != other.Failure {
 		return false
 	}
-	return d.Body == nil || bytes.Equal(d.Body, other.Body) || jsondiff.Same(d.Body, other.Body)
+	return d.Body == nil || bytes.Equal(d.Body, other.Body) || jsonscan.Same(d.Body, other.Body)
 }
 
 // Past is a document as of a moment.

@@ -17,11 +17,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // kept has all documents at one moment, computed by the source.
@@ -68,7 +68,7 @@ func (w *world) keep(conn *pgx.Conn) (k kept) {
 // each of them, by position and by time, its history, and the differences between two of them must be the same.
 // LANTERNIST_HISTORY_ALL compares every document at every moment.
 func TestShop(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	db, ctx := devstack.Postgres(t), t.Context()
 	conn := db.Conn(ctx)
@@ -182,7 +182,7 @@ func (w *world) retell(id string, all []kept) (changes int) {
 // sameDocument compares two documents; "" is none.
 func sameDocument(t *testing.T, what, got, want string) {
 	t.Helper()
-	if (got == "") != (want == "") || got != "" && !jsondiff.Same([]byte(got), []byte(want)) {
+	if (got == "") != (want == "") || got != "" && !jsonscan.Same([]byte(got), []byte(want)) {
 		t.Errorf("%s:\n%s\nand should be\n%s", what, got, want)
 	}
 }

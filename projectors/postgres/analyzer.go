@@ -4,8 +4,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/stem"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // analyzer finds the words of a generation's documents, and of its queries. Postgres does not do this, because its
@@ -20,10 +19,10 @@ func (r *record) analyzer() analyzer {
 }
 
 // words returns the words of a text in lower case, not yet stemmed.
-func (a analyzer) words(text string) iter.Seq[analysis.Word] {
-	return func(yield func(analysis.Word) bool) {
-		for word := range analysis.Paired(text) {
-			word.Text = stem.TrimApostrophes(a.language, word.Text)
+func (a analyzer) words(text string) iter.Seq[words.Segment] {
+	return func(yield func(words.Segment) bool) {
+		for word := range words.SplitPaired(text) {
+			word.Text = words.TrimApostrophes(a.language, word.Text)
 			if !yield(word) {
 				return
 			}

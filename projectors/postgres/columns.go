@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -43,7 +43,7 @@ type column struct {
 	Shown string `json:"shown,omitempty"`
 
 	// SQL is views.Field.SQL, without the labels of an enum; see keys.go.
-	SQL *fieldvalue.Spec `json:"sql,omitempty"`
+	SQL *sqlvalue.FieldSpec `json:"sql,omitempty"`
 	// Key is the index of the column with the keys of the values; 0 if they have none.
 	Key int `json:"key,omitempty"`
 	// KeyRules is set in a column of keys. It identifies how they were computed.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/period"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -226,7 +225,7 @@ func (c *condition) compareTime(s *statement, value string, now time.Time) (stri
 	}
 	var list []string
 	for _, text := range c.Values {
-		p, err := period.Parse(text, now)
+		p, err := query.ParsePeriod(text, now)
 		if err != nil {
 			return "", fmt.Errorf("%q: %w", c.Field, err)
 		}

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/period"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestNumbers(t *testing.T) {
@@ -79,7 +79,7 @@ func TestTimesAndScoresWithOtherSettings(t *testing.T) {
 func TestRelativeDates(t *testing.T) {
 	now := time.Date(2024, 3, 31, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{"now-1M": "2024-02-29", "now-1M+1y": "2025-02-28", "now+1M/d": "2024-04-30", "now+8766000h": "3024-04-08"} {
-		if p, err := period.Parse(text, now); err != nil || p.From.Format(time.DateOnly) != want {
+		if p, err := query.ParsePeriod(text, now); err != nil || p.From.Format(time.DateOnly) != want {
 			t.Errorf("%s: %v, %v, want %s", text, p.From, err, want)
 		}
 	}

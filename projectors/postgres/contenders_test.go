@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/searchtest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/typed"
@@ -73,7 +73,7 @@ func TestBestHitsAmongManyMatches(t *testing.T) {
 
 // TestContendersHaveThePage compares pages with those of exact_total, which ranks all matches.
 func TestContendersHaveThePage(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	words := func(least, most int) string {
 		list := make([]string, least+random.IntN(most-least+1))
 		for i := range list {

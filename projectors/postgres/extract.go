@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/words"
 )
@@ -33,10 +33,10 @@ type columnValue struct {
 type extractor struct {
 	record     *record
 	tree       *fieldTree
-	words      *wordList              // nil when the view is not searched
-	fieldWords *fieldWords            // nil unless the table has them
-	terms      *words.Reader          // nil without a text section
-	comparers  []*fieldvalue.Comparer // by column; nil for one without keys
+	words      *wordList            // nil when the view is not searched
+	fieldWords *fieldWords          // nil unless the table has them
+	terms      *words.Reader        // nil without a text section
+	comparers  []*sqlvalue.Comparer // by column; nil for one without keys
 	lists      [][]string
 	row        rowValues // of the last document
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -107,7 +107,7 @@ func (g *generation) begin(ctx context.Context) error {
 		return err
 	}
 	for slot, writes := range stored[g.identity] {
-		highest.Raise(&g.writes[slot], writes)
+		broadcast.Raise(&g.writes[slot], writes)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 		return cp, false, projectors.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.highest.Load() == 0 {
-		highest.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
+		broadcast.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil

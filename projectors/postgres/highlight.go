@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // matches reports whether a word of a document is one that was searched for.
@@ -13,7 +13,7 @@ func (q *textQuery) matches(word string) bool {
 	if q.words[q.analyzer.lexeme(word)] {
 		return true
 	}
-	if slices.ContainsFunc(analysis.Characters(word), func(character string) bool { return q.words[character] }) {
+	if slices.ContainsFunc(words.Characters(word), func(character string) bool { return q.words[character] }) {
 		return true
 	}
 	for _, prefix := range q.prefixes {
@@ -25,10 +25,10 @@ func (q *textQuery) matches(word string) bool {
 }
 
 // spans returns the places of the matches in a text.
-func (q *textQuery) spans(text string) (found []highlight.Span) {
+func (q *textQuery) spans(text string) (found []match.Span) {
 	for word := range q.analyzer.words(text) {
 		if q.matches(word.Text) {
-			found = append(found, highlight.Span{From: word.From, To: word.To})
+			found = append(found, match.Span{From: word.From, To: word.To})
 		}
 	}
 	return found

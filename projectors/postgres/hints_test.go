@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -68,7 +68,7 @@ SELECT i, 1, json_build_object('pad', repeat('x', 200)), false, 's' || i % 3, i 
 	}
 	succeeds(t, sorted.relabeled(base).KeepIndexes(t.Context(), ownsAll))
 
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	filters := strings.Fields("status:s1 status:s1,s2 -status:s0 total<200 total>100 customer:7 customer:7,8 customer<100 name:n5 name:n1* gift:true tags:7 day:2003 day>2001 own<500")
 	sorts := strings.Fields("total -total name -day customer status total,name tags")
 	for range 25 {

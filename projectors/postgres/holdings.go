@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/pgdepend"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -74,7 +74,7 @@ func (c *Client) Obstacles(ctx context.Context, view string) (obstacles []string
 		if err != nil {
 			return err
 		}
-		if obstacles, err = pgdepend.Find(ctx, tx, c.cfg.Schema, append(relations, LedgerName(view))); err != nil {
+		if obstacles, err = pgconnect.Dependents(ctx, tx, c.cfg.Schema, append(relations, LedgerName(view))); err != nil {
 			return err
 		}
 		// The owner of a schema may drop all that is in it.

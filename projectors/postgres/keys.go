@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views"
 )
 
 // A field whose values Postgres does not compare by their bytes has a second column. That
-// has the keys of package fieldvalue. Such columns follow all others, and no reader can name them.
+// has the keys of package sqlvalue. Such columns follow all others, and no reader can name them.
 
 // isKey reports whether the column has the keys of another one.
 func (c *column) isKey() bool { return c.KeyRules != "" }
@@ -32,7 +32,7 @@ func (l *layout) compareAsSQL(c *column, f *views.Field) {
 }
 
 // spec returns column.SQL with the labels of an enum.
-func (l *layout) spec(c *column) *fieldvalue.Spec {
+func (l *layout) spec(c *column) *sqlvalue.FieldSpec {
 	if c.SQL == nil || c.SQL.Type.Class != row.Enum {
 		return c.SQL
 	}
@@ -112,8 +112,8 @@ func (l *layout) compared(c *column, byKey bool) *column {
 }
 
 // comparers returns the comparer of each column that has keys, by its index.
-func (l *layout) comparers() []*fieldvalue.Comparer {
-	list := make([]*fieldvalue.Comparer, len(l.Columns))
+func (l *layout) comparers() []*sqlvalue.Comparer {
+	list := make([]*sqlvalue.Comparer, len(l.Columns))
 	for i := range l.Columns {
 		if c := &l.Columns[i]; c.Key > 0 {
 			list[i] = c.SQL.Comparer()

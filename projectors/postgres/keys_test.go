@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/test/comparedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -18,7 +18,7 @@ import (
 func TestComparesAsSQL(t *testing.T) {
 	engine := func(s *Store) sinktest.Engine { return sinktest.Engine{Store: s, Searcher: s.Searcher()} }
 	comparedtest.Run(t, comparedtest.Sink{
-		Engine: filter.Postgres,
+		Engine: live.Postgres,
 		Open:   func(t *testing.T, view *views.View) sinktest.Engine { return engine(testClient(t, nil).Store(view)) },
 		Redefined: func(e sinktest.Engine, view *views.View) sinktest.Engine {
 			return engine(e.Store.(*Store).Redefined(view))

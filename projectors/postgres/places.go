@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/geo"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -35,31 +34,31 @@ func isPlace(as string, t *row.Type) bool {
 
 // addPlace enters the value of the column with index i.
 func (e *extractor) addPlace(i int, value []byte) {
-	if p, ok := geo.FromJSON(value); ok {
+	if p, ok := query.PointFromJSON(value); ok {
 		e.row.columns[i] = columnValue{text: pointText(p), set: true}
 	} else if string(value) != "null" {
 		e.row.ignore(e.record.Columns[i].Path)
 	}
 }
 
-func pointText(p geo.Point) string { return "(" + degrees(p.Lon) + "," + degrees(p.Lat) + ")" }
+func pointText(p query.Point) string { return "(" + degrees(p.Lon) + "," + degrees(p.Lat) + ")" }
 
 // degrees rounds to about a micrometre. The square of a much smaller difference would be an error in Postgres.
 func degrees(angle float64) string { return strconv.FormatFloat(angle, 'f', 11, 64) }
 
-// distance returns the expression of a place's distance from the query's, in metres; see geo.Distance.
+// distance returns the expression of a place's distance from the query's, in metres; see query.Distance.
 func distance(st *statement, place *column, near *query.Near) string {
 	lat, lon := once(st.typed(degrees(near.Lat), sqlFloat)), once(st.typed(degrees(near.Lon), sqlFloat))
 	// least ignores a null, so the CASE keeps that of a missing place.
 	return fmt.Sprintf(`(CASE WHEN t.%[1]s IS NOT NULL THEN %[4]f::float8 * asin(sqrt(least(1,
   sind((t.%[1]s[1] - %[2]s) / 2) ^ 2 + cosd(%[2]s) * cosd(t.%[1]s[1]) * sind((t.%[1]s[0] - %[3]s) / 2) ^ 2))) END)`,
-		quote(place.Name), lat, lon, 2*geo.Radius)
+		quote(place.Name), lat, lon, 2*query.EarthRadius)
 }
 
 // within returns the condition of query.Near.Within. The boxes are for the index.
 func within(st *statement, place *column, near *query.Near) string {
 	var boxes []string
-	for _, box := range geo.Around(geo.Point{Lat: near.Lat, Lon: near.Lon}, near.Within) {
+	for _, box := range query.BoxesAround(query.Point{Lat: near.Lat, Lon: near.Lon}, near.Within) {
 		boxes = append(boxes, fmt.Sprintf("t.%s <@ %s", quote(place.Name), st.typed(pointText(box.SouthWest)+","+pointText(box.NorthEast), "box")))
 	}
 	return fmt.Sprintf("(%s) AND %s <= %s", strings.Join(boxes, " OR "), distance(st, place, near), st.typed(inputText(near.Within), sqlFloat))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -93,7 +93,7 @@ func (q *request) highlights(source json.RawMessage) map[string][]string {
 	if q.text.marker != nil {
 		return q.text.marker.Mark(source)
 	}
-	var found highlight.Fields
+	var found match.Highlights
 	scan(source, newFieldTree(q.marked), func(i int, value string, _ bool) { found.Add(q.marked[i].Path, value, q.text.spans) })
 	return found
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // originalColumn is a column of the relation that a view replaces.
@@ -44,7 +44,7 @@ func (c *Client) ReplacementSQL(ctx context.Context, view, original string) (sql
 		case err != nil:
 			return err
 		case live < 0:
-			return badinput.Mark(fmt.Errorf("schema %s has no columns of view %s; give the view a postgres section, and wait until the daemon has built it", c.cfg.Schema, view))
+			return diag.BadInput(fmt.Errorf("schema %s has no columns of view %s; give the view a postgres section, and wait until the daemon has built it", c.cfg.Schema, view))
 		}
 		lines, err := s.replacementLines(ctx, tx, records[live], present, wanted)
 		sql = fmt.Sprintf("CREATE VIEW %s AS SELECT\n%sFROM %s AS t;\n", name, lines, c.table(view))
@@ -56,7 +56,7 @@ func (c *Client) ReplacementSQL(ctx context.Context, view, original string) (sql
 // readOriginal returns the name of a relation as SQL, and its columns.
 func readOriginal(ctx context.Context, tx *pgx.Conn, original string) (name string, columns []originalColumn, err error) {
 	if err := tx.QueryRow(ctx, `SELECT $1::text::regclass::text`, original).Scan(&name); err != nil {
-		return "", nil, badinput.Mark(fmt.Errorf("find %q in the database of postgres.url: %w; name it with its schema, as in --like public.sales", original, err))
+		return "", nil, diag.BadInput(fmt.Errorf("find %q in the database of postgres.url: %w; name it with its schema, as in --like public.sales", original, err))
 	}
 	rows, err := tx.Query(ctx, `SELECT attname::text, quote_ident(attname), format_type(atttypid, atttypmod), format_type(atttypid, -1),
   CASE attcollation WHEN 0 THEN '' ELSE attcollation::regcollation::text END, typoutput::text IN ('json_out', 'jsonb_out'), typcategory = 'A',
@@ -84,7 +84,7 @@ func (s *Store) replacementLines(ctx context.Context, tx *pgx.Conn, r *record, p
 			continue
 		}
 		if _, err := tx.Exec(ctx, `SELECT count(v) FROM (SELECT `+value+` AS v FROM `+s.client.table(s.view)+` AS t LIMIT 1000) AS tried`); err != nil {
-			return "", badinput.Mark(fmt.Errorf("column %q cannot be read as %s: %w; correct its field, or pass --like an SQL view without this column", o.Name, o.Type, err))
+			return "", diag.BadInput(fmt.Errorf("column %q cannot be read as %s: %w; correct its field, or pass --like an SQL view without this column", o.Name, o.Type, err))
 		}
 		if value != "t."+o.Quoted {
 			value += " AS " + o.Quoted
@@ -95,7 +95,7 @@ func (s *Store) replacementLines(ctx context.Context, tx *pgx.Conn, r *record, p
 		lines += "  " + value + note + "\n"
 	}
 	if len(missing) > 0 {
-		return "", badinput.Mark(errors.Join(missing...))
+		return "", diag.BadInput(errors.Join(missing...))
 	}
 	return lines, nil
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // valuesOfType has values as documents show them.
@@ -53,7 +53,7 @@ func TestSQLViewConvertsEveryType(t *testing.T) {
 // the document unless a warning names it.
 func TestSQLViewUnderRandomChanges(t *testing.T) {
 	t.Parallel()
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	types := slices.Sorted(maps.Keys(valuesOfType))
 	paths := []string{"a", "a_2", "j_a", "j_a_2", "j.a", "j.a_2", "document", "xmin", "select"}
 	v := newChangingView(t)

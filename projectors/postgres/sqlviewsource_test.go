@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cmd/lanternist/preview"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -113,7 +112,7 @@ type sourceWorld struct {
 
 func newSourceWorld(t *testing.T, locale devstack.Locale) sourceWorld {
 	db := devstack.Postgres(t, devstack.WithLocale(locale))
-	w := sourceWorld{&changingView{t: t, db: db, client: testClient(t, func(cfg *Config) { cfg.URL = db.URL() })}, rand.New(rand.NewPCG(testseed.Get(t), 0))}
+	w := sourceWorld{&changingView{t: t, db: db, client: testClient(t, func(cfg *Config) { cfg.URL = db.URL() })}, rand.New(rand.NewPCG(testplan.Seed(t), 0))}
 	columns, selected, rows := []string{"id integer PRIMARY KEY"}, []string{"id"}, make([]string, 40)
 	for _, f := range sourceFields {
 		if f.typ == "" {

@@ -5,7 +5,7 @@ import (
 	"github.com/lanternist/lanternist/views/words"
 )
 
-// In a view with a text section, the words are those of package terms, and not those of the columns. _words has each
+// In a view with a text section, the words are those of package words, and not those of the columns. _words has each
 // term with its positions, and the spellings. labels.go describes how it has their fields.
 
 // sectionsOf returns views.View.Text and views.View.Embedding, which the interface View lacks.

@@ -3,7 +3,6 @@ package postgres
 import (
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/words"
@@ -31,7 +30,7 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 	}
 	q.query, q.ranking = q.tsquery(words.Match), q.rankingOf(p.Score())
 	if p.Query.Highlight {
-		q.marker = highlight.NewMarker(words, scope)
+		q.marker = match.NewMarker(words, scope)
 	}
 	return q, nil
 }

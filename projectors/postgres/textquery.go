@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/highlight"
-	"github.com/lanternist/lanternist/internal/text/textquery"
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/words"
@@ -25,7 +23,7 @@ type textQuery struct {
 	match  *match.Node
 	parts  []*match.Node
 	scope  match.Scope
-	marker *highlight.Marker // nil unless highlights are wanted
+	marker *match.Marker // nil unless highlights are wanted
 
 	// Without one:
 
@@ -47,7 +45,7 @@ const (
 
 // textQuery translates q for a generation without a text section. tree and restriction may be nil. Its error wraps
 // query.ErrBadQuery or query.ErrNotPrepared.
-func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction) (*textQuery, error) {
+func (r *record) textQuery(tree *match.Syntax, restriction *query.Restriction) (*textQuery, error) {
 	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}, vector: wordsColumn, fields: []string{""}}
 	searched, all := r.searchedColumns(restriction)
 	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
@@ -77,23 +75,23 @@ func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction)
 
 // translate returns the tsquery of a node, or "" if the node has nothing to look for. wanted is false below a
 // negation: highlights leave out the words there.
-func (q *textQuery) translate(n *textquery.Node, wanted bool) string {
+func (q *textQuery) translate(n *match.Syntax, wanted bool) string {
 	switch n.Kind {
-	case textquery.All:
+	case match.SyntaxAll:
 		return matchAll
-	case textquery.Not:
+	case match.SyntaxNot:
 		if operand := q.translate(n.Operands[0], !wanted); operand != "" {
 			return "!(" + operand + ")"
 		}
 		return ""
-	case textquery.And, textquery.Or:
+	case match.SyntaxAnd, match.SyntaxOr:
 		var parts []string
 		for _, operand := range n.Operands {
 			if part := q.translate(operand, wanted); part != "" {
 				parts = append(parts, part)
 			}
 		}
-		if n.Kind == textquery.Or {
+		if n.Kind == match.SyntaxOr {
 			return joinLexemes(parts, " | ")
 		}
 		return joinLexemes(parts, " & ")
@@ -102,7 +100,7 @@ func (q *textQuery) translate(n *textquery.Node, wanted bool) string {
 }
 
 // leaf returns the tsquery of a term, a phrase or a prefix. Of a prefix with several words, the last one is the prefix.
-func (q *textQuery) leaf(n *textquery.Node, wanted bool) string {
+func (q *textQuery) leaf(n *match.Syntax, wanted bool) string {
 	words := slices.Collect(q.analyzer.words(n.Text))
 	if len(words) == 0 {
 		return q.wordless(n)
@@ -114,12 +112,12 @@ func (q *textQuery) leaf(n *textquery.Node, wanted bool) string {
 			q.words[lexemes[i]] = true
 		}
 	}
-	if n.Kind == textquery.Phrase {
+	if n.Kind == match.SyntaxPhrase {
 		return q.inAnyField("", lexemes...)
 	}
 	parts := make([]string, len(words))
 	for i, word := range words {
-		if n.Kind != textquery.Prefix || i < len(words)-1 {
+		if n.Kind != match.SyntaxPrefix || i < len(words)-1 {
 			parts[i] = q.inAnyField("", lexemes[i])
 			continue
 		}
@@ -152,13 +150,13 @@ func (q *textQuery) inAnyField(suffix string, lexemes ...string) string {
 }
 
 // wordless returns the tsquery of a leaf without a word. As a term or a phrase, it can only be a keyword.
-func (q *textQuery) wordless(n *textquery.Node) string {
+func (q *textQuery) wordless(n *match.Syntax) string {
 	switch {
-	case !q.keywords && n.Kind != textquery.Prefix:
+	case !q.keywords && n.Kind != match.SyntaxPrefix:
 		return ""
 	case !storesWhole(n.Text):
 		return "!" + matchAll
-	case n.Kind == textquery.Prefix:
+	case n.Kind == match.SyntaxPrefix:
 		return q.inAnyField(":*", n.Text)
 	}
 	return q.inAnyField("", n.Text)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/period"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 // read returns a value of a document as the column's type reads it, whatever the settings of the session are. It
@@ -141,7 +141,7 @@ func readTime(value, typ string) (string, bool) {
 	if len(value) != 4 && strings.LastIndexByte(value, '-') <= 0 {
 		return "", false // a number, and not a year
 	}
-	p, err := period.ParseDate(value)
+	p, err := query.ParseDate(value)
 	if err != nil || p.From.Before(earliest) || !p.From.Before(endOf(typ)) {
 		return "", false
 	}

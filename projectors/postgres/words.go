@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Limits of a tsvector.
@@ -55,7 +55,7 @@ func (l *wordList) addValue(c *column, value string) bool {
 		} else if !l.place(e) {
 			placed = false
 		}
-		for _, character := range analysis.Characters(word.Text) {
+		for _, character := range words.Characters(word.Text) {
 			stored = l.entry(character) != nil && stored
 		}
 	}

@@ -12,8 +12,6 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/unicode15"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -22,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // corpus is a live generation of sinktest.Shop. The ids of its documents count from 1.
@@ -143,12 +142,12 @@ func TestRefusedTexts(t *testing.T) {
 func TestEveryWordFindsItsDocument(t *testing.T) {
 	testplan.Subject(t, "search")
 	t.Parallel()
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	letters := map[string][]rune{}
 	var scripts []string
 	for name, table := range unicode.Scripts {
 		for r := range rune(0x20000) {
-			if unicode.IsLetter(r) && unicode.Is(table, r) && analysis.Count(string(r)) == 1 {
+			if unicode.IsLetter(r) && unicode.Is(table, r) && words.Count(string(r)) == 1 {
 				letters[name] = append(letters[name], r)
 			}
 		}
@@ -180,7 +179,7 @@ func TestEveryScriptHasWords(t *testing.T) {
 	for r := range rune(unicode.MaxRune) {
 		// Tangut and the like are ideographs outside Han, which have no rule. Two letters attach to the one before.
 		other := unicode.Is(unicode.Ideographic, r) && !unicode.Is(unicode.Han, r) || r == '\uff9e' || r == '\uff9f'
-		if unicode.IsLetter(r) && unicode15.Has(r) && !other && analysis.Count(string(r)) != 1 {
+		if unicode.IsLetter(r) && unicode15.Has(r) && !other && words.Count(string(r)) != 1 {
 			t.Errorf("%U is not a word", r)
 		}
 	}

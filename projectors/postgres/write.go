@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/highest"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -81,7 +81,7 @@ func (g *generation) Withdraw(ctx context.Context, version event.Offset, deletio
 }
 
 func (g *generation) writeBatch(ctx context.Context, b *batch) ([]projectors.Failure, error) {
-	highest.Raise(&g.highest, uint64(b.version))
+	broadcast.Raise(&g.highest, uint64(b.version))
 	order, err := g.order(b.docs)
 	if err != nil || len(order) == 0 {
 		return nil, err
@@ -201,7 +201,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 		}
 		return err
 	}
-	highest.Raise(&g.writes[b.slot], writes)
+	broadcast.Raise(&g.writes[b.slot], writes)
 	return nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -37,7 +37,7 @@ func (q *Queue) addDocuments(ctx context.Context, p *pull) (removed int, err err
 	}
 	limited, cancel := context.WithTimeout(ctx, documentsTimeout)
 	defer cancel()
-	var results []documents.Result
+	var results []consumers.FeedResult
 	results, p.unread = q.cfg.Documents.Complete(limited, leased.events)
 	stoppedAt := map[string]int{} // by key, the first message that cannot be delivered now
 	var returned []int
@@ -63,7 +63,7 @@ func (q *Queue) addDocuments(ctx context.Context, p *pull) (removed int, err err
 		m.Lease, m.Until = "", time.Time{}
 		switch first, stopped := stoppedAt[m.Key]; {
 		case !stopped || i != first:
-		case errors.Is(results[i].Err, documents.ErrNotReady):
+		case errors.Is(results[i].Err, consumers.ErrLaterNotice):
 			m.Until = q.parts.Now().UTC().Add(documentPause)
 		default:
 			m.Failures++

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const modelAttempts = 2
@@ -38,7 +38,7 @@ type model struct {
 
 // TestModel runs random steps. LANTERNIST_QUEUE_STEPS sets their number.
 func TestModel(t *testing.T) {
-	seed, count := testseed.Get(t), 2000
+	seed, count := testplan.Seed(t), 2000
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_QUEUE_STEPS")); err == nil {
 		count = n
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -68,7 +68,7 @@ func (q *Queue) Pull(ctx context.Context, limit int, lease time.Duration) ([]Del
 			}
 		}
 	})
-	unfit := errors.Is(p.unread, documents.ErrUnfit)            // the status reports it
+	unfit := errors.Is(p.unread, consumers.ErrUnfitFilter)      // the status reports it
 	if q.unfit.Store(unfit); len(p.deliveries) == 0 && !unfit { // else the next pull reports it
 		err = cmp.Or(err, p.unread)
 	}
@@ -96,7 +96,7 @@ func (q *Queue) fill(ctx context.Context, p *pull) error {
 // message first.
 func (q *Queue) Wait(ctx context.Context) error {
 	if q.unfit.Load() {
-		return delay.For(ctx, unfitPause)
+		return backoff.Sleep(ctx, unfitPause)
 	}
 	return q.await(ctx, func(s *snapshot) bool { return s.stats.ReadyKeys > 0 || errors.Is(s.err, ErrClosed) })
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/store/control"
@@ -47,7 +46,7 @@ type Config struct {
 	// changes. Default: it keeps none.
 	KeepsCopy func() bool
 	// Documents replaces Translator for a consumer with a view. Default none.
-	Documents *documents.Feed
+	Documents *consumers.DocumentFeed
 }
 
 // Parts are the components that a Queue uses.
@@ -66,7 +65,7 @@ type Queue struct {
 	projector string
 	log       *slog.Logger
 	published atomic.Pointer[snapshot]
-	unfit     atomic.Bool // the last pull has ended with documents.ErrUnfit
+	unfit     atomic.Bool // the last pull has ended with consumers.ErrUnfitFilter
 
 	lock   chan struct{} // holds a token during an operation, and guards the fields below
 	cfg    Config        // Handle also reads it, which never runs during Reconfigure

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"net"
 
-	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // markingTarget keeps the answers of a target out of the log, because any of them may quote a message.
@@ -16,11 +16,11 @@ type markingTarget struct{ Target }
 // Send implements Target.
 func (t markingTarget) Send(ctx context.Context, messages []Message) ([]Rejected, error) {
 	rejected, err := t.Target.Send(ctx, messages)
-	marked := outcome{rejected, err}.wrapped(func(err error) error { return logsafe.Mark(err, summaryOf(err)) })
+	marked := outcome{rejected, err}.wrapped(func(err error) error { return secret.HideFromLog(err, summaryOf(err)) })
 	return marked.rejected, marked.err
 }
 
-// summaryOf returns the part of a target's error that cannot have data. A target can provide its own with logsafe.Mark.
+// summaryOf returns the part of a target's error that cannot have data. A target can provide its own with secret.HideFromLog.
 func summaryOf(err error) string {
 	if answer, ok := errors.AsType[*rest.Error](err); ok {
 		return (&rest.Error{Request: answer.Request, Status: answer.Status, Code: answer.Code, ID: answer.ID}).Error()

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -29,7 +29,7 @@ func TestLogHasNoAnswerOfATarget(t *testing.T) {
 	for want, cause := range map[string]error{
 		"hook: 422 Unprocessable Entity": projectors.Permanentf("%w", &rest.Error{Request: "hook", Status: 422, Message: personal}),
 		"dial: connection refused":       fmt.Errorf("stream %s: %w", personal, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}),
-		"redis: ERR":                     projectors.Fatalf("hint", "%s: %w", personal, logsafe.Mark(errors.New("ERR "+personal), "redis: ERR")),
+		"redis: ERR":                     projectors.Fatalf("hint", "%s: %w", personal, secret.HideFromLog(errors.New("ERR "+personal), "redis: ERR")),
 		"the target has failed":          errors.New("malformed response " + personal),
 	} {
 		for _, given := range []outcome{{err: cause}, {rejected: []Rejected{{Err: cause}}}} {
@@ -38,7 +38,7 @@ func TestLogHasNoAnswerOfATarget(t *testing.T) {
 			if err.Error() != cause.Error() || projectors.Class(err) != projectors.Class(cause) || projectors.Hint(err) != projectors.Hint(cause) {
 				t.Errorf("%v has become %v", cause, err)
 			}
-			text := logsafe.ReplaceAttr(nil, slog.Any("error", fmt.Errorf("message 1: %w", err))).Value.String()
+			text := secret.ReplaceAttr(nil, slog.Any("error", fmt.Errorf("message 1: %w", err))).Value.String()
 			if !strings.HasPrefix(text, want) || strings.Contains(text, personal) {
 				t.Errorf("the log has %q, want %q", text, want)
 			}

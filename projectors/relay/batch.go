@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -67,7 +67,7 @@ type batch struct {
 	round    []Message      // what next has returned: the messages of the first entries of ready
 	stored   int            // how many messages the target has stored during this call
 
-	documents []documents.Result // by index of event; nil if the relay has no view
+	documents []consumers.FeedResult // by index of event; nil if the relay has no view
 }
 
 func newBatch(limits Capabilities) *batch {

@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
-// Translator makes envelopes of the journal's events: a *envelopes.Translator, or the *documents.Feed of a view.
+// Translator makes envelopes of the journal's events: a *envelopes.Translator, or the *consumers.DocumentFeed of a view.
 type Translator interface {
 	AppendWithRecovered(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error)
 }
@@ -19,7 +19,7 @@ const maxDocumentBytes = 32 << 20
 
 // readDocuments reads the documents of the events that are added next, if the relay has a view.
 func (r *Relay) readDocuments(ctx context.Context, events []event.Event) (err error) {
-	feed, hasView := r.cfg.Translator.(*documents.Feed)
+	feed, hasView := r.cfg.Translator.(*consumers.DocumentFeed)
 	if !hasView {
 		return nil
 	}
@@ -58,13 +58,13 @@ func changeOfDocument(ev *event.Event, e *event.Envelope) Change {
 	switch {
 	case isGap(e):
 		return Change{}
-	case strings.HasSuffix(e.Type, documents.Removed):
+	case strings.HasSuffix(e.Type, consumers.DocumentRemoved):
 		return Change{op: event.Delete, table: ev.Schema.Name, row: e.Subject}
 	}
 	return Change{op: event.Insert, table: ev.Schema.Name, row: e.Subject}
 }
 
-// Split returns the selection of a route, and a route that selects everything. A documents.Feed selects by itself, because
+// Split returns the selection of a route, and a route that selects everything. A consumers.DocumentFeed selects by itself, because
 // a document that is no longer selected must be removed.
 func (r *Route) Split() (selects func(*event.Envelope) (bool, error), rest *Route) {
 	return func(e *event.Envelope) (bool, error) { return r.selects(&variables{envelope: e}) },

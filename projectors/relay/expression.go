@@ -12,7 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -161,7 +160,7 @@ func (v *variables) decode(name string, text json.RawMessage) any {
 	}
 	var value any = types.NullValue
 	if text != nil {
-		if decoded, err := celrow.JSON(text); err == nil { // events are valid JSON; one that is not has no fields
+		if decoded, err := expr.JSONValue(text); err == nil { // events are valid JSON; one that is not has no fields
 			value = decoded
 		}
 	}

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/logsafe"
-	"github.com/lanternist/lanternist/internal/documents"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -84,7 +83,7 @@ func (r *Relay) Configure(cfg *stream.Config) {
 		r.target = confirmedTarget{r.target, cfg.Confirm}
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
-	if feed, hasView := r.cfg.Translator.(*documents.Feed); hasView {
+	if feed, hasView := r.cfg.Translator.(*consumers.DocumentFeed); hasView {
 		cfg.Document = feed.Document
 	}
 	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages*max(r.batch.limits.Concurrency, 1)), 16_000) // several full rounds
@@ -239,7 +238,7 @@ func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress)
 		}
 	}
 	if refusal != nil {
-		refusal = logsafe.Mark(refusal, "no message can be made of the event; the dead letter has the cause")
+		refusal = secret.HideFromLog(refusal, "no message can be made of the event; the dead letter has the cause")
 	}
 	r.batch.add(index, ev.Offset, first, refusal, p.confirmed)
 	return nil

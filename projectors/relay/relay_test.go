@@ -14,12 +14,12 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -89,7 +89,7 @@ func (b *broker) numbers() map[string][]int {
 // Whatever the target refuses, loses or repeats, and whenever the relay is restarted, the events of a key arrive in order,
 // and none is lost. A refused event blocks only its own key until it is redriven.
 func TestOrderOfEachKey(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 1))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 1))
 	c := relaytest.NewChain(t)
 	want := map[string][]int{}
 	bad := map[string]bool{}

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -31,14 +30,14 @@ func TestClientKeepsAConnectionForEachRequest(t *testing.T) {
 	}
 	server.Start()
 	defer server.Close()
-	client := requests.NewClient(relay.Address{Concurrency: concurrency}, 1, nil)
+	client := relay.NewHTTPClient(relay.Address{Concurrency: concurrency}, 1, nil)
 	post := func(ctx context.Context, _ *relay.Message) error {
 		_, _, err := client.Read(ctx, rest.Request{Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: server.Listener.Addr().String()}})
 		return err
 	}
 	for range 2 {
 		arrived.Add(concurrency)
-		if rejected, err := requests.SendEach(t.Context(), make([]relay.Message, concurrency), client.Parallel, post); err != nil || len(rejected) > 0 {
+		if rejected, err := relay.SendEach(t.Context(), make([]relay.Message, concurrency), client.Parallel, post); err != nil || len(rejected) > 0 {
 			t.Fatalf("rejected %v, error %v", rejected, err)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -78,8 +77,8 @@ func TestRequestsSend(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &service{partial: test.partial}
-			limits := requests.Limits{Messages: 3, Bytes: 10, Parallel: 1}
-			rejected, err := requests.Send(t.Context(), messages(test.keys), limits, func(m *relay.Message) int { return len(m.Body) }, s.call)
+			limits := relay.RequestLimits{Messages: 3, Bytes: 10, Parallel: 1}
+			rejected, err := relay.SendBatches(t.Context(), messages(test.keys), limits, func(m *relay.Message) int { return len(m.Body) }, s.call)
 			var got []string
 			for _, r := range rejected {
 				got = append(got, fmt.Sprintf("%d:%v", r.Index, r.Err))
@@ -99,7 +98,7 @@ func TestRequestsParallel(t *testing.T) {
 	const parallel = 4
 	var running, most atomic.Int32
 	together := make(chan struct{})
-	rejected, err := requests.Send(t.Context(), messages("a b c d e f g h"), requests.Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size,
+	rejected, err := relay.SendBatches(t.Context(), messages("a b c d e f g h"), relay.RequestLimits{Messages: 1, Parallel: parallel}, (*relay.Message).Size,
 		func(context.Context, []*relay.Message) ([]relay.Rejected, error) {
 			n := running.Add(1)
 			defer running.Add(-1)

@@ -9,7 +9,7 @@ import (
 
 	"cel.dev/cel-go/common/ast"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -110,7 +110,7 @@ func missingField(path []string, fields []views.Field) (missing, hint string) {
 		}
 		i := slices.Index(names, path[depth])
 		if i < 0 {
-			return strings.Join(path[:depth+1], "."), cmp.Or(suggest.Hint(path[depth], names), "; use one of "+strings.Join(names, ", "))
+			return strings.Join(path[:depth+1], "."), cmp.Or(diag.Suggestion(path[depth], names), "; use one of "+strings.Join(names, ", "))
 		}
 		fields = fields[i].Children
 	}

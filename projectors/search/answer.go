@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -83,7 +83,7 @@ func (a *searchAnswer) result(p *plan) (*query.Result, error) {
 		}
 	}
 	if p.Words != nil && p.Query.Highlight {
-		marker := highlight.NewMarker(p.Words, p.Scope)
+		marker := match.NewMarker(p.Words, p.Scope)
 		for i := range r.Hits {
 			r.Hits[i].Highlight = marker.Mark(r.Hits[i].Source)
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // companionField returns the path of a field's companion.
 func companionField(path string) string {
-	return path[:strings.LastIndexByte(path, '.')+1] + companionPrefix + fieldvalue.Digest(path)
+	return path[:strings.LastIndexByte(path, '.')+1] + companionPrefix + sqlvalue.Digest(path)
 }
 
 // companion describes the companion of one field.
@@ -44,7 +44,7 @@ func (s *Store) addCompanions(view *views.View) {
 	w := &companionWriter{list: append(s.containsCompanions(view.Contains()), s.numbersCompanions()...)}
 	var paths []string
 	for _, c := range w.list {
-		paths, w.starts = append(paths, c.path), append(w.starts, companionStart+fieldvalue.Digest(c.path)+`":[`)
+		paths, w.starts = append(paths, c.path), append(w.starts, companionStart+sqlvalue.Digest(c.path)+`":[`)
 		w.fields = append(w.fields, companionField(c.path))
 		s.index.properties = overlay(s.index.properties, properties{companionField(c.path): c.mapping})
 	}

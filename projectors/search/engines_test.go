@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/comparedtest"
-	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/test/comparedtest"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/restrictedtest"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"

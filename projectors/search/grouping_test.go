@@ -17,7 +17,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -221,7 +220,7 @@ func (want sqlGroup) differs(got query.GroupRow) string {
 // compareGroups compares the groups of generated requests with those of SQL on the source.
 func compareGroups(t *testing.T, open func(*testing.T, *views.View) sinktest.Engine) {
 	t.Helper()
-	seed, conn := testseed.Get(t), devstack.Postgres(t).Conn(t.Context())
+	seed, conn := testplan.Seed(t), devstack.Postgres(t).Conn(t.Context())
 	if _, err := conn.Exec(t.Context(), fmt.Sprintf("SELECT setseed(%d / 1e6); %s", seed%1e6, salesScript)); err != nil {
 		t.Fatal(err)
 	}

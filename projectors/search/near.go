@@ -3,7 +3,6 @@ package search
 import (
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/base/geo"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -12,7 +11,7 @@ func centre(n *query.Near) []float64 { return []float64{n.Lon, n.Lat} }
 
 // withinClause selects the documents within the distance.
 func withinClause(n *query.Near) object {
-	const aroundTheEarth = 4 * geo.Radius
+	const aroundTheEarth = 4 * query.EarthRadius
 	metres := strconv.FormatFloat(min(n.Within, aroundTheEarth), 'f', -1, 64) + "m"
 	return object{"geo_distance": object{"distance": metres, n.Field: centre(n)}}
 }

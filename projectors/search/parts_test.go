@@ -11,11 +11,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/searchbox"
@@ -174,7 +174,7 @@ func (c *contacts) filters() {
 		if strings.Contains(one.filter, "calls") || strings.Contains(one.filter, "data.") {
 			continue // a live query refuses nested lists and paths in JSON
 		}
-		live, err := filter.Compile(c.view, choose(c.random, filter.Postgres, filter.Elasticsearch), q.Filters, nil)
+		live, err := live.CompileFilter(c.view, choose(c.random, live.Postgres, live.Elasticsearch), q.Filters, nil)
 		if err != nil {
 			c.Fatal(err)
 		}
@@ -274,7 +274,7 @@ ORDER BY data ->> 'score' COLLATE "C", id`))
 // compareParts compares ~ and the numbers in JSON with SQL.
 func compareParts(t *testing.T, open func(*testing.T, *views.View) sinktest.Engine) {
 	t.Helper()
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	c := &contacts{T: t, random: rand.New(rand.NewPCG(seed, 0)), conn: devstack.Postgres(t).Conn(t.Context())}
 	if _, err := c.conn.Exec(t.Context(), fmt.Sprintf("SELECT setseed(%d / 1e6); %s", seed%1e6, contactsScript)); err != nil {
 		t.Fatal(err)

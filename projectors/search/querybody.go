@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -53,7 +53,7 @@ func (p *plan) queryBody(c *query.Catalog) object {
 
 // textClause returns a clause that matches documents with all words, each in any field. Elasticsearch gets the
 // query that was checked against the limits, and never the reader's own text.
-func textClause(fields []string, text *textquery.Node) object {
+func textClause(fields []string, text *match.Syntax) object {
 	if text == nil {
 		return object{"match_none": object{}}
 	}

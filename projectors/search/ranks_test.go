@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestNewLabelsKeepRanks(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for name, place := range map[string]func(n int) int{
 		"first": func(int) int { return 0 }, "last": func(n int) int { return n }, "before the last": func(n int) int { return max(n-1, 0) },
 		"anywhere": func(n int) int { return random.IntN(n + 1) },

@@ -43,7 +43,7 @@ func signed(next http.RoundTripper, region string) (http.RoundTripper, error) {
 	if region == "" {
 		return next, nil
 	}
-	cfg, err := cloudauth.Load(context.Background(), cloudauth.Options{Region: region})
+	cfg, err := cloudauth.LoadAWS(context.Background(), cloudauth.AWSOptions{Region: region})
 	if err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
@@ -68,7 +68,7 @@ func (t *signingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	if err = errors.Join(err, answer.Body.Close()); err != nil {
 		return nil, fmt.Errorf("read answer: %w", err)
 	}
-	if bytes.Contains(refusal, []byte(expiredToken)) && cloudauth.Discard(t.credentials) {
+	if bytes.Contains(refusal, []byte(expiredToken)) && cloudauth.DiscardAWSCredentials(t.credentials) {
 		return t.send(req, body)
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(refusal))

@@ -6,12 +6,12 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// Each document has the keys of package fieldvalue in a member before its terms and its
+// Each document has the keys of package sqlvalue in a member before its terms and its
 // id, which reads also remove. The keys of an enum are its ranks; see ranks.go. The member ends with the number of its format.
 const (
 	keysMember = idObject + ".keys"
@@ -19,7 +19,7 @@ const (
 )
 
 // keyField returns the field of the index that has the keys of a field.
-func keyField(f *query.Field) string { return keysMember + "." + fieldvalue.Digest(f.SQL.Path) }
+func keyField(f *query.Field) string { return keysMember + "." + sqlvalue.Digest(f.SQL.Path) }
 
 // markCompared sets Field.Rounded, and Field.SQL also of the keyword beside a text.
 func markCompared(index *query.Index, fields []views.Field) {
@@ -38,7 +38,7 @@ func markCompared(index *query.Index, fields []views.Field) {
 type keysWriter struct {
 	paths     *jsonscan.Paths
 	names     []string // in the member, by path
-	comparers []*fieldvalue.Comparer
+	comparers []*sqlvalue.Comparer
 	lists     sync.Pool // of *[][]byte: the keys of one document by path, each in quotes and followed by a comma
 }
 
@@ -52,7 +52,7 @@ func newKeysWriter(fields *query.Catalog) *keysWriter {
 			continue
 		}
 		if c := spec.Comparer(); c.HasKeys() || c.IsEnum() {
-			paths, w.names, w.comparers = append(paths, path), append(w.names, fieldvalue.Digest(path)), append(w.comparers, c)
+			paths, w.names, w.comparers = append(paths, path), append(w.names, sqlvalue.Digest(path)), append(w.comparers, c)
 		}
 	}
 	if len(paths) == 0 {
@@ -68,7 +68,7 @@ func newKeysWriter(fields *query.Catalog) *keysWriter {
 func (w *keysWriter) mapping() object {
 	props := properties{"format": object{"type": "byte", "index": false, "doc_values": false}}
 	for i, name := range w.names {
-		props[name] = object{"type": "keyword", "meta": object{"rules": fieldvalue.Digest(w.comparers[i].Rules())}}
+		props[name] = object{"type": "keyword", "meta": object{"rules": sqlvalue.Digest(w.comparers[i].Rules())}}
 	}
 	return object{"properties": props}
 }
@@ -78,7 +78,7 @@ func (w *keysWriter) size(d *views.Document) int {
 	if w == nil {
 		return 0
 	}
-	return len(d.Body) + min(8*len(d.Body), len(w.names)*fieldvalue.KeyBytesMax)
+	return len(d.Body) + min(8*len(d.Body), len(w.names)*sqlvalue.KeyBytesMax)
 }
 
 // appendMember appends the member of a document, and a comma.

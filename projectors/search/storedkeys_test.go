@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/test/comparedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -18,7 +18,7 @@ import (
 
 // comparedIn opens stores for the suite of comparisons as in SQL.
 func comparedIn(open func(*testing.T, *views.View) *search.Store) comparedtest.Sink {
-	return comparedtest.Sink{Engine: filter.Elasticsearch, Open: engineOf(open), Redefined: func(e sinktest.Engine, view *views.View) sinktest.Engine {
+	return comparedtest.Sink{Engine: live.Elasticsearch, Open: engineOf(open), Redefined: func(e sinktest.Engine, view *views.View) sinktest.Engine {
 		s := e.Store.(*search.Store).Redefined(view)
 		return sinktest.Engine{Store: s, Searcher: s}
 	}}

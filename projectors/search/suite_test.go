@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/restrictedtest"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -100,7 +99,7 @@ func randomText(random *rand.Rand) string {
 func TestNoQueryHarmsTheNode(t *testing.T) {
 	testplan.Subject(t, "search")
 	c := ownNode(t)
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for _, width := range []int{2, query.ClausesMax / query.WordsMax} {
 		fields := make([]views.Field, width)
 		for i := range fields {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -49,7 +49,7 @@ func (p *Projector) awaitAdmission(ctx context.Context, r *Reader, why *unadmitt
 		p.handlingSince(r.since)
 		p.log.Error("projector waits", "reason", why.cause, "hint", projectors.Hint(why.cause))
 	}
-	return delay.For(ctx, admitInterval)
+	return backoff.Sleep(ctx, admitInterval)
 }
 
 // endWaiting ends the state that awaitAdmission has set.

@@ -17,10 +17,10 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // bordered returns a world in which most batches are in an archive and no longer in the journal, and the archive's
@@ -44,7 +44,7 @@ func bordered(t *testing.T) (*world, string) {
 		defer close(ended)
 		_ = archiver.Run(ctx) // until it is stopped; its result is checked below
 	}()
-	r := rand.New(rand.NewPCG(testseed.Get(t), 1))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 1))
 	for w.journal.Retained() < 60 { // waits for the archiver, when the journal is full
 		var chunks []chunk
 		for n := 1 + r.IntN(3); n > 0; n-- {

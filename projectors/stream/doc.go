@@ -1,4 +1,4 @@
-// Package stream (for applications) hands the journal's events, in their order, to a handler. Relays to brokers,
+// Package stream hands the journal's events, in their order, to a handler. Relays to brokers,
 // processes and a user's own projectors are built on it.
 //
 // A Projector continues from its checkpoint, which it keeps in the control store. It hands events on in bounded slices,

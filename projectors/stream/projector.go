@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/meter"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -71,7 +71,7 @@ type Projector struct {
 	oldest   time.Time     // when the batch that is being handed on was appended; zero if there is none
 	events   uint64
 	batches  uint64
-	rate     meter.Meter
+	rate     output.Meter
 	retries  uint64
 	retrying int // operations
 	since    time.Time

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestStartedAndStoppedAtRandomMoments starts and stops a projector at random moments while events are appended. Each
 // event must be handed on.
 func TestStartedAndStoppedAtRandomMoments(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	w, out := newWorld(t, journal.Config{}), newFile()
 	p := w.projector(out)
 	for range 60 {

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/retryafter"
 	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
@@ -161,7 +160,7 @@ func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
 	err = errors.Join(fmt.Errorf("collector answered %s: %s", res.Status, t.reason(response)), err)
 	switch res.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return nil, &transientError{err, retryafter.Parse(res.Header, time.Now(), retryDelayMax)}
+		return nil, &transientError{err, backoff.RetryAfter(res.Header, time.Now(), retryDelayMax)}
 	}
 	return nil, login.Explain(err)
 }

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/views/embedding"
 )
@@ -161,7 +161,7 @@ func (c *client) post(ctx context.Context, address, key string, body request) (*
 // failure returns the error of an answer with another status than 200. quote adds the service's message.
 func (c *client) failure(response *http.Response, message string, quote bool) error {
 	status := response.StatusCode
-	wait := retryafter.Parse(response.Header, time.Now(), retryAfterMax)
+	wait := backoff.RetryAfter(response.Header, time.Now(), retryAfterMax)
 	c.limits.pause(wait)
 	text := fmt.Sprintf("answered %d", status)
 	switch {

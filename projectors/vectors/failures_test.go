@@ -18,9 +18,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/embedtest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views/embedding"
 )
 
@@ -78,7 +77,7 @@ func wantAfter(t *testing.T, set *Set, texts []string, limit time.Duration, pend
 	t.Helper()
 	var waits backoff.Backoff
 	var letters []string
-	for end := time.Now().Add(limit); len(texts) > 0 && time.Now().Before(end); delay.For(t.Context(), waits.Next()) {
+	for end := time.Now().Add(limit); len(texts) > 0 && time.Now().Before(end); backoff.Sleep(t.Context(), waits.Next()) {
 		if _, err := set.Probe(t.Context(), settings); err != nil {
 			continue
 		}
@@ -110,7 +109,7 @@ func TestFailedReplicaRefusesNoText(t *testing.T) {
 		})
 	}
 	simulate(t, "at random", func(t *testing.T) {
-		seed := testseed.Get(t)
+		seed := testplan.Seed(t)
 		var requests atomic.Uint64
 		set := service(func(context.Context, []string) int {
 			return []int{503, 503, 200}[rand.New(rand.NewPCG(seed, requests.Add(1))).IntN(3)]
@@ -160,7 +159,7 @@ func quota(perMinute int, cost func(texts []string) int) service {
 		if !left.AllowN(time.Now(), cost(texts)) {
 			return 429
 		}
-		if delay.For(ctx, 100*time.Millisecond) != nil {
+		if backoff.Sleep(ctx, 100*time.Millisecond) != nil {
 			return disconnect
 		}
 		return 200
@@ -203,7 +202,7 @@ func TestSearchesLoadAnIdleModel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var loaded atomic.Bool
 		set := service(func(ctx context.Context, _ []string) int {
-			if !loaded.Load() && delay.For(ctx, 2*time.Second) != nil {
+			if !loaded.Load() && backoff.Sleep(ctx, 2*time.Second) != nil {
 				return disconnect
 			}
 			loaded.Store(true)
@@ -216,7 +215,7 @@ func TestSearchesLoadAnIdleModel(t *testing.T) {
 				t.Error("the search has waited for the model")
 			}
 			cancel()
-			delay.For(t.Context(), 2*time.Second)
+			backoff.Sleep(t.Context(), 2*time.Second)
 			if _, err := set.Query(t.Context(), settings, text); err != nil {
 				t.Errorf("%s: %v", text, err)
 			}
@@ -241,7 +240,7 @@ func TestAbandonedRequestsAreBounded(t *testing.T) {
 			if synctest.Wait(); open.Load() != 4 {
 				t.Errorf("%d requests continue, want 4", open.Load())
 			}
-			if delay.For(t.Context(), requestTimeout); open.Load() != 0 {
+			if backoff.Sleep(t.Context(), requestTimeout); open.Load() != 0 {
 				t.Errorf("%d requests do not end", open.Load())
 			}
 		}

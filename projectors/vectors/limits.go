@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // queriesMax is how many requests for queries are open at once.
@@ -59,7 +59,7 @@ func (l *limits) awaitTurn(ctx context.Context) error {
 
 func (l *limits) awaitSpare(ctx context.Context) error {
 	for wait := l.takeSpare(); wait > 0; wait = l.takeSpare() {
-		if err := delay.For(ctx, wait); err != nil {
+		if err := backoff.Sleep(ctx, wait); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-// Package embedder calls the services that compute vectors, in OpenAI's format.
+// Package vectors calls the services that compute vectors, in OpenAI's format, and keeps their results in a Store.
 //
 // Services differ in how they report errors, and some ignore the name of the model. So the package sends a fixed text,
 // the probe. If the probe works after a request was refused, a text of that request is at fault. If the probe's vector

@@ -1,4 +1,4 @@
-// Package verify (part of the daemon) compares the documents that sinks hold with what a view's definition yields, and
+// Package verify compares the documents that sinks hold with what a view's definition yields, and
 // repairs them if asked.
 //
 // What the definition yields is composed at a Point: the mirror as it is (Mirror), or a copy of the view's tables

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/sinkdiff"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -22,7 +22,7 @@ type task struct {
 
 // task returns the task for a document id.
 func (r *run) task(id string, sink int) task {
-	key, _ := sinkdiff.Key(r.view, id)
+	key, _ := projectors.RootKey(r.view, id)
 	return task{id: id, key: key, sink: sink}
 }
 
@@ -44,7 +44,7 @@ func (s *observation) wrong() bool {
 	if s.uncomposable || s.held.Expired {
 		return false
 	}
-	return s.held.Foreign != "" || sinkdiff.Compare(s.held.Body, s.want, sinkdiff.AsJSON) != sinkdiff.Equal
+	return s.held.Foreign != "" || projectors.CompareBodies(s.held.Body, s.want, projectors.AsJSON) != projectors.Equal
 }
 
 // fingerprint returns what is remembered of the sight.

@@ -12,10 +12,9 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/base/textfile"
 	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 const (
@@ -34,14 +33,14 @@ type Query struct {
 func ReadQuery(file string) (Query, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return Query{}, badinput.Mark(err)
+		return Query{}, diag.BadInput(err)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, queryBytesMax+1))
 	if err != nil {
-		return Query{}, badinput.Mark(err)
+		return Query{}, diag.BadInput(err)
 	}
-	q := Query{File: file, SQL: string(textfile.Decode(text))}
+	q := Query{File: file, SQL: string(yamlfile.DecodeText(text))}
 	switch {
 	case len(text) > queryBytesMax:
 		return q, q.mistake(0, "a query may have up to 1 MiB")
@@ -77,7 +76,7 @@ func (q Query) explain(err error) error {
 	case e.Code == "42501": // insufficient_privilege
 		text += "; the query runs as the role of source.url, which must be allowed to read all its rows"
 	case e.Code == "57014": // query_canceled
-		return fmt.Errorf("%s: %s; a query may run for one hour", q.File, escape.Line(text))
+		return fmt.Errorf("%s: %s; a query may run for one hour", q.File, output.EscapeLine(text))
 	case cdc.Retryable(e):
 		return fmt.Errorf("%s: %w", q.File, e)
 	case e.Hint != "":
@@ -96,5 +95,5 @@ func lineAt(text string, position int) int {
 }
 
 func (q Query) mistake(line int, format string, args ...any) error {
-	return badinput.Mark(diag.Problem{File: q.File, Line: line, Text: escape.Line(fmt.Sprintf(format, args...))})
+	return diag.BadInput(diag.Problem{File: q.File, Line: line, Text: output.EscapeLine(fmt.Sprintf(format, args...))})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -145,7 +145,7 @@ func TestMistakesInQueries(t *testing.T) {
 		`SELECT E'\033[2J'::int AS id`:                   `"\u001b[2J"`,
 	} {
 		_, err := compare(keyed("id", nil), sql)
-		if _, bad := errors.AsType[*badinput.Error](err); !bad || !strings.Contains(err.Error(), want) {
+		if _, bad := errors.AsType[*diag.InputError](err); !bad || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want bad input with %s", sql, err, want)
 		}
 	}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/lanternist/lanternist/internal/base/spool"
 )
 
 // batchesAtOnce is how many requests for documents are under way.
@@ -21,7 +19,7 @@ type expectation struct {
 }
 
 // merge compares the documents of all ids that are in rows or in ids. With onlyIDs, it leaves out the other rows.
-func (r *queryRun) merge(ctx context.Context, sink int, rows, ids *spool.Spool, onlyIDs bool, saw observer) error {
+func (r *queryRun) merge(ctx context.Context, sink int, rows, ids *spool, onlyIDs bool, saw observer) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(batchesAtOnce)
 	var batch []expectation
@@ -51,7 +49,7 @@ func (r *queryRun) merge(ctx context.Context, sink int, rows, ids *spool.Spool, 
 }
 
 // pair visits each id of both spools once, in their order. listed reports whether ids has it.
-func pair(rows, ids *spool.Spool, visit func(e expectation, listed bool) error) error {
+func pair(rows, ids *spool, visit func(e expectation, listed bool) error) error {
 	left, err := rows.Read()
 	if err != nil {
 		return err

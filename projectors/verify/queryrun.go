@@ -11,12 +11,11 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/spool"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
 // spoolLimits bound the rows of a query, and the ids of a sink.
-var spoolLimits = spool.Limits{Memory: 32 << 20, File: 64 << 30}
+var spoolLimits = spoolBounds{Memory: 32 << 20, File: 64 << 30}
 
 // RunQuery compares the documents in each sink with the rows of a query. The query runs in this process, so the
 // daemon never runs a caller's SQL. It runs again, up to four times, for the documents that differ. rate and progress
@@ -63,7 +62,7 @@ type queryRun struct {
 
 // compareAll compares every row and every document once.
 func (r *queryRun) compareAll(ctx context.Context) (err error) {
-	rows := spool.New(spoolLimits)
+	rows := newSpool(spoolLimits)
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	lsn, count, err := r.selectRows(ctx, rows, func(string) bool { return true })
 	if err != nil {
@@ -79,8 +78,8 @@ func (r *queryRun) compareAll(ctx context.Context) (err error) {
 	return nil
 }
 
-func (r *queryRun) compareSink(ctx context.Context, sink int, rows *spool.Spool, count int64) (err error) {
-	ids := spool.New(spoolLimits)
+func (r *queryRun) compareSink(ctx context.Context, sink int, rows *spool, count int64) (err error) {
+	ids := newSpool(spoolLimits)
 	defer func() { err = errors.Join(err, ids.Close()) }()
 	r.enter(Listing, count)
 	listed := int64(0)
@@ -134,7 +133,7 @@ func (r *queryRun) conclude(ctx context.Context) error {
 
 // compareSuspects compares each suspect once more, at a new point.
 func (r *queryRun) compareSuspects(ctx context.Context, saw observer) (err error) {
-	rows := spool.New(spoolLimits)
+	rows := newSpool(spoolLimits)
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	_, _, err = r.selectRows(ctx, rows, func(id string) bool {
 		return slices.ContainsFunc(r.suspects, func(suspects map[string]fingerprint) bool {
@@ -147,7 +146,7 @@ func (r *queryRun) compareSuspects(ctx context.Context, saw observer) (err error
 	}
 	r.enter(Settling, r.progress.Suspects)
 	for i := range r.sinks {
-		ids := spool.New(spoolLimits)
+		ids := newSpool(spoolLimits)
 		for id := range r.suspects[i] {
 			if err := ids.Add(id, nil); err != nil {
 				return errors.Join(err, ids.Close())
@@ -162,7 +161,7 @@ func (r *queryRun) compareSuspects(ctx context.Context, saw observer) (err error
 
 // selectRows runs the query, and adds the documents of the wanted ids to rows. It returns when all sinks have reached
 // the position of the query, with that position and the number of all rows.
-func (r *queryRun) selectRows(ctx context.Context, rows *spool.Spool, wanted func(id string) bool) (lsn pglogrepl.LSN, count int64, err error) {
+func (r *queryRun) selectRows(ctx context.Context, rows *spool, wanted func(id string) bool) (lsn pglogrepl.LSN, count int64, err error) {
 	r.enter(Copying, 0)
 	var document []byte
 	lsn, err = r.query.run(ctx, cdc.Select{

@@ -3,7 +3,7 @@ package verify
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 )
 
 // Result is what a comparison found.
@@ -99,7 +99,7 @@ type Difference struct {
 }
 
 // Field is a field with a wrong value.
-type Field = jsondiff.Field
+type Field = jsonscan.Difference
 
 // Progress is the progress of a comparison.
 type Progress struct {

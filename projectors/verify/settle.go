@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 )
 
 // How often documents are compared again before those that keep changing are given up. Each time needs a new point,
@@ -169,7 +169,7 @@ func (s *observation) difference(id string) Difference {
 	case len(s.fields) > 0:
 		d.Fields = s.fields
 	default:
-		d.Fields = jsondiff.Fields(s.held.Body, s.want)
+		d.Fields = jsonscan.Diff(s.held.Body, s.want)
 	}
 	return d
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/sinkdiff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -238,7 +237,7 @@ func (r *run) list(ctx context.Context, p *Point, saw observer) error {
 			return r.sinks[i].Documents.IDs(ctx, func(id string) error {
 				visited++
 				r.done(visited)
-				if orphan, err := sinkdiff.IsOrphan(r.view, p.Snapshot, id); !orphan {
+				if orphan, err := projectors.IsOrphan(r.view, p.Snapshot, id); !orphan {
 					return err
 				}
 				return hand(r.task(id, i))

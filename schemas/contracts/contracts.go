@@ -24,7 +24,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Errors that callers can distinguish.
@@ -93,7 +93,7 @@ func (r *Registry) Type(name string) (*Type, error) {
 	if t := r.types[name]; t != nil {
 		return t, nil
 	}
-	return nil, fmt.Errorf("event type %q is %w%s; see: lanternist schemas list", name, ErrUnknown, suggest.Hint(name, slices.Sorted(maps.Keys(r.types))))
+	return nil, fmt.Errorf("event type %q is %w%s; see: lanternist schemas list", name, ErrUnknown, diag.Suggestion(name, slices.Sorted(maps.Keys(r.types))))
 }
 
 // Has reports whether a type is declared.

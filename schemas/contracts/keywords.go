@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // The kinds of values that keywords have.
@@ -44,7 +44,7 @@ func (l *loader) keywords(v *Version, schema any, pointer string, refs []placedT
 		kind, known := keywords[word]
 		if !known {
 			if !strings.HasPrefix(word, "x-") {
-				l.Addf(v.file, lineOf(v.lines, at), "JSON Schema knows no keyword %q and would ignore it%s; your own keywords must begin with x-", word, suggest.Hint(word, knownKeywords()))
+				l.Addf(v.file, lineOf(v.lines, at), "JSON Schema knows no keyword %q and would ignore it%s; your own keywords must begin with x-", word, diag.Suggestion(word, knownKeywords()))
 			}
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/schemas/shape"
 )
 
@@ -130,7 +129,7 @@ func (in *input) value(t *template) (json.RawMessage, error) {
 	}
 	var value json.RawMessage
 	if err == nil {
-		value, err = celjson.Append(nil, v)
+		value, err = expr.AppendJSON(nil, v)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s: %w", t.place, t.name, err)

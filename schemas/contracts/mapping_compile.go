@@ -12,9 +12,9 @@ import (
 	"cel.dev/cel-go/common/types"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/schemas/shape"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // castEnv is the environment of casts.
@@ -35,7 +35,7 @@ func (l *loader) compileMapping(t *Type, def *castDef) *mapping {
 	c.made.from = shape.Of(c.from.schema)
 	for _, name := range def.drop {
 		if _, known := c.made.from.Member(name.text); !known {
-			c.Addf(c.file, name.line, "drop: %s has no member %q%s", c.from, name.text, suggest.Hint(name.text, c.made.from.Names()))
+			c.Addf(c.file, name.line, "drop: %s has no member %q%s", c.from, name.text, diag.Suggestion(name.text, c.made.from.Names()))
 		}
 		c.made.drop = append(c.made.drop, name.text)
 	}
@@ -61,7 +61,7 @@ func (c *mappingCompiler) members(n *yaml.Node, of shape.Shape) []template {
 		}
 		inside, known := of.Member(key.Value)
 		if !known {
-			c.Addf(c.file, key.Line, "%s has no member %q%s", c.to, key.Value, suggest.Hint(key.Value, of.Names()))
+			c.Addf(c.file, key.Line, "%s has no member %q%s", c.to, key.Value, diag.Suggestion(key.Value, of.Names()))
 		}
 		if slices.ContainsFunc(members, func(t template) bool { return t.name == key.Value }) {
 			c.Addf(c.file, key.Line, "%s is set twice", key.Value)
@@ -145,7 +145,7 @@ func (c *mappingCompiler) checkPath(name string, line int, e ast.Expr) {
 		inside, known := of.Member(part)
 		if !known {
 			if i == len(path)-1 { // otherwise it is reported for the shorter path
-				c.Addf(c.file, line, "%s: %s has no member %q%s", name, c.from, part, suggest.Hint(part, of.Names()))
+				c.Addf(c.file, line, "%s: %s has no member %q%s", name, c.from, part, diag.Suggestion(part, of.Names()))
 			}
 			return
 		}

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // node is a schema that the test understands by itself: it writes it as JSON Schema, changes it, and makes data for it.
@@ -216,7 +216,7 @@ func randomTypes(t *testing.T, seed uint64, count int) (*contracts.Registry, map
 // change that is accepted. For every change that is refused, there must be data that the writer's version allows and
 // the reader's refuses. LANTERNIST_CONTRACT_TYPES sets the number of types.
 func TestRandomTypes(t *testing.T) {
-	count, seed := 200, testseed.Get(t)
+	count, seed := 200, testplan.Seed(t)
 	if testing.Short() {
 		count = 20
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // settings has the content of type.yaml:
@@ -96,7 +95,7 @@ func (r *settingsReader) members(n *yaml.Node, what string, readers map[string]f
 				known = append(known, name)
 			}
 			slices.Sort(known)
-			r.Addf(r.file, key.Line, "unknown key %q%s; known here: %s", key.Value, suggest.Hint(key.Value, known), strings.Join(known, ", "))
+			r.Addf(r.file, key.Line, "unknown key %q%s; known here: %s", key.Value, diag.Suggestion(key.Value, known), strings.Join(known, ", "))
 		default:
 			read(value)
 		}
@@ -129,7 +128,7 @@ func (r *settingsReader) number(to *int) func(*yaml.Node) {
 
 func (r *settingsReader) mode(n *yaml.Node) {
 	if !slices.Contains(Modes(), n.Value) {
-		r.Addf(r.file, n.Line, "compatibility is %q%s; it must be one of %s", n.Value, suggest.Hint(n.Value, Modes()), strings.Join(Modes(), ", "))
+		r.Addf(r.file, n.Line, "compatibility is %q%s; it must be one of %s", n.Value, diag.Suggestion(n.Value, Modes()), strings.Join(Modes(), ", "))
 		return
 	}
 	r.compatibility = Mode(n.Value)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/lanternist/lanternist/internal/base/textfile"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // dialect is the only draft that contracts are written in.
@@ -23,7 +23,7 @@ func (l *loader) loadVersion(t *Type, number int) *Version {
 	if !ok {
 		return nil
 	}
-	data = textfile.Decode(data)
+	data = yamlfile.DecodeText(data)
 	doc, bad := readPlaced(data)
 	if bad != nil {
 		l.Addf(v.file, bad.line, "JSON: %s", bad.text)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -95,7 +95,7 @@ func (c *campaign) try(ctx context.Context) (*Lease, error) {
 		return nil, err
 	}
 	c.m.log.Warn("duty not taken, trying again", "duty", c.duty, "error", err)
-	return nil, delay.For(ctx, c.m.times.beat())
+	return nil, backoff.Sleep(ctx, c.m.times.beat())
 }
 
 // due reports whether the duty is to be taken now.

@@ -5,6 +5,8 @@
 //
 // A Backend stores duties, heartbeats, the journal and the control store. Packages pgstate and natsstate implement it,
 // and package clustertest has their conformance suite. A Member sends the heartbeats of one node and takes duties.
+//
+// The feed passes the leader's position to its followers, and a LoadKeeper records its loads for them.
 package cluster
 
 import (

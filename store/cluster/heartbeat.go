@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // sendHeartbeats sends heartbeats until ctx ends. Between them it reads the roster, to notice released duties early.
@@ -122,7 +122,7 @@ func (m *Member) refreshUntilDone(ctx context.Context) error {
 func (m *Member) repeat(ctx context.Context, attempt func(context.Context) error) error {
 	for {
 		err := attempt(ctx)
-		if err == nil || delay.For(ctx, m.times.poll()) != nil {
+		if err == nil || backoff.Sleep(ctx, m.times.poll()) != nil {
 			return err
 		}
 	}

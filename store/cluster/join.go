@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Join sends the first heartbeat of a node. The caller then calls Run.
@@ -78,7 +78,7 @@ func (m *Member) awaitSilence(ctx context.Context, suspect func(*process) bool) 
 		if silent {
 			return Node{}, false, nil
 		}
-		if err := delay.For(ctx, m.times.poll()); err != nil {
+		if err := backoff.Sleep(ctx, m.times.poll()); err != nil {
 			return Node{}, false, fmt.Errorf("wait for the end of an earlier process: %w", err)
 		}
 	}

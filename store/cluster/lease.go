@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Lease is a duty that this process holds. It is safe for concurrent use.
@@ -147,7 +147,7 @@ func (m *Member) release(ctx context.Context, d Duty, next string) error {
 	m.mu.Lock()
 	exclusive := m.watch.terms[d.Name].exclusive
 	m.mu.Unlock()
-	err := delay.For(ctx, exclusive-m.cfg.Clock().Running)
+	err := backoff.Sleep(ctx, exclusive-m.cfg.Clock().Running)
 	if err == nil {
 		err = m.change(ctx, d, Duty{Name: d.Name, Term: d.Term + 1, Next: next})
 	}

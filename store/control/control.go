@@ -1,4 +1,4 @@
-// Package control (part of the daemon) keeps Lanternist's small control state: dead letters, schema versions,
+// Package control keeps Lanternist's small control state: dead letters, schema versions,
 // identities, and checkpoints that are not stored with their data. It is a durable, ordered key-value store. This
 // package has two implementations: Pebble on one machine, and a NATS JetStream bucket. The backends of a cluster have
 // others.

@@ -16,10 +16,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // writes is how often work writes.
@@ -103,7 +102,7 @@ func sameState(a, b map[string]string) bool {
 
 // stride returns the first operation that is tried, and the distance to the next one.
 func stride(seed uint64, most int) (first, step int) {
-	most = testsize.Pick(most, max(1, most/10))
+	most = testplan.Size(most, max(1, most/10))
 	return 1 + int(seed%uint64(most)), most
 }
 
@@ -115,7 +114,7 @@ func TestFaultControlStoreCrash(t *testing.T) {
 		Promise: "every write that was acknowledged is there after the start: positions, dead letters, schema versions, what is deployed",
 		Answer:  "nothing: the store opens with what is durable",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	first, step := stride(seed, 11)
 	crashes := 0
 	for k := first; ; k += step {
@@ -184,7 +183,7 @@ func TestFaultControlStoreDiskError(t *testing.T) {
 		Promise: "what could not be made durable is not acknowledged: the daemon ends rather than go on, and everything acknowledged is there after the next start",
 		Answer:  "nothing: the daemon goes on when it is started again; if it ends again, look at the disk",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	first, step := stride(seed, 29)
 	tried := 0
 	for i := first; ; i += step {

@@ -1,4 +1,4 @@
-// Package deadletter (part of the daemon) keeps what a sink could never accept, with its payload, its reason and its
+// Package deadletter keeps what a sink could never accept, with its payload, its reason and its
 // offset, so that a projector can continue without losing it.
 //
 // A letter belongs to one projector and one document (or, of a stream, one event). Parking is durable before
@@ -10,5 +10,5 @@
 // little cost, whether there is a letter to resolve.
 //
 // Package projectors decides which failures are permanent, how often a document is tried first, and how a letter is
-// tried again. Package deadletter/alert sends alerts.
+// tried again. An Alert reports too many letters, or too old ones, to a webhook.
 package deadletter

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/control"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // Store and control store are opened and closed at random moments of parking and resolving: what was parked is there.
 func TestClosedAtRandomMoments(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	dir, parked := t.TempDir(), 0
 	for range 25 {
 		home, err := control.OpenPebble(dir, slog.New(slog.DiscardHandler))

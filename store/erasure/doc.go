@@ -1,4 +1,4 @@
-// Package erasure (part of the daemon) makes everything that is stored about a subject unreadable, and reports what it
+// Package erasure makes everything that is stored about a subject unreadable, and reports what it
 // did and what is left.
 //
 // The main step is a single write: the subject's key is overwritten. From then on nobody can read what it
@@ -14,4 +14,6 @@
 //     it is destroyed again.
 //
 // The source is not changed. What it still has about the subject is reported, and is stored again with its next change.
+//
+// In a cluster, a Leader and each Node repeat the erasure on all nodes.
 package erasure

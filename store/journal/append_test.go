@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestAppendedIsRead appends random batches and reads them from memory and, after reopening, from the engine.
 func TestAppendedIsRead(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	dir := t.TempDir()
 	j := open(t, dir, journal.Config{MinSequence: 500})
 	var want []string

@@ -1,4 +1,4 @@
-// Package journal (part of the daemon) is the durable stream of events: what happened, in commit order. It stands
+// Package journal is the durable stream of events: what happened, in commit order. It stands
 // between the replication slot and the sinks, so that a slow sink delays neither the source nor another sink.
 //
 // The package owns the batch format, the order of batches, their chain, retention and the memory of recent batches. A

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // DumpOptions select what Dump shows of a log.
@@ -194,7 +194,7 @@ func (d *dumper) object(v any) {
 }
 
 func (d *dumper) printf(format string, args ...any) {
-	d.line = append(d.line[:0], escape.Sprintf(format, args...)...)
+	d.line = append(d.line[:0], output.Escapef(format, args...)...)
 	d.write(d.line)
 }
 

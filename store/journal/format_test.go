@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // encodeParts encodes parts as the batch after the given header.
@@ -30,7 +30,7 @@ func beginning() *header {
 }
 
 func TestFormatRoundTrip(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for n := 1; n < 2000; n += 5 {
 		parts := randomParts(r, n)
 		entry := encodeParts(t, beginning(), parts)

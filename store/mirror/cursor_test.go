@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // During the scan of a table, cursors continue from where they stopped. What they read must not depend on that. The
@@ -38,7 +38,7 @@ func TestReadsWhileATableIsGoneThrough(t *testing.T) {
 	}
 	snap := snapshot(t, m)
 	defer snap.Close()
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	check := func(prefix, customer string) {
 		from, _ := slices.BinarySearch(keys, prefix)
 		to := from

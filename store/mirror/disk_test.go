@@ -20,9 +20,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // diskTransactions is how many transactions are applied, three changes each.
@@ -190,7 +189,7 @@ func sortedDump(t *testing.T, m *Mirror) []string {
 
 // stride returns the first operation that is tried, and the distance to the next one.
 func stride(seed uint64, most int) (first, step int) {
-	most = testsize.Pick(most, max(1, most/10))
+	most = testplan.Size(most, max(1, most/10))
 	return 1 + int(seed%uint64(most)), most
 }
 
@@ -203,7 +202,7 @@ func TestFaultMirrorCrash(t *testing.T) {
 			"the journal, which keeps what comes after the last sync, brings it to its end",
 		Answer: "nothing: the start catches up from the journal",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	w := newDiskWorld()
 	first, step := stride(seed, 37)
 	crashes := 0
@@ -273,7 +272,7 @@ func TestFaultMirrorDiskError(t *testing.T) {
 		Promise: "no row that is not the source's is ever read: the daemon goes on where that is safe, or ends, and the next start finds whole transactions and catches up from the journal",
 		Answer:  "nothing: the daemon goes on when it is started again; if it ends again, look at the disk",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	w := newDiskWorld()
 	first, step := stride(seed, 41)
 	tried := 0

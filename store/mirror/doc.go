@@ -1,4 +1,4 @@
-// Package mirror (part of the daemon) keeps a local copy of the captured tables on disk (Pebble): the latest version of
+// Package mirror keeps a local copy of the captured tables on disk (Pebble): the latest version of
 // each row by primary key, and an index for each set of columns that a view joins on. Views compose their documents
 // from it, so that no document needs a query to the source. It also completes events with what Postgres did not send:
 // the values of TOASTed columns that an update left alone, and the row before the change.

@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestDroppedTableLeavesNothing drops a table beside another one, with a snapshot open.
@@ -85,7 +85,7 @@ func TestIndexesAreFilledWhileBatchesAreCommitted(t *testing.T) {
 		events = append(events, insert(s, 10, fmt.Sprint(i), fmt.Sprint(i%100), "x"))
 	}
 	commit(t, m, 1, events...)
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
 	writer.Go(func() {

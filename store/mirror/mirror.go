@@ -10,7 +10,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/keyvalue"
 	"github.com/lanternist/lanternist/internal/row"
@@ -154,7 +153,7 @@ func (m *Mirror) Sync() (event.Offset, error) {
 	if err := keyvalue.Pebble(m.db).LogData([]byte("sync"), pebble.Sync); err != nil {
 		return m.DurableOffset(), fmt.Errorf("sync mirror: %w", err)
 	}
-	highest.Raise(&m.durable, uint64(offset))
+	broadcast.Raise(&m.durable, uint64(offset))
 	return m.DurableOffset(), nil
 }
 

@@ -12,13 +12,13 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestPast undoes a random history change by change. After each, scans, lookups and single reads must show the earlier
 // state.
 func TestPast(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	reg := &registry{}
 	s := reg.define(1, "t", "id", "owner")
 	ix := Index{OID: 1, Columns: []string{"owner"}}

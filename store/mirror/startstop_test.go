@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestClosedAtRandomMoments closes and opens a mirror at random moments while an index is being built and rows are
 // read. What was committed must be there, and the index must be complete in the end.
 func TestClosedAtRandomMoments(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	r, dir := &registry{}, t.TempDir()
 	s := r.define(1, "t", "id", "group")
 	index := Index{OID: 1, Columns: []string{"group"}}

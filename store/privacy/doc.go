@@ -1,4 +1,4 @@
-// Package privacy (part of the daemon) encrypts the personal data in events with a key for each person. Destroying the
+// Package privacy encrypts the personal data in events with a key for each person. Destroying the
 // key makes the data unreadable, wherever it was stored.
 //
 // Rules define which columns of which tables are personal, and which column names the subject. A Sealer takes their

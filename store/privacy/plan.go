@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/schemas"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 var (
@@ -116,7 +116,7 @@ func (r Rules) Misfits(tables []*row.Schema, versions Versions) (found []Misfit)
 			case tablename.HasSchemaPattern(name):
 				found = append(found, r.patternMisfits(kind, name, applied, versions)...)
 			case len(applied) == 0:
-				hint := suggest.Hint(name, slices.Sorted(maps.Keys(byName)))
+				hint := diag.Suggestion(name, slices.Sorted(maps.Keys(byName)))
 				found = append(found, Misfit{kind, name, "", fmt.Sprintf("no table %s is captured%s", name, hint)})
 			default:
 				// Beside the table of that name, or else the newest one, there may be those that it has replaced.
@@ -162,12 +162,12 @@ func (t Table) misfits(kind, entry string, s *row.Schema, versions Versions) (fo
 		columns = append(columns, s.Columns[i].Name)
 	}
 	if place(s, t.ID, versions) < 0 {
-		add("id", "%s has no column %s%s", name, t.ID, suggest.Hint(t.ID, columns))
+		add("id", "%s has no column %s%s", name, t.ID, diag.Suggestion(t.ID, columns))
 	}
 	for _, column := range t.Columns {
 		switch i := place(s, column, versions); {
 		case i < 0:
-			add("columns", "%s has no column %s%s", name, column, suggest.Hint(column, columns))
+			add("columns", "%s has no column %s%s", name, column, diag.Suggestion(column, columns))
 		case slices.Contains(s.Key, i):
 			add("columns", "%s is part of the key of %s, which must stay readable after the subject was erased: it cannot be personal", column, name)
 		}

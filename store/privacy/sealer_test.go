@@ -12,10 +12,10 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/privacy"
 	"github.com/lanternist/lanternist/store/privacy/keys"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -98,7 +98,7 @@ func text(s string) row.Value { return row.Value{Kind: row.Text, Text: []byte(s)
 // TestSealing seals random rows. Personal values must not be readable in the stored rows, and must be there again when
 // these are opened. After an erasure exactly the values of that subject must be missing.
 func TestSealing(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	r := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	store := openKeys(t)
 	sealer := privacy.NewSealer(rules, store, nil)
 	var events []event.Event

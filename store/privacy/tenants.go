@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // PerTenant reports whether each schema has its own subjects of a kind. Their Subject.Kind is "schema.kind".
@@ -70,7 +70,7 @@ func (r Rules) Captured(who Subject, tables []*row.Schema, versions Versions) er
 		return nil
 	}
 	return fmt.Errorf("%w %q: no table of the schema %q was ever captured%s", ErrUnknownKind, who.Kind, schema,
-		suggest.Hint(schema, slices.Sorted(maps.Keys(known))))
+		diag.Suggestion(schema, slices.Sorted(maps.Keys(known))))
 }
 
 // OtherNames returns the subjects under which values of a tenant's subject may have been encrypted earlier: the one that
@@ -114,7 +114,7 @@ func (r Rules) patternMisfits(kind, pattern string, tables []appliedEntry, versi
 	found := unsealable(kind, pattern, tables, versions)
 	for i, column := range r[kind][pattern].Columns {
 		if !slices.ContainsFunc(tables, func(t appliedEntry) bool { return place(t.table, t.Columns[i], versions) >= 0 }) {
-			found = append(found, Misfit{kind, pattern, "columns", fmt.Sprintf("%s has no column %s%s", pattern, column, suggest.Hint(column, names))})
+			found = append(found, Misfit{kind, pattern, "columns", fmt.Sprintf("%s has no column %s%s", pattern, column, diag.Suggestion(column, names))})
 		}
 	}
 	return found

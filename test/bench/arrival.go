@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // arrivals measures the time from a document's COMMIT until the document is in a sink. It reads the sink itself, and
@@ -225,7 +225,7 @@ func lookUntil(ctx context.Context, mark string, look func() (string, error)) er
 		if strings.Contains(body, mark) {
 			return nil
 		}
-		if err := delay.For(ctx, max(pollDelayMin, time.Since(began)/lookShare)); err != nil {
+		if err := backoff.Sleep(ctx, max(pollDelayMin, time.Since(began)/lookShare)); err != nil {
 			return err
 		}
 	}

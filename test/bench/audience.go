@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/livetest"
 )
 
@@ -123,7 +123,7 @@ func (a *audience) delivery(ctx context.Context, change noteEvent) (time.Time, e
 				return e.at, nil
 			}
 		}
-		if err := delay.For(ctx, statusEvery); err != nil {
+		if err := backoff.Sleep(ctx, statusEvery); err != nil {
 			return time.Time{}, fmt.Errorf("change %d of note %d was not delivered: %w", change.mark, change.id, err)
 		}
 	}

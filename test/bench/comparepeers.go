@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // A peer with several workers may write a change after a later one. So its documents are compared again.
@@ -39,7 +39,7 @@ func (p *program) compare(ctx context.Context, what subject) error {
 			return err
 		}
 		p.say("  comparing again: %v", err)
-		if err := delay.For(ctx, comparisonPause); err != nil {
+		if err := backoff.Sleep(ctx, comparisonPause); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // awaitDocuments waits until all documents of a view in Postgres equal its Truth, which returns them as jsonb in the
@@ -38,7 +38,7 @@ func awaitEqual(ctx context.Context, source, truth, target, query string) error 
 			}
 			return fmt.Errorf("compare documents: got %d, want %d", len(got), len(want))
 		}
-		if err := delay.For(ctx, statusEvery); err != nil {
+		if err := backoff.Sleep(ctx, statusEvery); err != nil {
 			return err
 		}
 	}

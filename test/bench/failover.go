@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/natsproc"
 )
@@ -132,7 +132,7 @@ func (c cluster) fail(ctx context.Context, f failure, seen *changeWatch) (time.D
 	ctx, cancel := context.WithTimeout(ctx, failoverWithin)
 	defer cancel()
 	// The pause gives the failure a random place between two heartbeats.
-	if err := errors.Join(seen.await(ctx), delay.For(ctx, rand.N(500*time.Millisecond))); err != nil {
+	if err := errors.Join(seen.await(ctx), backoff.Sleep(ctx, rand.N(500*time.Millisecond))); err != nil {
 		return 0, err
 	}
 	leader, err := c.steady(ctx)
@@ -197,7 +197,7 @@ func (w *changeWatch) run(ctx context.Context, url, key string, over <-chan stru
 // await waits for ten changes. Fewer could be changes that were on their way when a failure began.
 func (w *changeWatch) await(ctx context.Context) error {
 	for want := w.count() + 10; w.count() < want; {
-		if err := delay.For(ctx, failoverLook); err != nil {
+		if err := backoff.Sleep(ctx, failoverLook); err != nil {
 			return fmt.Errorf("the document does not change: %w", err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
@@ -207,7 +207,7 @@ func settleIndices(ctx context.Context, url, prefix string) error {
 		case *current == 0:
 			return nil
 		}
-		if err := delay.For(ctx, statusEvery); err != nil {
+		if err := backoff.Sleep(ctx, statusEvery); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // measureRebuild rebuilds the joined view while it is read and changed. Meanwhile it measures the time from a change
@@ -112,7 +112,7 @@ func (d *ordersDaemon) rebuild(ctx context.Context) (p phase, err error) {
 		case "failed":
 			return p, fmt.Errorf("the rebuild failed: %s", answer)
 		}
-		if err := delay.For(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return p, err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // caughtUp is the longest time from a commit until it is in the sink if the daemon has no backlog.
@@ -64,7 +64,7 @@ func measureRecovery(ctx context.Context, r *round) ([]sample, error) {
 
 // crash kills the daemon during traffic and starts it again.
 func (d *daemon) crash(ctx context.Context, conn *pgx.Conn) (p phase, err error) {
-	if err := delay.For(ctx, d.options.traffic/2); err != nil {
+	if err := backoff.Sleep(ctx, d.options.traffic/2); err != nil {
 		return p, err
 	}
 	if err := d.kill(); err != nil {

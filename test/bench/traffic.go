@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // trafficConnections is the largest number of open transactions.
@@ -42,7 +42,7 @@ func (t traffic) run(ctx context.Context, url string) (count int, seconds float6
 		g.Go(func() error {
 			for n := i; n < t.count; n += len(connections) {
 				due := began.Add(time.Duration(n) * time.Second / time.Duration(t.rate))
-				if err := delay.For(ctx, time.Until(due)); err != nil {
+				if err := backoff.Sleep(ctx, time.Until(due)); err != nil {
 					return err
 				}
 				select {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/cli/profile"
+	"github.com/lanternist/lanternist/daemon/resources"
 )
 
 // workerFlag begins the command line of a worker. A worker is this binary, started again to do one task in its own
@@ -108,7 +108,7 @@ func work(ctx context.Context, name string, in io.Reader, out io.Writer) (err er
 	if err := json.NewDecoder(in).Decode(&t); err != nil {
 		return fmt.Errorf("worker %s: read task: %w", name, err)
 	}
-	profiled, err := profile.CPU(t.Profile)
+	profiled, err := resources.ProfileCPU(t.Profile)
 	if err != nil {
 		return fmt.Errorf("worker %s: %w", name, err)
 	}

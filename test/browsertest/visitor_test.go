@@ -10,15 +10,15 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lanternist/lanternist/cmd/lanternist/demo"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/cli/demo/pageserver"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
 
 // storefront is the backend and the daemon of the example page.
 type storefront struct {
-	*pageserver.Server
+	*demo.PageServer
 	t          *testing.T // of the whole test
 	db         *devstack.Database
 	stopDaemon func() error
@@ -27,7 +27,7 @@ type storefront struct {
 func openStorefront(t *testing.T) *storefront {
 	s := &storefront{t: t, db: devstack.Postgres(t)}
 	var err error
-	s.Server, err = pageserver.Start(t.Context(), pageserver.Options{Database: s.db.URL(), Dir: t.TempDir(), API: harness.Address(t)})
+	s.PageServer, err = demo.StartPage(t.Context(), demo.PageOptions{Database: s.db.URL(), Dir: t.TempDir(), API: harness.Address(t)})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
 	must(t, s.startDaemon())

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/cluster"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const (
@@ -190,7 +190,7 @@ func numberFrom(t *testing.T, variable string, absent uint64) uint64 {
 }
 
 func TestSimulation(t *testing.T) {
-	seed, schedules := testseed.Get(t), numberFrom(t, "LANTERNIST_CLUSTER_SCHEDULES", 300)
+	seed, schedules := testplan.Seed(t), numberFrom(t, "LANTERNIST_CLUSTER_SCHEDULES", 300)
 	for n := range schedules {
 		if err := simulate(t, seed+n, removed{}); err != nil {
 			t.Fatal(err)
@@ -210,7 +210,7 @@ func TestSimulationNeedsSafeguards(t *testing.T) {
 		"lease check":       {removed{leaseCheck: true}, "two confirmed leases"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := testseed.Get(t)
+			seed := testplan.Seed(t)
 			for n := range uint64(20_000) {
 				if err := simulate(t, seed+n, test.without); err != nil && strings.Contains(err.Error(), test.want) {
 					t.Logf("detected by schedule %d", n+1)

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // daemonSpec describes how to run one kind of server.
@@ -100,7 +100,7 @@ func (d *daemon) start(ctx context.Context) error {
 		if attempt == addressAttempts || !isRetryable(err) {
 			return fmt.Errorf("start %s: %w", d.name, err)
 		}
-		if err := delay.For(ctx, 200*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 200*time.Millisecond); err != nil {
 			return fmt.Errorf("start %s: %w", d.name, err)
 		}
 	}

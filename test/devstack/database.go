@@ -12,7 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Database is a fresh, empty Postgres database that belongs to one test.
@@ -203,7 +203,7 @@ func (d *Database) drop(ctx context.Context, conn *pgx.Conn) error {
 		if left == 0 {
 			break
 		}
-		if err := delay.For(ctx, 20*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 20*time.Millisecond); err != nil {
 			return fmt.Errorf("drop replication slots: %d still in use: %w", left, err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // settleWithin is the longest time that a group of servers may take for one step of a failover.
@@ -20,7 +20,7 @@ func Poll(ctx context.Context, what string, check func(context.Context) error) e
 		if err == nil {
 			return nil
 		}
-		if ended := delay.For(ctx, 200*time.Millisecond); ended != nil {
+		if ended := backoff.Sleep(ctx, 200*time.Millisecond); ended != nil {
 			return fmt.Errorf("wait for %s: %w: %w", what, ended, err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -50,7 +50,7 @@ func keepReading(c *claimant, nodes ...*installation) (stop func()) {
 	conn := nodes[0].database.Conn(ctx)
 	var traffic errgroup.Group
 	traffic.Go(func() (err error) {
-		for err == nil && delay.For(ctx, 20*time.Millisecond) == nil {
+		for err == nil && backoff.Sleep(ctx, 20*time.Millisecond) == nil {
 			_, err = conn.Exec(t.Context(), `DO $$ BEGIN UPDATE chores SET title = title;
 				EXCEPTION WHEN undefined_table THEN UPDATE tasks SET title = title; END $$`)
 			for _, n := range nodes {

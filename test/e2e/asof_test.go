@@ -19,7 +19,6 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/harness"
@@ -261,7 +260,7 @@ func TestAsOf(t *testing.T) {
 		{"orders_second", "order_summary", second.lsn, second},
 		{"customers_third", "customer_profile", third.at.Format(time.RFC3339Nano), third},
 	}
-	if testsize.Full() { // more views of the same kinds
+	if testplan.IsFullSize() { // more views of the same kinds
 		for _, view := range in.views {
 			for i, m := range []keptCopy{first, second, third} {
 				kept = append(kept, made{fmt.Sprintf("%s_%d", view, i), view, m.lsn, m})

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // busyRate is the rate of traffic that keeps the daemon busy but does not overload it, in transactions per second. It
@@ -19,7 +19,7 @@ var busyRate = sync.OnceValue(func() int {
 		least = min(least, sortRows())
 	}
 	rate := min(fullRate, int(fullRate*fastMachine/least))
-	return min(max(rate, fullRate/10), testsize.Pick(lightRate, fullRate))
+	return min(max(rate, fullRate/10), testplan.Size(lightRate, fullRate))
 })
 
 // lightRate puts several transactions into each step of a test, and leaves processor time for the other tests.

@@ -20,9 +20,9 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // jobsSchema has the jobs of a drill. Each job is a message of the queue work, and starts the process booking. Nothing
@@ -123,8 +123,8 @@ type drill struct {
 
 // The rates of a drill.
 var (
-	drillLedgerRate = testsize.Pick(12.0, 30) // transactions per second
-	drillEvery      = testsize.Pick(250*time.Millisecond, 150*time.Millisecond)
+	drillLedgerRate = testplan.Size(12.0, 30) // transactions per second
+	drillEvery      = testplan.Size(250*time.Millisecond, 150*time.Millisecond)
 )
 
 // newDrill starts the cluster and its readers. The writers wait for noise.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // situation is what the leader is doing when a fault begins.
@@ -50,7 +50,7 @@ func situations() []situation {
 // The traffic of the situation busy. Among the processes of a cluster, one session gets too little processor time for
 // this rate.
 var (
-	drillBusyRate     = testsize.Pick(300, 1000) // transactions per second
+	drillBusyRate     = testplan.Size(300, 1000) // transactions per second
 	drillBusySessions = 10
 	drillBusyRows     = 200
 )

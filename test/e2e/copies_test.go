@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -28,7 +27,7 @@ import (
 func TestCopiesEqualTables(t *testing.T) {
 	testplan.Subject(t, "relays")
 	t.Parallel()
-	length := cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testsize.Pick("15s", "1m"))
+	length := cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testplan.Size("15s", "1m"))
 	rounds, events := runRounds(t, length, func(t *testing.T, seed uint64) int {
 		return newCopyRound(t, seed).run()
 	})

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/deadletter/alert"
+	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -27,10 +27,10 @@ type alarms struct {
 
 func (a *alarms) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
-	var n alert.Notice
+	var n deadletter.Notice
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if err != nil || json.Unmarshal(body, &n) != nil || r.Header.Get(alert.HeaderSignature) != alert.Sign("k3y", r.Header.Get(alert.HeaderTimestamp), body) {
+	if err != nil || json.Unmarshal(body, &n) != nil || r.Header.Get(deadletter.HeaderSignature) != deadletter.SignNotice("k3y", r.Header.Get(deadletter.HeaderTimestamp), body) {
 		a.wrong = string(body)
 	}
 	a.heard = append(a.heard, n.Event+" "+n.Projector)

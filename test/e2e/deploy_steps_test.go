@@ -13,7 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // The kinds of steps of a rollout.
@@ -134,13 +134,13 @@ func (o *rollout) command(want int, inside func(), args ...string) {
 			o.t.Fatal(err)
 		}
 		o.t.Logf("%s   again, after: %s", stamp(), tail(stderr, 2))
-		return errors.Join(err, delay.For(o.t.Context(), 300*time.Millisecond))
+		return errors.Join(err, backoff.Sleep(o.t.Context(), 300*time.Millisecond))
 	})
 }
 
 // pause lets the traffic run for a random time.
 func (o *rollout) pause(most time.Duration) {
-	check(o.t, delay.For(o.t.Context(), time.Duration(o.r.Int64N(int64(most)))))
+	check(o.t, backoff.Sleep(o.t.Context(), time.Duration(o.r.Int64N(int64(most)))))
 }
 
 // accept allows what the files on disk grant.

@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -34,8 +32,8 @@ import (
 func TestGeneratedDeployments(t *testing.T) {
 	testplan.Subject(t, "deployments")
 	t.Parallel()
-	first := testseed.Get(t)
-	for seed := first; seed < first+testsize.Pick[uint64](3, 10); seed++ {
+	first := testplan.Seed(t)
+	for seed := first; seed < first+testplan.Size[uint64](3, 10); seed++ {
 		for _, alone := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s-%d", ifElse(alone, "alone", "cluster"), seed), func(t *testing.T) {
 				t.Parallel()
@@ -49,7 +47,7 @@ func TestGeneratedDeployments(t *testing.T) {
 	}
 }
 
-func rolloutRounds() int { return testsize.Pick(1, 4) }
+func rolloutRounds() int { return testplan.Size(1, 4) }
 
 // rollout is a deployment that goes through releases.
 type rollout struct {

@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -43,7 +43,7 @@ func (o *rollout) startTraffic() {
 	repeat := func(pause time.Duration, do func(*rand.Rand)) {
 		r := rand.New(rand.NewPCG(o.r.Uint64(), 0))
 		o.traffic.Go(func() {
-			for delay.For(ctx, pause) == nil && !o.t.Failed() {
+			for backoff.Sleep(ctx, pause) == nil && !o.t.Failed() {
 				do(r)
 			}
 		})

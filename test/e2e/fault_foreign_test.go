@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -31,7 +30,7 @@ func TestFaultForeignTraffic(t *testing.T) {
 		Promise: "The slot follows within 16 MiB, so the disk of the source does not fill up, and every view's watermark moves on (I4): tokens are answered.",
 		Answer:  "nothing: `lanternist status` shows the slot's lag",
 	})
-	long := testsize.Pick(30*time.Second, 5*time.Minute) // several times foreignBehind is written
+	long := testplan.Size(30*time.Second, 5*time.Minute) // several times foreignBehind is written
 	if text := os.Getenv("LANTERNIST_E2E_FOREIGN"); text != "" {
 		var err error
 		if long, err = time.ParseDuration(text); err != nil {

@@ -18,10 +18,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/harness"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // storm is an installation of the shop and a ledger under traffic. It has its own services, with a proxy before each.
@@ -49,9 +49,9 @@ type storm struct {
 
 // The rates of a storm. At full size, the shop, the ledger and the readers commit 300 transactions per second.
 var (
-	stormShopRate    = testsize.Pick(35, 235)
-	stormLedgerRate  = testsize.Pick(15.0, 50)
-	stormReaderEvery = testsize.Pick(250*time.Millisecond, 130*time.Millisecond)
+	stormShopRate    = testplan.Size(35, 235)
+	stormLedgerRate  = testplan.Size(15.0, 50)
+	stormReaderEvery = testplan.Size(250*time.Millisecond, 130*time.Millisecond)
 )
 
 const stormReaders = 2
@@ -306,7 +306,7 @@ type stormTraffic struct {
 }
 
 // trafficSlice is how long the shop's traffic runs before it checks the gate again.
-var trafficSlice = testsize.Pick(time.Second, 3*time.Second)
+var trafficSlice = testplan.Size(time.Second, 3*time.Second)
 
 func (s *stormTraffic) run(ctx context.Context) {
 	for n := uint64(0); ctx.Err() == nil; n++ {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/harness"
@@ -49,7 +48,7 @@ func (in *installation) refuseSecond() {
 }
 
 // pausedFor is how long a daemon is paused before it is replaced.
-var pausedFor = testsize.Pick(3*senderTimeout, time.Minute)
+var pausedFor = testplan.Size(3*senderTimeout, time.Minute)
 
 // TestFaultPausedDaemonKeepsItsFolders pauses a daemon. No other daemon can use its folders meanwhile, and
 // it continues afterwards.

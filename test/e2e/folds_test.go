@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -98,7 +97,7 @@ func (in *installation) foldWas(before string) {
 }
 
 // foldRounds is the number of appends whose answers must contain the resulting document.
-var foldRounds = testsize.Pick(50, 200)
+var foldRounds = testplan.Size(50, 200)
 
 // foldAnswers places orders. Each answer must contain the placed order.
 func (in *installation) foldAnswers(rounds int) {

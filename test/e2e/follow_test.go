@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -217,7 +216,7 @@ func (f *following) rowVersions() (text string) {
 func TestFollowTenants(t *testing.T) {
 	testplan.Subject(t, "migrations")
 	t.Parallel()
-	count := testsize.Pick(5, 200)
+	count := testplan.Size(5, 200)
 	f := startTenants(t, "follow", count)
 	before := f.rowVersions()
 	ctx, stop := context.WithCancel(t.Context())

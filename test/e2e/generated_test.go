@@ -13,7 +13,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -53,7 +52,7 @@ func TestDifferencesAreListed(t *testing.T) {
 func TestEnginesAgree(t *testing.T) {
 	testplan.Subject(t, "search")
 	t.Parallel()
-	length := cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testsize.Pick("0s", "1m"))
+	length := cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testplan.Size("0s", "1m"))
 	rounds, requests := runRounds(t, length, func(t *testing.T, seed uint64) int {
 		return generatedRound(t, rand.New(rand.NewPCG(seed, 0)))
 	})

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -55,7 +55,7 @@ func TestGroups(t *testing.T) {
 		in.compare(func(string) string { return salesTruth })
 		held := in.postgresDocuments("sales")
 		for id, body := range in.cacheDocuments("sales") {
-			if !jsondiff.Same(held[id], body) {
+			if !jsonscan.Same(held[id], body) {
 				t.Errorf("after %q, Postgres has %s for %s, want %s", changes, held[id], id, body)
 			}
 		}
@@ -74,7 +74,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("the excluded group: %d %s %v", a.status, a.body, err)
 	}
 	const was = `{"day":null,"shop":null,"sales":1501,"revenue":1500.25}`
-	if a, err := in.ask(http.MethodGet, path, url.Values{"as_of": {before}}); err != nil || !jsondiff.Same(a.body, []byte(was)) {
+	if a, err := in.ask(http.MethodGet, path, url.Values{"as_of": {before}}); err != nil || !jsonscan.Same(a.body, []byte(was)) {
 		t.Errorf("as of %s: %d %s %v, want %s", before, a.status, a.body, err, was)
 	}
 	in.want(t, 0, `"South" → "East"`, "history", "sales", "2026-10-25:2")

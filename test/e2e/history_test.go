@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -28,7 +28,7 @@ func TestDocumentWas(t *testing.T) {
 	}
 	in.database.Exec("UPDATE customers SET name = 'Ada L.' WHERE name = 'Ada'", "UPDATE orders SET note = 'soon' WHERE id = 4")
 	again, err := in.ask(http.MethodGet, path, url.Values{"as_of": {before}})
-	if err != nil || again.status != http.StatusOK || !jsondiff.Same(again.body, was.body) || again.header.Get("Lanternist-As-Of") != before {
+	if err != nil || again.status != http.StatusOK || !jsonscan.Same(again.body, was.body) || again.header.Get("Lanternist-As-Of") != before {
 		t.Errorf("as of %s: %d %s %v, want %s", before, again.status, again.body, err, was.body)
 	}
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -105,7 +105,7 @@ func measureServer(t *testing.T, conn *pgx.Conn, seconds int, sql string) string
 	began, ticks, written := time.Now(), serverTicks(t, conn), wal()
 	for range seconds {
 		_, err := conn.Exec(t.Context(), sql)
-		check(t, errors.Join(err, delay.For(t.Context(), time.Second)))
+		check(t, errors.Join(err, backoff.Sleep(t.Context(), time.Second)))
 	}
 	took := time.Since(began).Seconds()
 	return fmt.Sprintf("%.2f%% of a processor, %.0f bytes of WAL a second", float64(serverTicks(t, conn)-ticks)/took, (wal()-written)/took)

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -154,7 +153,7 @@ func (m *inboxModel) missingCases() []string {
 			cases = append(cases, kind+": grants", kind+": revokes")
 		}
 	}
-	return slices.DeleteFunc(cases, func(name string) bool { return m.covered[name] >= testsize.Pick(1, 5) })
+	return slices.DeleteFunc(cases, func(name string) bool { return m.covered[name] >= testplan.Size(1, 5) })
 }
 
 // changeAccess commits a change of one kind by which a user gains or loses a task, and compares the results. It reports

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/livetest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestInboxRemoval removes a member of a large organization. That writes one user and no task, refuses the member's
 // reads with the commit's token, and empties their open window.
 func TestInboxRemoval(t *testing.T) {
 	t.Parallel()
-	tasks := testsize.Pick(12_000, 100_000)
+	tasks := testplan.Size(12_000, 100_000)
 	in := readInboxGuide(t).install(options{search: "none", cache: "none"})
 	in.database.Exec("DELETE FROM tasks", fmt.Sprintf(`INSERT INTO tasks
 		SELECT i, 1, 'manager', 'Task', 'open', to_timestamp(i) FROM generate_series(1, %d) i`, tasks))

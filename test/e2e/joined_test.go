@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -68,7 +67,7 @@ func TestJoinedPrimaryKeyChanged(t *testing.T) {
 
 func TestJoinedLookupRowOfManyDocuments(t *testing.T) {
 	testplan.Subject(t, "views")
-	documents := testsize.Pick(2500, 10_000) // more than two pieces
+	documents := testplan.Size(2500, 10_000) // more than two pieces
 	joined(t, fmt.Sprintf(`INSERT INTO orders SELECT 1000 + i, 1, 'placed', '' FROM generate_series(1, %d) i`, documents),
 		`UPDATE customers SET name = 'Known to all' WHERE id = 1`)
 }

@@ -41,7 +41,7 @@ func requestLimits() []limitRow {
 			inRequest(4, withItems(search+"group_by=§", "f#", ",")), inRequest(16, withItems(search+"group_by=id&stats=§", "f#", ","))),
 		testedBy("Searches that a sink runs at once", "256 in Elasticsearch, and 6 of the default postgres.connections",
 			"projectors/postgres.TestSlowSearchesDelayNoOtherWork", "projectors/search.TestSearchWaitsForThePartOfItsCaller"),
-		testedBy("Those of one caller", "One less, and for an end user 2: an eighth of its concurrent", "internal/query.TestShareBoundsAllSearchesAndThoseOfOneCaller"),
+		testedBy("Those of one caller", "One less, and for an end user 2: an eighth of its concurrent", "views/query.TestShareBoundsAllSearchesAndThoseOfOneCaller"),
 		probed("group_size", "10,000", inRequest(10_000, withNumber(search+"group_by=id&group_size=§"))),
 		testedBy("Groups that the daemon must order", "20,000, and 32 MiB from Postgres",
 			"projectors/search.TestManyGroups", "projectors/search.TestGroupsInPostgresAreExactAndLimited"),

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -97,7 +97,7 @@ func (w *liveWorld) sameAt(first, second *installation) {
 				}
 				bodies = append(bodies, w.withoutDuration(a.body))
 			}
-			if !jsondiff.Same(bodies[0], bodies[1]) {
+			if !jsonscan.Same(bodies[0], bodies[1]) {
 				w.t.Errorf("%s%s?%s differs between the nodes:\n%s\n%s", view, c.path, c.query, bodies[0], bodies[1])
 			}
 		}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/livetest"
 )
@@ -341,7 +341,7 @@ func bodiesOf(state livetest.State) documents {
 func sameDocuments(got, want documents) error {
 	var errs []error
 	for id, document := range got {
-		if want[id] == nil || !jsondiff.Same(document, want[id]) {
+		if want[id] == nil || !jsonscan.Same(document, want[id]) {
 			errs = append(errs, fmt.Errorf("document %s is %s, want %q", id, document, want[id]))
 		}
 	}

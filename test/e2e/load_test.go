@@ -19,7 +19,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"golang.org/x/time/rate"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -59,7 +58,7 @@ var loadTables = []struct {
 		`INSERT INTO large SELECT gen_random_uuid(), i, repeat(md5(i::text), 200) FROM generate_series(1, $1::int) i`},
 }
 
-var loadRowsDefault = testsize.Pick(30_000, 60_000)
+var loadRowsDefault = testplan.Size(30_000, 60_000)
 
 // TestFaultFirstLoadKilled loads tables while they are changed, and kills the daemon repeatedly.
 func TestFaultFirstLoadKilled(t *testing.T) {
@@ -85,7 +84,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	longest := in.watchSnapshots()
 
 	kills := loadKillsFew
-	if testsize.Full() || total != loadRowsDefault {
+	if testplan.IsFullSize() || total != loadRowsDefault {
 		kills = loadKills
 	}
 	loading := 0

@@ -15,10 +15,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/test/gobuild"
 	"github.com/lanternist/lanternist/test/harness"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) {
@@ -71,7 +71,7 @@ func buildBinary(t *testing.T, flags ...string) string {
 // randomSource returns the test's random numbers. Their seed is printed, and can be set to repeat a run.
 func randomSource(t *testing.T) *rand.Rand {
 	t.Helper()
-	return rand.New(rand.NewPCG(testseed.Get(t), 0))
+	return rand.New(rand.NewPCG(testplan.Seed(t), 0))
 }
 
 // runRounds starts rounds until length has passed, and at least one. The name of a round is its seed, so
@@ -82,7 +82,7 @@ func runRounds(t *testing.T, length string, round func(t *testing.T, seed uint64
 	duration, err := time.ParseDuration(length)
 	check(t, err)
 	harness.Binary(t) // the build does not count toward the time
-	seed, failed := testseed.Get(t), 0
+	seed, failed := testplan.Seed(t), 0
 	for end := time.Now().Add(duration); rounds == 0 || time.Now().Before(end) && failed < failedMax; rounds++ {
 		if !t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { sum += round(t, seed) }) {
 			failed++

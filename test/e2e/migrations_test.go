@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/migrationgen"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -79,7 +77,7 @@ func eachSequence(t *testing.T, file, kinds, defaultCount string, run func(name 
 			run(fmt.Sprint("line-", i+1), s)
 		}
 	}
-	first := testseed.Get(t)
+	first := testplan.Seed(t)
 	seeds, err := strconv.ParseUint(count, 10, 64)
 	check(t, err)
 	for i := range seeds {
@@ -89,7 +87,7 @@ func eachSequence(t *testing.T, file, kinds, defaultCount string, run func(name 
 	}
 }
 
-var defaultMigrationCount = testsize.Pick("4", "12")
+var defaultMigrationCount = testplan.Size("4", "12")
 
 func migrationSetting(name, otherwise string) string {
 	return cmp.Or(os.Getenv("LANTERNIST_MIGRATIONS_"+name), otherwise)

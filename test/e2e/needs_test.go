@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -51,7 +50,7 @@ func TestOneSettingServesEveryKindOfQuery(t *testing.T) {
 	testplan.Subject(t, "search")
 	t.Parallel()
 	model := devstack.Model(t)
-	for _, file := range testsize.Pick([]string{"home.tsv"}, []string{"home.tsv", "trade.tsv"}) {
+	for _, file := range testplan.Size([]string{"home.tsv"}, []string{"home.tsv", "trade.tsv"}) {
 		t.Run(file, func(t *testing.T) {
 			source, sink := devstack.Postgres(t), devstack.Postgres(t, devstack.WithVectors())
 			sink.Exec("CREATE EXTENSION vector")

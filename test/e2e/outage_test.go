@@ -13,10 +13,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // retainedMax is the largest amount of WAL that the source may keep because of a dead sink.
@@ -31,7 +31,7 @@ func TestFaultDeadElasticsearchHoldsNobodyBack(t *testing.T) {
 		Promise: "The slot advances and the source keeps no WAL for it; Redis is kept up to date and read with tokens; afterwards Elasticsearch is caught up.",
 		Answer:  "`lanternist status` names what it waits for; start Elasticsearch",
 	})
-	outage := testsize.Pick(5*time.Second, 15*time.Second)
+	outage := testplan.Size(5*time.Second, 15*time.Second)
 	if text := os.Getenv("LANTERNIST_E2E_OUTAGE"); text != "" {
 		var err error
 		if outage, err = time.ParseDuration(text); err != nil {
@@ -94,7 +94,7 @@ func TestFaultDeadElasticsearchHoldsNobodyBack(t *testing.T) {
 // Otherwise a proxy of the shared node refuses connections, which saves two starts of a node.
 func stoppableSearch(t *testing.T, o *options) (kill, restart func() error) {
 	t.Helper()
-	if testsize.Full() || os.Getenv("LANTERNIST_ELASTICSEARCH_URL") != "" {
+	if testplan.IsFullSize() || os.Getenv("LANTERNIST_ELASTICSEARCH_URL") != "" {
 		stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{}})
 		o.search = stack.Elasticsearch()
 		return stack.KillElasticsearch, func() error { return stack.StartElasticsearch(t.Context()) }

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/migrationgen"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -27,7 +26,7 @@ func TestPredictions(t *testing.T) {
 	t.Parallel()
 	counts := &predictionCounts{byOutcome: map[string]int{}}
 	t.Cleanup(func() { counts.report(t) })
-	eachSequence(t, "testdata/predictions.txt", "all", testsize.Pick("0", "6"), func(name string, s migrationgen.Sequence) {
+	eachSequence(t, "testdata/predictions.txt", "all", testplan.Size("0", "6"), func(name string, s migrationgen.Sequence) {
 		for _, mode := range []string{"follow", "evolve", "halt"} {
 			t.Run(name+"-"+mode, func(t *testing.T) {
 				t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -53,7 +53,7 @@ func readOwnChore(c *claimant, nodes ...*installation) (stop func()) {
 	for _, n := range nodes {
 		n.awaitViewAnswers(c.key, http.StatusOK, `{"id":1,`, "chore/search")
 		readers.Go(func() (err error) {
-			for err == nil && delay.For(ctx, time.Millisecond) == nil {
+			for err == nil && backoff.Sleep(ctx, time.Millisecond) == nil {
 				err = errors.Join(n.viewAnswers(c.key, http.StatusOK, `{"id":1,`, chorePaths...), n.viewAnswers(c.key, http.StatusNotFound, "no document", "chore/2"))
 			}
 			return err

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/process/locks"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -123,7 +123,7 @@ func (s *processShop) repairInstances() {
 }
 
 func (s *processShop) lockAndPause(partners *shop.Partners) {
-	take := func(owner string) (l locks.Lock) {
+	take := func(owner string) (l inspect.Lock) {
 		json.Unmarshal(s.request(200, owner, "PUT /v1/locks/order-80", `{"owner": "`+owner+`"}`).body, &l)
 		return l
 	}

@@ -13,7 +13,6 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -96,7 +95,7 @@ func TestQueueKilled(t *testing.T) {
 	testplan.Subject(t, "relays")
 	t.Parallel()
 	const jobsPerKill = 400
-	random, kills := randomSource(t), testsize.Pick(2, 4)
+	random, kills := randomSource(t), testplan.Size(2, 4)
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_QUEUE_KILLS")); err == nil {
 		kills = n
 	}

@@ -16,8 +16,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 // one, with positions and with transaction ids, with and without other traffic. No answer may be older than the write.
 func TestReadYourWrites(t *testing.T) {
 	t.Parallel()
-	rounds := roundsOf(t, testsize.Pick(roundsSmall, roundsDefault))
+	rounds := roundsOf(t, testplan.Size(roundsSmall, roundsDefault))
 	// The test has its own server, so that without traffic nothing else advances the positions.
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	in := installShop(t, options{database: server.Database()}, small)

@@ -23,7 +23,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -64,7 +63,7 @@ fields:
 func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
 	testplan.Subject(t, "views")
 	t.Parallel()
-	articles, rate := testsize.Pick(4000, 10_000), busyRate() // documents of each view
+	articles, rate := testplan.Size(4000, 10_000), busyRate() // documents of each view
 	if text := os.Getenv("LANTERNIST_E2E_REBUILD_DOCUMENTS"); text != "" {
 		var err error
 		if articles, err = strconv.Atoi(text); err != nil {

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // The values of columns begin with these marks. Early ones may be stored, because their columns are not withheld yet.
@@ -92,7 +92,7 @@ func (s *secretSite) outputs() string {
 
 func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	t.Parallel()
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	s := &secretSite{random: rand.New(rand.NewPCG(seed, 0)), columns: []string{"salary", "api_key"}}
 	receiver := httptest.NewServer(s)
 	defer receiver.Close()

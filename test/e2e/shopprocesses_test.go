@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -95,7 +94,7 @@ func TestShopProcesses(t *testing.T) {
 	testplan.Subject(t, "processes")
 	t.Parallel()
 	const waves, first = 4, 1_000_000 // the traffic pays no order with such an ID
-	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), testsize.Pick("80", "160")))
+	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), testplan.Size("80", "160")))
 	if err != nil || orders <= 0 || orders%(20*waves) != 0 {
 		t.Fatalf("LANTERNIST_PROCESS_ORDERS must be a multiple of %d", 20*waves)
 	}

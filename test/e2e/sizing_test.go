@@ -17,7 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/cli/sizing"
+	checkcommand "github.com/lanternist/lanternist/cmd/lanternist/check"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/harness"
@@ -40,7 +40,7 @@ func TestEstimatesOfUsedColumns(t *testing.T) {
 		INSERT INTO notes SELECT n, sha256(int4send(n)), sha512(int4send(n)) FROM generate_series(1, 10000) n`)
 	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + harness.Address(t), views: []string{"notes"}}
 	in.installForSizes("  tables: [public.notes]\n  columns: used\n", map[string]string{"notes": "{view: notes, from: notes, fields: [title], search: {}}"}, []string{"postgres"})
-	countedAfter := func(journalBytes int64) (c *sizing.Cost) { // Postgres counts changes with a delay
+	countedAfter := func(journalBytes int64) (c *checkcommand.Cost) { // Postgres counts changes with a delay
 		devstack.Eventually(t, readyWithin, func() error {
 			if c = in.estimate().Used; c.JournalBytes <= journalBytes {
 				return errors.New("the changes are not counted")
@@ -129,9 +129,9 @@ func (in *installation) installForSizes(tables string, views map[string]string, 
 	return sizeIn
 }
 
-func (in *installation) estimate() *sizing.Estimate {
+func (in *installation) estimate() *checkcommand.Estimate {
 	code, out, stderr := in.run("check", "--json")
-	var report struct{ Estimate sizing.Estimate }
+	var report struct{ Estimate checkcommand.Estimate }
 	e := &report.Estimate
 	if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 || e.Used == nil || len(e.Views) == 0 {
 		in.t.Fatalf("check: %v, exit code %d\n%s%s", err, code, out, stderr)

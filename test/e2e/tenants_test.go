@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -79,7 +78,7 @@ func TestFaultManyTenants(t *testing.T) {
 		Promise: "The documents of all tenants stay right.",
 		Answer:  "`lanternist apply`",
 	})
-	testTenants(t, testsize.Pick(40, 200))
+	testTenants(t, testplan.Size(40, 200))
 }
 
 func testTenants(t *testing.T, tenantCount int) {

@@ -13,13 +13,12 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/examples/readyourwrites"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // threeWaysRounds is how often each way is used. LANTERNIST_E2E_ROUNDS overrides it.
-var threeWaysRounds = testsize.Pick(200, 1000)
+var threeWaysRounds = testplan.Size(200, 1000)
 
 // TestThreeWaysToReadYourWrites runs the example of docs/reading/tokens.md. No way may ever show a balance older than
 // the one written.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -14,7 +13,7 @@ import (
 func TestTokensOfTenants(t *testing.T) {
 	testplan.Subject(t, "migrations")
 	t.Parallel()
-	others := testsize.Pick(3, 200)
+	others := testplan.Size(3, 200)
 	var setup []string
 	for n := range others {
 		setup = append(setup, createTenant(n+1))

@@ -15,8 +15,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/migrationgen"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -201,9 +199,9 @@ func TestMigrationsWithUsedColumns(t *testing.T) {
 func TestGeneratedViewsWithUsedColumns(t *testing.T) {
 	testplan.Subject(t, "columns")
 	t.Parallel()
-	count, err := strconv.ParseUint(migrationSetting("COUNT", testsize.Pick("2", "8")), 10, 64)
+	count, err := strconv.ParseUint(migrationSetting("COUNT", testplan.Size("2", "8")), 10, 64)
 	check(t, err)
-	first := testseed.Get(t)
+	first := testplan.Seed(t)
 	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()

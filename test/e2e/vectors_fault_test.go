@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/test/faults"
@@ -94,7 +93,7 @@ func TestFaultEmbedderStopped(t *testing.T) {
 // tokenDelay returns the median time from a commit that changes a text to the answer of a read with its token.
 func (g *wares) tokenDelay(name string) time.Duration {
 	var delays []time.Duration
-	for i := range testsize.Pick(50, 300) {
+	for i := range testplan.Size(50, 300) {
 		token, err := g.commit(fmt.Sprintf("UPDATE goods SET name = '%s%d' WHERE id = %d", name, i, 1+i))
 		check(g.t, err)
 		began := time.Now()

@@ -17,7 +17,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/embedtest"
@@ -319,7 +318,7 @@ func TestVectorsOfOwnWrites(t *testing.T) {
 		g.nodes[0].start().ready()
 		var writers errgroup.Group
 		writers.SetLimit(50)
-		for id := 1001; id <= 1000+testsize.Pick(200, 1000); id++ {
+		for id := 1001; id <= 1000+testplan.Size(200, 1000); id++ {
 			writers.Go(func() error {
 				token, err := g.commit(fmt.Sprintf("INSERT INTO goods VALUES (%d, 'new%[1]d', 1, 1)", id))
 				if err != nil {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func generate(t *testing.T, seed uint64) Sequence {
@@ -51,7 +51,7 @@ func TestMistakesAreRefused(t *testing.T) {
 
 func TestScriptsAreValidSQL(t *testing.T) {
 	conn := devstack.Postgres(t).Conn(t.Context())
-	first := testseed.Get(t)
+	first := testplan.Seed(t)
 	for seed := first; seed < first+20; seed++ {
 		s := generate(t, seed)
 		script := s.Script()

@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // oddValues replace nodes, as do the nodes of all examples.
@@ -27,7 +27,7 @@ var oddValues = `[null, "", " ", [], {}, [null], [[]], [{}], {"": null}, true, 0
 // LANTERNIST_MUTANTS_FOR has a duration, it continues for that time.
 func Mutants(t testing.TB, count int, examples []string) iter.Seq2[int, string] {
 	t.Helper()
-	m := &mutator{Rand: rand.New(rand.NewPCG(testseed.Get(t), 0)), odd: parse(t, oddValues).Content[0].Content}
+	m := &mutator{Rand: rand.New(rand.NewPCG(testplan.Seed(t), 0)), odd: parse(t, oddValues).Content[0].Content}
 	var roots []*yaml.Node
 	for _, text := range examples {
 		root := parse(t, text)

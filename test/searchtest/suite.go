@@ -1,4 +1,4 @@
-// Package searchboxtest is the suite of searches for typed text, numbers, places and meaning. Every search engine runs it.
+// Package searchtest is the suite of searches for typed text, numbers, places and meaning. Every search engine runs it.
 //
 // Its judges are examples, a model of BM25 and of distances, and the same search in a store with other hidden data.
 // LANTERNIST_SEED repeats a run.
@@ -15,10 +15,10 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/query"
@@ -227,7 +227,7 @@ func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.Int
 
 func seeded(t *testing.T) *rand.Rand {
 	t.Helper()
-	return rand.New(rand.NewPCG(testseed.Get(t), 0))
+	return rand.New(rand.NewPCG(testplan.Seed(t), 0))
 }
 
 func encode(t *testing.T, value any) []byte {

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
@@ -30,10 +30,10 @@ func agreement(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 }
 
 // prepareFor returns the kind of the engine and the paths of all fields. It drops the documents that are not compared.
-func (o *oddThings) prepareFor(t *testing.T, e Engine) (filter.Engine, []string) {
-	engine := filter.Postgres
+func (o *oddThings) prepareFor(t *testing.T, e Engine) (live.Engine, []string) {
+	engine := live.Postgres
 	if _, ok := e.Searcher.(*search.Store); ok {
-		engine = filter.Elasticsearch
+		engine = live.Elasticsearch
 		o.dropUnindexedYears(t, e)
 	}
 	paths := slices.Sorted(maps.Keys(oddPaths))
@@ -41,7 +41,7 @@ func (o *oddThings) prepareFor(t *testing.T, e Engine) (filter.Engine, []string)
 		paths = append(paths, c.name)
 	}
 	long := query.Filter{Field: query.IgnoredField, Op: query.In, Values: []string{"note.keyword"}}
-	if engine == filter.Elasticsearch && e.found(t, []query.Filter{long}) == nil {
+	if engine == live.Elasticsearch && e.found(t, []query.Filter{long}) == nil {
 		t.Log("the server does not list long texts as unindexed, so fields with one are not compared")
 		paths = slices.DeleteFunc(paths, func(path string) bool {
 			return slices.Contains([]string{"word", "note", "note.keyword", "tags", "parent.word"}, path)
@@ -61,7 +61,7 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 		if groups && len(filters) > 1 && o.random.IntN(2) == 0 {
 			filters = []query.Filter{{Op: query.Group, Not: o.random.IntN(3) == 0, Alternatives: [][]query.Filter{filters[:1], filters[1:]}}}
 		}
-		f, err := filter.Compile(o.view, engine, filters, nil)
+		f, err := live.CompileFilter(o.view, engine, filters, nil)
 		if errors.Is(err, query.ErrBadQuery) {
 			continue
 		}
@@ -197,7 +197,7 @@ func (o *oddThings) wantSelected(t *testing.T, query any, path string, matches f
 }
 
 // wantEqualities checks that the hub, which indexes a subscription by an equality, offers it every matching document.
-func (o *oddThings) wantEqualities(t *testing.T, query any, f *filter.Filter) {
+func (o *oddThings) wantEqualities(t *testing.T, query any, f *live.Filter) {
 	t.Helper()
 	for _, doc := range o.docs {
 		for _, e := range f.Equalities() {
@@ -210,7 +210,7 @@ func (o *oddThings) wantEqualities(t *testing.T, query any, f *filter.Filter) {
 }
 
 func valuesAt(doc views.Document, path string) (values []string) {
-	filter.Values(doc.Body, path, func(value []byte) { values = append(values, string(value)) })
+	live.EachValue(doc.Body, path, func(value []byte) { values = append(values, string(value)) })
 	return values
 }
 
@@ -233,7 +233,7 @@ func RunLookups(t *testing.T, open func(t *testing.T, view *views.View) (project
 			}
 			values[i] = cmp.Or(pick(o.random, choices), "x") // the API refuses an empty value
 		}
-		f, err := filter.OfLookup(o.view, lookup, values)
+		f, err := live.FilterOfLookup(o.view, lookup, values)
 		must(t, err)
 		found, err := lookUp(t.Context(), lookup.Name(), lookup.Value(values...), thingsCount)
 		must(t, err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -21,7 +21,7 @@ func (o *oddThings) sorts(t *testing.T, e Engine) {
 			sorts = append(sorts, query.Sort{Field: other, Descending: o.random.IntN(2) == 0})
 		}
 		sorts = append(sorts, query.Sort{Field: "id"})
-		order, err := filter.CompileOrder(o.view, engine, sorts, nil)
+		order, err := live.CompileOrder(o.view, engine, sorts, nil)
 		if errors.Is(err, query.ErrBadQuery) {
 			continue
 		}
@@ -37,7 +37,7 @@ func (o *oddThings) sorts(t *testing.T, e Engine) {
 }
 
 // wantAscending checks that the keys of the compared documents rise from hit to hit.
-func (o *oddThings) wantAscending(t *testing.T, sorts []query.Sort, order *filter.Order, hits []query.Hit, skipped []string) {
+func (o *oddThings) wantAscending(t *testing.T, sorts []query.Sort, order *live.Order, hits []query.Hit, skipped []string) {
 	t.Helper()
 	left := map[string]views.Document{}
 	for _, doc := range o.docs {

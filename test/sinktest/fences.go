@@ -87,7 +87,7 @@ func wantCheckpoint(t *testing.T, g projectors.Generation, want event.Offset) {
 func olderTerm(t *testing.T, process func() Sink) {
 	ctx, refusal := t.Context(), projectors.TermError{Term: 9, Stored: 10}
 	old := holder(t, process(), 9)
-	first, second := live(t, old, 1), created(t, old, 2)
+	first, second := promoted(t, old, 1), created(t, old, 2)
 	put(t, first, 5, Order(1, "7", "old"))
 	must(t, first.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 5}))
 
@@ -123,7 +123,7 @@ func olderTerm(t *testing.T, process func() Sink) {
 
 func enterAndLeave(t *testing.T, process func() Sink) {
 	ctx := t.Context()
-	g := live(t, process(), 1)
+	g := promoted(t, process(), 1)
 	put(t, g, 1, Order(1, "7", "one"))
 	must(t, g.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 1}))
 	for i, term := range []uint64{4, 0, 5} {
@@ -153,7 +153,7 @@ func enterAndLeave(t *testing.T, process func() Sink) {
 // busyWriter checks that no write succeeds that begins after Fence has returned.
 func busyWriter(t *testing.T, process func() Sink) {
 	old, now := holder(t, process(), 1), process()
-	g := live(t, old, 1)
+	g := promoted(t, old, 1)
 	var fenced atomic.Bool
 	var writers, started sync.WaitGroup
 	for id := range 4 {

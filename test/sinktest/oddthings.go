@@ -12,11 +12,11 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -34,7 +34,7 @@ type oddThings struct {
 // newOddThings composes documents from random rows. LANTERNIST_SEED repeats them, and LANTERNIST_AGREEMENT_ROUNDS sets the
 // number of queries.
 func newOddThings(t *testing.T) *oddThings {
-	o := &oddThings{random: rand.New(rand.NewPCG(testseed.Get(t), 0)), columns: oddColumns()}
+	o := &oddThings{random: rand.New(rand.NewPCG(testplan.Seed(t), 0)), columns: oddColumns()}
 	var err error
 	o.rounds, err = strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_AGREEMENT_ROUNDS"), "250"))
 	must(t, err)

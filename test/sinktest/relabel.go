@@ -11,7 +11,7 @@ import (
 // relabel tests Store.Relabel.
 func relabel(t *testing.T, s Sink) {
 	store := s.Store
-	g, first, second := live(t, s, 1), Order(1, "a", "before"), Order(2, "a", "after")
+	g, first, second := promoted(t, s, 1), Order(1, "a", "before"), Order(2, "a", "after")
 	put(t, g, 1, first)
 	want, err := s.Store.Generations(t.Context())
 	must(t, err)
@@ -35,7 +35,7 @@ func relabel(t *testing.T, s Sink) {
 
 // idsWithPrefix tests a generation that is a projectors.PrefixLister. Any other one passes.
 func idsWithPrefix(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	lister, ok := g.(projectors.PrefixLister)
 	if !ok {
 		return

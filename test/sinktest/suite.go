@@ -1,4 +1,4 @@
-// Package storetest is the conformance suite of projectors.Store: it tests what every sink must do. A sink's own tests
+// Package sinktest is the conformance suite of projectors.Store: it tests what every sink must do. A sink's own tests
 // call Run, and test what only some sinks can do.
 package sinktest
 
@@ -46,8 +46,8 @@ func Run(t *testing.T, open func(t *testing.T, view *views.View) Sink) {
 	}
 }
 
-// live creates and promotes a generation.
-func live(t *testing.T, s Sink, number int) projectors.Generation {
+// promoted creates and promotes a generation.
+func promoted(t *testing.T, s Sink, number int) projectors.Generation {
 	t.Helper()
 	g := created(t, s, number)
 	must(t, s.Store.Promote(t.Context(), number))
@@ -115,7 +115,7 @@ func empty(t *testing.T, s Sink) {
 
 func generations(t *testing.T, s Sink) {
 	first, tenth := Order(1, "7", "one"), Order(1, "7", "ten")
-	g1 := live(t, s, 1)
+	g1 := promoted(t, s, 1)
 	put(t, g1, 5, first)
 	info := projectors.Info{
 		Number: 10, Hash: "h10", Binding: "b10", Definition: "view: orders", Epoch: "7-2", Deployment: "shop", Created: time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC),
@@ -138,7 +138,7 @@ func generations(t *testing.T, s Sink) {
 }
 
 func retire(t *testing.T, s Sink) {
-	g1 := live(t, s, 1)
+	g1 := promoted(t, s, 1)
 	put(t, g1, 5, Order(1, "7", "old"))
 	if err := s.Store.Retire(t.Context(), 1); projectors.Class(err) != projectors.Fatal {
 		t.Errorf("retire the live generation: %v", err)
@@ -159,7 +159,7 @@ func retire(t *testing.T, s Sink) {
 }
 
 func createReplaces(t *testing.T, s Sink) {
-	live(t, s, 1)
+	promoted(t, s, 1)
 	crashed := created(t, s, 2)
 	put(t, crashed, 6, Order(1, "7", "old"))
 	must(t, crashed.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 6}))
@@ -173,7 +173,7 @@ func createReplaces(t *testing.T, s Sink) {
 }
 
 func checkpoint(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	if _, ok, err := g.Checkpoint(t.Context()); ok || err != nil {
 		t.Fatalf("checkpoint of a new generation: %v, %v", ok, err)
 	}
@@ -190,7 +190,7 @@ func checkpoint(t *testing.T, s Sink) {
 }
 
 func versions(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	newest, same := Order(1, "7", "newest"), Order(1, "7", "same")
 	put(t, g, 5, newest)
 	put(t, g, 4, Order(1, "7", "stale"))
@@ -215,7 +215,7 @@ func versions(t *testing.T, s Sink) {
 }
 
 func ids(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	var docs []views.Document
 	var want []string
 	for i := range 2500 {
@@ -259,7 +259,7 @@ func idsOf(t *testing.T, g projectors.Generation) []string {
 
 // values writes what users write: documents come back byte by byte.
 func values(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	for i, body := range []string{
 		`{"id":1,"note":"a \"b\" \\ 'c' {d,e} $1 %s 😀 l'été"}`,
 		`{"id":2,"note":""}`,
@@ -278,7 +278,7 @@ func values(t *testing.T, s Sink) {
 
 // concurrentWrites writes the same documents in another order at the same time, as workers of one round may.
 func concurrentWrites(t *testing.T, s Sink) {
-	g := live(t, s, 1)
+	g := promoted(t, s, 1)
 	var writers sync.WaitGroup
 	for w := range 4 {
 		writers.Go(func() {
@@ -303,13 +303,13 @@ func concurrentWrites(t *testing.T, s Sink) {
 
 func drop(t *testing.T, s Sink) {
 	must(t, s.Store.Drop(t.Context())) // nothing is there
-	put(t, live(t, s, 1), 1, Order(1, "7", "one"))
+	put(t, promoted(t, s, 1), 1, Order(1, "7", "one"))
 	created(t, s, 2)
 	must(t, s.Store.Drop(t.Context()))
 	if infos, err := s.Store.Generations(t.Context()); err != nil || len(infos) != 0 {
 		t.Errorf("generations: %v, %v", infos, err)
 	}
 	again := Order(1, "7", "again")
-	put(t, live(t, s, 1), 1, again)
+	put(t, promoted(t, s, 1), 1, again)
 	s.want(t, "1", string(again.Body))
 }

@@ -2,6 +2,8 @@
 //
 // A test belongs to the core unless its first statement calls [Subject] or [Manual]. `make test` and a plain `go test`
 // run the core. The file .ci/subjects lists the subjects, and the command testrun finds their tests in the source.
+//
+// [Seed] and [Size] give random and large tests their seed and their size.
 package testplan
 
 import (

@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
-	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -169,7 +169,7 @@ type liveSearcher struct {
 }
 
 func (l liveSearcher) Search(_ context.Context, q query.Query) (*query.Result, error) {
-	f, err := filter.Compile(l.view, filter.Postgres, q.Filters, nil)
+	f, err := live.CompileFilter(l.view, live.Postgres, q.Filters, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // removeListedDifferences removes the texts for which package sqlvalue differs from Postgres in a way that the manual
@@ -69,7 +69,7 @@ func TestCollations(t *testing.T) {
 	catalog, err := cdc.LoadCatalog(t.Context(), conn, []string{"words"})
 	must(t, err)
 
-	r, each := rand.New(rand.NewPCG(testseed.Get(t), 0)), 30
+	r, each := rand.New(rand.NewPCG(testplan.Seed(t), 0)), 30
 	if os.Getenv("LANTERNIST_VALUES") == "all" {
 		each = 150
 	}

@@ -11,7 +11,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -49,7 +48,7 @@ func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
 	}
 	only, err := regexp.Compile(os.Getenv("LANTERNIST_VALUES_ONLY"))
 	must(t, err)
-	r.subjects = slices.DeleteFunc(newSubjects(t, r.rows, testseed.Get(t)), func(s *subject) bool { return !only.MatchString(s.name) })
+	r.subjects = slices.DeleteFunc(newSubjects(t, r.rows, testplan.Seed(t)), func(s *subject) bool { return !only.MatchString(s.name) })
 
 	// In the shared server, each load would wait for the transactions of other tests.
 	options := devstack.PostgresOptions{Settings: map[string]string{"jit": "off", "autovacuum": "off"}}

@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/test/viewgen"
 )
 
@@ -34,7 +33,7 @@ func setting[T any](t *testing.T, name string, fallback T, parse func(string) (T
 
 // TestViewsEqualSQL compares the documents of generated views with those of their queries, after each transaction.
 func TestViewsEqualSQL(t *testing.T) {
-	cases, first := setting(t, "CASES", testsize.Pick(25, 50), strconv.Atoi), testseed.Get(t)
+	cases, first := setting(t, "CASES", testplan.Size(25, 50), strconv.Atoi), testplan.Seed(t)
 	failures, shrinkTime := setting(t, "FAILURES", 1, strconv.Atoi), setting(t, "SHRINK", 30*time.Second, time.ParseDuration)
 	features := setting(t, "FEATURES", viewgen.All, viewgen.ParseFeatures)
 	s := newSource(t)

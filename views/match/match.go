@@ -1,5 +1,5 @@
 // Package match has the form in which every engine gets the words of a search in a view with a text section. It is made
-// from q or from text.
+// from q, which ParseSyntax reads, or from text. A Marker highlights the words in documents.
 //
 // Score describes the score of a document. A reader that must not learn about other documents gets one without
 // statistics; see Scope.

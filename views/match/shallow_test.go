@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // randomNode returns a node that is mostly a chain. Its leaves are not shared.
@@ -52,7 +52,7 @@ func (d document) decide(random *rand.Rand, n *Node, value bool) {
 }
 
 func TestShallowNodesMatchTheSame(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for leaves := 1; leaves <= 256; leaves++ {
 		n := randomNode(random, leaves)
 		shallow := n.Shallow()

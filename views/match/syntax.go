@@ -3,7 +3,6 @@ package match
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/text/textquery"
 	"github.com/lanternist/lanternist/views/words"
 )
 
@@ -11,7 +10,7 @@ import (
 const mistakesMax = 2
 
 // FromSyntax returns the query of q. It ignores the leaves that have no word. tree may be nil.
-func FromSyntax(tree *textquery.Node, analyzer words.Analyzer) *Query {
+func FromSyntax(tree *Syntax, analyzer words.Analyzer) *Query {
 	t := translator{analyzer: analyzer}
 	if tree == nil {
 		return &Query{}
@@ -26,21 +25,21 @@ type translator struct {
 }
 
 // node translates a node. wanted is false below a negation.
-func (t *translator) node(n *textquery.Node, wanted bool) *Node {
+func (t *translator) node(n *Syntax, wanted bool) *Node {
 	switch n.Kind {
-	case textquery.All:
+	case SyntaxAll:
 		return &Node{Kind: All}
-	case textquery.Not:
+	case SyntaxNot:
 		if operand := t.node(n.Operands[0], !wanted); operand != nil {
 			return &Node{Kind: Not, Operands: []*Node{operand}}
 		}
 		return nil
-	case textquery.And, textquery.Or:
+	case SyntaxAnd, SyntaxOr:
 		operands := make([]*Node, len(n.Operands))
 		for i, operand := range n.Operands {
 			operands[i] = t.node(operand, wanted)
 		}
-		if n.Kind == textquery.Or {
+		if n.Kind == SyntaxOr {
 			return Join(Or, operands...)
 		}
 		return Join(And, operands...)
@@ -53,14 +52,14 @@ func (t *translator) node(n *textquery.Node, wanted bool) *Node {
 }
 
 // leaf returns the conditions of a term, a phrase or a prefix. Of a prefix with several words, the last is the prefix.
-func (t *translator) leaf(n *textquery.Node) (parts []*Node) {
+func (t *translator) leaf(n *Syntax) (parts []*Node) {
 	words := slices.Collect(t.analyzer.Words(n.Text))
-	if n.Kind == textquery.Phrase && len(words) > 0 {
+	if n.Kind == SyntaxPhrase && len(words) > 0 {
 		return []*Node{{Kind: Terms, Words: t.analyzer.Terms(n.Text), Distance: n.Distance}}
 	}
 	for i, word := range words {
 		switch {
-		case n.Kind == textquery.Prefix && i == len(words)-1:
+		case n.Kind == SyntaxPrefix && i == len(words)-1:
 			parts = append(parts, Beginning(word.Spelling, word.Term))
 		case n.Distance > 0:
 			similar := &Node{Kind: Similar, Words: []string{word.Spelling}, Distance: min(n.Distance, mistakesMax)}

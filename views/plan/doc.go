@@ -1,4 +1,4 @@
-// Package plan (part of the daemon) compares what is deployed with what a configuration asks for, and returns what has
+// Package plan compares what is deployed with what a configuration asks for, and returns what has
 // to be done. A plan lists the tables, the indexes of the mirror and the views that are added, rebuilt or removed. For
 // views it has the reason. It also lists the consumers, relays, queues and processes that are added, changed or
 // removed.

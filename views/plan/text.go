@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -67,7 +66,7 @@ func (p *Plan) Text() string {
 	})
 	if len(p.Kept) > 0 {
 		fmt.Fprintf(&b, "\nData is kept of %s. To delete it, run: lanternist apply --delete-backlog %s\n",
-			escape.Line(strings.Join(p.Kept, ", ")), escape.Line(strings.Join(p.Kept, ",")))
+			output.EscapeLine(strings.Join(p.Kept, ", ")), output.EscapeLine(strings.Join(p.Kept, ",")))
 	}
 	for _, w := range p.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s\n", strings.ReplaceAll(w, "\n", "\n  "))
@@ -100,7 +99,7 @@ func section(b *strings.Builder, title string, n int, fill func(row func(cells .
 	var widths [2]int // of the columns before the last
 	fill(func(cells ...string) {
 		for i := range cells {
-			cells[i] = escape.Line(cells[i])
+			cells[i] = output.EscapeLine(cells[i])
 		}
 		rows = append(rows, cells)
 		if len(cells) > 1 {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/words"
 )
@@ -104,7 +104,7 @@ func (c *Catalog) nearest(path string) string {
 	if len(path) > suggestBytesMax {
 		return ""
 	}
-	near, _ := suggest.Nearest(path, c.Paths)
+	near, _ := diag.Nearest(path, c.Paths)
 	return near
 }
 

@@ -3,8 +3,8 @@ package query
 import (
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // Kind is the kind of a field's values, by which queries are checked.
@@ -41,7 +41,7 @@ type Field struct {
 	// in a flattened object that of the object. IgnoredField has none.
 	Origin int
 	// SQL is set if filters and sorts compare the values as Postgres does.
-	SQL *fieldvalue.Spec
+	SQL *sqlvalue.FieldSpec
 	// Rounded reports that the index has doubles or milliseconds, and that a filter with a finer value is refused.
 	Rounded bool
 	// DateOnly reports that the values of a KindDate have no time.

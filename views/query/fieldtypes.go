@@ -3,7 +3,7 @@ package query
 import (
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // FieldType describes one field.
@@ -19,7 +19,7 @@ type FieldType struct {
 	// Many reports that a document can have several values.
 	Many bool
 	// SQL is set if filters and sorts compare the values as Postgres does.
-	SQL *fieldvalue.Spec
+	SQL *sqlvalue.FieldSpec
 }
 
 // CatalogOf returns the catalog of a list of fields. A text also has its exact value beside it, as ".keyword".

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // planned reads an expression for a view in which v and v.in are nested lists, and l is another list.
@@ -98,7 +98,7 @@ func TestNotesOfGroups(t *testing.T) {
 
 // Without groups, brackets are ordinary characters of paths and values. Such expressions keep their meaning.
 func TestBracketsOutsideGroups(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	word := func(usual ...string) (text string) {
 		if random.IntN(3) > 0 {
 			return usual[random.IntN(len(usual))]

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 func planGroups(keys, order, stats string, size int) (*PlannedGrouping, error) {
@@ -16,7 +16,7 @@ func planGroups(keys, order, stats string, size int) (*PlannedGrouping, error) {
 		{Path: "country", Type: "keyword"}, {Path: "a, b", Type: "keyword"}, {Path: "at", Type: "date"}, {Path: "due", Type: "date"},
 		{Path: "total", Type: "double"}, {Path: "sizes", Type: "long", Many: true}, {Path: "secret", Type: "long"},
 		{Path: "items.qty", Type: "long", Many: true}, {Path: "notes.by", Type: "keyword", Many: true},
-		{Path: "mails", Type: "keyword", Many: true, SQL: &fieldvalue.Spec{Type: row.Type{Name: "public.citext", Class: row.String}}},
+		{Path: "mails", Type: "keyword", Many: true, SQL: &sqlvalue.FieldSpec{Type: row.Type{Name: "public.citext", Class: row.String}}},
 	})
 	c.Fields["due"].DateOnly, c.Fields["items.qty"].Nest, c.Fields["notes.by"].Nest = true, "items", "notes"
 	g, err := ParseGrouping(keys, order, strings.Fields(stats), size)

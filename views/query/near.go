@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/base/geo"
 )
 
 // Near names a place from which distances are measured.
@@ -29,7 +27,7 @@ func ParseNear(near, within string) (*Near, error) {
 		return nil, fmt.Errorf("%w: within needs a place: add near=FIELD:LATITUDE,LONGITUDE", ErrBadQuery)
 	}
 	at := strings.LastIndexByte(near, ':')
-	centre, ok := geo.FromText(near[at+1:])
+	centre, ok := PointFromText(near[at+1:])
 	if at < 1 || !ok {
 		return nil, fmt.Errorf("%w: near: %.64q is not a field with a latitude from -90 to 90 and a longitude from -180 to 180, such as place:59.91,10.75",
 			ErrBadQuery, near)
@@ -39,7 +37,7 @@ func ParseNear(near, within string) (*Near, error) {
 		return n, nil
 	}
 	var err error
-	if n.Within, err = geo.ParseDistance(within); err != nil {
+	if n.Within, err = ParseDistance(within); err != nil {
 		return nil, fmt.Errorf("%w: within: %w", ErrBadQuery, err)
 	}
 	return n, nil
@@ -55,7 +53,7 @@ func (c *Catalog) placeField(near *Near) (*Field, error) {
 		return nil, fmt.Errorf("%q is not a place; \"as: geo_point\" in the view would change that", near.Field)
 	case f.Many:
 		return nil, fmt.Errorf("%q is in a list; define a view with one document for each place", near.Field)
-	case !geo.Point{Lat: near.Lat, Lon: near.Lon}.Valid() || !(near.Within >= 0):
+	case !Point{Lat: near.Lat, Lon: near.Lon}.Valid() || !(near.Within >= 0):
 		return nil, errors.New("the latitude must be from -90 to 90, the longitude from -180 to 180, and the distance not negative")
 	}
 	return f, nil

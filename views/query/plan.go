@@ -5,8 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
-	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views/match"
 )
 
@@ -26,9 +25,9 @@ type Plan struct {
 	Boost *Field   // multiplies the scores of this request; may be nil
 	Notes []string // see Result.Notes
 
-	Text  *textquery.Node // of Query.Text; nil if it has nothing to look for
-	Words *match.Query    // nil unless the view has a text section and the query a text
-	Scope match.Scope     // where Words are looked for
+	Text  *match.Syntax // of Query.Text; nil if it has nothing to look for
+	Words *match.Query  // nil unless the view has a text section and the query a text
+	Scope match.Scope   // where Words are looked for
 }
 
 // PlannedFilter is a filter with its field, and with its values in their usual form.
@@ -38,7 +37,7 @@ type PlannedFilter struct {
 	// Planned has the alternatives of a group.
 	Planned [][]PlannedFilter
 	// Keys is set if Values are keys, which are compared with those of the field's values.
-	Keys *fieldvalue.Comparer
+	Keys *sqlvalue.Comparer
 	// Numbers is the same comparison for the JSON numbers at a path, without Not; it may be nil. With In, either may hold.
 	// With another operator, it replaces the comparison of texts in a document or an element that has such numbers.
 	Numbers *PlannedFilter
@@ -53,7 +52,7 @@ type PlannedSort struct {
 
 	ByKey    bool     // the keys of its values are compared
 	Labels   []string // of an enum, in their order; else nil
-	Ordering string   // see fieldvalue.Comparer.Ordering
+	Ordering string   // see sqlvalue.Comparer.Ordering
 }
 
 // Normalized returns the query with the filters and the conditions of the plan. The values in groups stay as written.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/internal/sqlvalue"
 )
 
 // comparer returns how the field's values are compared, or nil if the engine's own comparison applies.
-func (f *Field) comparer() *fieldvalue.Comparer {
+func (f *Field) comparer() *sqlvalue.Comparer {
 	if f == nil || f.SQL == nil {
 		return nil
 	}
@@ -37,8 +37,8 @@ func (f *PlannedFilter) compareAsSQL() error {
 		if values[i], err = c.Parse(literal); err != nil {
 			return fmt.Errorf("%q: %w", f.Field, err)
 		}
-		if byKey && f.Op != In && len(literal) > fieldvalue.BoundBytesMax {
-			return fmt.Errorf("%q is ordered by its beginning, so a bound has at most %d bytes; shorten it", f.Field, fieldvalue.BoundBytesMax)
+		if byKey && f.Op != In && len(literal) > sqlvalue.BoundBytesMax {
+			return fmt.Errorf("%q is ordered by its beginning, so a bound has at most %d bytes; shorten it", f.Field, sqlvalue.BoundBytesMax)
 		}
 		if byKey {
 			values[i] = c.Key(values[i])

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/textquery"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/typed"
@@ -58,11 +57,11 @@ type Vectors struct {
 // Words returns what a query searches for in a generation with a text section, and where. The match.Query is nil if the
 // query has no text.
 func (q *Query) Words(settings *words.Settings) (*match.Query, match.Scope, error) {
-	return q.words(textquery.Parse(q.Text), settings)
+	return q.words(match.ParseSyntax(q.Text), settings)
 }
 
 // words is Words for a caller that has parsed Text.
-func (q *Query) words(text *textquery.Node, settings *words.Settings) (*match.Query, match.Scope, error) {
+func (q *Query) words(text *match.Syntax, settings *words.Settings) (*match.Query, match.Scope, error) {
 	scope := q.scope(settings).Within(q.In)
 	switch {
 	case q.Typed == nil && strings.TrimSpace(q.Text) == "":

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/lanternist/lanternist/internal/base/period"
 )
 
 // Ranges asks for the numbers of documents below the first bound, from each bound to below the next, and from the last.
@@ -115,8 +113,8 @@ func (f *Field) checkBounds(bounds []string) error {
 // isBefore compares two valid bounds.
 func (f *Field) isBefore(a, b string, now time.Time) bool {
 	if f.Kind == KindDate {
-		x, errX := period.Parse(a, now)
-		y, errY := period.Parse(b, now)
+		x, errX := ParsePeriod(a, now)
+		y, errY := ParsePeriod(b, now)
 		return errX == nil && errY == nil && x.From.Before(y.From)
 	}
 	x, okX := new(big.Rat).SetString(a)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/views/match"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Limits of q. They are the same on every engine, and keep a query from exhausting the stack, the heap or the
@@ -24,7 +24,7 @@ const (
 )
 
 // planText reads q, and returns the limits that it exceeds.
-func (c *Catalog) planText(text string) (tree *textquery.Node, problems []string) {
+func (c *Catalog) planText(text string) (tree *match.Syntax, problems []string) {
 	if len(text) > TextBytesMax {
 		return nil, []string{fmt.Sprintf("q has %d bytes, at most %d are read", len(text), TextBytesMax)}
 	}
@@ -35,7 +35,7 @@ func (c *Catalog) planText(text string) (tree *textquery.Node, problems []string
 	if n := strings.Count(text, "(") + strings.Count(text, "|") + strings.Count(text, "+"); n > OperatorsMax {
 		add("q has %d of the characters ( | and +, at most %d are allowed", n, OperatorsMax)
 	}
-	tree = textquery.Parse(text)
+	tree = match.ParseSyntax(text)
 	size, fields := measure(tree), len(c.Words())
 	if c.Text != nil {
 		fields = 1 // all have their terms in one
@@ -68,7 +68,7 @@ func (c *Catalog) planText(text string) (tree *textquery.Node, problems []string
 }
 
 // FirstInexact returns the first leaf with a ~, or nil.
-func FirstInexact(tree *textquery.Node) *textquery.Node {
+func FirstInexact(tree *match.Syntax) *match.Syntax {
 	for leaf := range tree.Leaves() {
 		if leaf.Distance > 0 {
 			return leaf
@@ -88,13 +88,13 @@ type textSize struct {
 	fuzzyBytes  int // of all fuzzy terms
 }
 
-func measure(tree *textquery.Node) (size textSize) {
+func measure(tree *match.Syntax) (size textSize) {
 	for leaf := range tree.Leaves() {
-		size.words += max(1, analysis.Count(leaf.Text))
+		size.words += max(1, words.Count(leaf.Text))
 		switch {
-		case leaf.Kind == textquery.Prefix:
+		case leaf.Kind == match.SyntaxPrefix:
 			size.prefixBytes = max(size.prefixBytes, len(leaf.Text))
-		case leaf.Kind == textquery.Term && leaf.Distance > 0:
+		case leaf.Kind == match.SyntaxTerm && leaf.Distance > 0:
 			size.fuzzyTerms++
 			size.fuzzyBytes += len(leaf.Text)
 		}

@@ -5,12 +5,12 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/typed"
 )
 
-// How much the words of a document count depends on the share of the text that it has; see highlight.Coverage.
+// How much the words of a document count depends on the share of the text that it has; see match.Coverage.
 const (
 	weakCoverage   = 0.2 // up to here, they count nothing: "for" says little about "luggage for a flight"
 	strongCoverage = 0.6 // from here on, their whole score counts
@@ -24,8 +24,8 @@ const (
 )
 
 // coverage returns how much of the text each of the best documents by words has, by id.
-func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]highlight.Coverage, error) {
-	shares := map[string]highlight.Coverage{}
+func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]match.Coverage, error) {
+	shares := map[string]match.Coverage{}
 	if s.NoHits || len(words.Hits) == 0 {
 		return shares, nil
 	}
@@ -41,7 +41,7 @@ func (s *steps) coverage(ctx context.Context, words *query.Result) (map[string]h
 	if err != nil {
 		return nil, err
 	}
-	of := highlight.CoverageOf(wanted, scope)
+	of := match.CoverageOf(wanted, scope)
 	for _, hit := range result.Hits {
 		shares[hit.ID] = of(hit.Source)
 	}
@@ -62,7 +62,7 @@ func (s *steps) listing(hits []query.Hit) query.Query {
 // mix scales the scores of each list to the range from 0 to 1, weighs those of words by their coverage, and adds them by
 // share. A part of the text counts half unless the vector agrees. A document without a vector gets its score of words for
 // both parts, so that it is not lost while it waits.
-func mix(words, nearest []query.Hit, coverage map[string]highlight.Coverage, share float64) []query.Ranked {
+func mix(words, nearest []query.Hit, coverage map[string]match.Coverage, share float64) []query.Ranked {
 	between := func(value, from, to float64) float64 { return min(1, max(0, (value-from)/(to-from))) }
 	scores, near := map[string]float64{}, map[string]float64{}
 	for i, score := range scaled(nearest) {

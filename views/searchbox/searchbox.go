@@ -15,7 +15,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/geo"
 	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/query"
@@ -108,11 +107,11 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 // Distance returns how many metres a document is from a place, or nil if it has none. The engines store places with
 // different precision, so the distance is computed from the document.
 func Distance(near *query.Near, document []byte) *float64 {
-	place, ok := geo.FromJSON(jsonscan.At(document, near.Field))
+	place, ok := query.PointFromJSON(jsonscan.At(document, near.Field))
 	if !ok {
 		return nil
 	}
-	return new(geo.Distance(geo.Point{Lat: near.Lat, Lon: near.Lon}, place))
+	return new(query.Distance(query.Point{Lat: near.Lat, Lon: near.Lon}, place))
 }
 
 func (b *Box) find(ctx context.Context, r Request) (*Answer, error) {

@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // An ampersand is also stored as the words that people type for it. A token of its own would be rare,
@@ -33,14 +31,14 @@ func (a Analyzer) conjunctions() []string {
 var ampersand = regexp.MustCompile(`&(#?\w+;|\w+=)?|＆`)
 
 // spelledOut returns the conjunctions for the first n ampersands of a text, or for all if n is negative.
-func (a Analyzer) spelledOut(text string, n int) (words []analysis.Word) {
+func (a Analyzer) spelledOut(text string, n int) (words []Segment) {
 	if !strings.Contains(text, "&") && !strings.Contains(text, "＆") {
 		return nil
 	}
 	for _, at := range ampersand.FindAllStringIndex(text, -1) {
 		if n != 0 && isAmpersand(text[at[0]:at[1]]) {
 			for _, conjunction := range a.conjunctions() {
-				words = append(words, analysis.Word{Text: conjunction, From: at[0], To: at[1]})
+				words = append(words, Segment{Text: conjunction, From: at[0], To: at[1]})
 			}
 			n--
 		}

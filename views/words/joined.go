@@ -4,8 +4,6 @@ import (
 	"iter"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // People type "Wi-Fi" also as "wifi". So a compound, which is a few words with connectors between them, also has a
@@ -21,12 +19,12 @@ const compoundWordsMax = 4
 
 // compound is the compound that ends with the last word of a text so far.
 type compound struct {
-	analysis.Word
+	Segment
 	words int
 }
 
 // add enters the next word of a text. It reports true if a compound has ended before the word.
-func (c *compound) add(text string, word analysis.Word) (ended analysis.Word, ok bool) {
+func (c *compound) add(text string, word Segment) (ended Segment, ok bool) {
 	if c.words > 0 && c.To < word.From && text[c.To] != ' ' {
 		if between, is := connectors[text[c.To:word.From]]; is && joinable(c.Text, word.Text, between) {
 			if c.words++; c.words <= compoundWordsMax {
@@ -44,8 +42,8 @@ func (c *compound) add(text string, word analysis.Word) (ended analysis.Word, ok
 }
 
 // end returns the joined form, if the last words have one.
-func (c *compound) end() (analysis.Word, bool) {
-	return c.Word, c.words > 1 && c.words <= compoundWordsMax
+func (c *compound) end() (Segment, bool) {
+	return c.Segment, c.words > 1 && c.words <= compoundWordsMax
 }
 
 // joinable reports false for two numbers that would become another one, as in "3-4". After letters, as in "RS-25-48", they
@@ -69,11 +67,11 @@ type joiner struct {
 	stored   bool // the forms are for an index
 	compound compound
 	serial   serial
-	forms    []analysis.Word
+	forms    []Segment
 }
 
 // add enters the next word of the text.
-func (j *joiner) add(word analysis.Word) {
+func (j *joiner) add(word Segment) {
 	j.keep(j.compound.add(j.text, word))
 	j.keep(j.serial.add(j.text, word))
 	j.keep(withSigns(j.text, word))
@@ -86,14 +84,14 @@ func (j *joiner) add(word analysis.Word) {
 	}
 }
 
-func (j *joiner) keep(form analysis.Word, ok bool) {
+func (j *joiner) keep(form Segment, ok bool) {
 	if ok {
 		j.forms = append(j.forms, form)
 	}
 }
 
 // end returns the forms after the last word.
-func (j *joiner) end() []analysis.Word {
+func (j *joiner) end() []Segment {
 	j.keep(j.compound.end())
 	j.keep(j.serial.end())
 	if j.stored { // Reader.add enters the conjunctions

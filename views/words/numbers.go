@@ -3,8 +3,6 @@ package words
 import (
 	"regexp"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 const digits = "0123456789"
@@ -17,12 +15,12 @@ const (
 
 // serial is the number with connectors that ends with the last word of a text so far.
 type serial struct {
-	analysis.Word
+	Segment
 	groups int
 }
 
 // add enters the next word of a text. It reports true if a number has ended before the word.
-func (s *serial) add(text string, word analysis.Word) (ended analysis.Word, ok bool) {
+func (s *serial) add(text string, word Segment) (ended Segment, ok bool) {
 	isNumber := strings.TrimLeft(word.Text, digits) == ""
 	if s.groups > 0 && (isNumber || word.Text == "x") { // the check digit of an ISBN
 		if between, is := connectors[text[s.To:word.From]]; is && between == "" {
@@ -40,8 +38,8 @@ func (s *serial) add(text string, word analysis.Word) (ended analysis.Word, ok b
 }
 
 // end returns the digits of the last words, if they are such a number.
-func (s *serial) end() (analysis.Word, bool) {
-	return s.Word, s.groups > 1 && len(s.Text) >= serialDigitsMin && len(s.Text) <= serialDigitsMax
+func (s *serial) end() (Segment, bool) {
+	return s.Segment, s.groups > 1 && len(s.Text) >= serialDigitsMin && len(s.Text) <= serialDigitsMax
 }
 
 var thousands = regexp.MustCompile(`^[1-9]\d{0,2}([.,]\d{3})+\pL*$`)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // Forms has the tokens of a word.
@@ -75,7 +74,7 @@ func (r *Reader) add(field int, text string) {
 		if forms == nil {
 			continue
 		}
-		if pair := analysis.Characters(word.Text); len(pair) > 1 {
+		if pair := Characters(word.Text); len(pair) > 1 {
 			characters = append(characters, pair...)
 		}
 		if 0 < before.To && before.To < word.From && isAmpersand(text[before.To:word.From]) {

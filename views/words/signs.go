@@ -4,13 +4,11 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // withSigns returns a word with the signs at its end, as in "C++", "F#" and "S9+". It reports false if there are none. A
 // single sign before another word, as in "salt+pepper", is punctuation.
-func withSigns(text string, word analysis.Word) (analysis.Word, bool) {
+func withSigns(text string, word Segment) (Segment, bool) {
 	rest := text[word.To:]
 	if rest == "" || rest[0] != '+' && rest[0] != '#' {
 		return word, false
@@ -22,7 +20,7 @@ func withSigns(text string, word analysis.Word) (analysis.Word, bool) {
 	if !isJoinable(last) || len(signs) == 1 && isJoinable(next) {
 		return word, false
 	}
-	return analysis.Word{Text: word.Text + signs, From: word.From, To: word.To + len(signs)}, true
+	return Segment{Text: word.Text + signs, From: word.From, To: word.To + len(signs)}, true
 }
 
 // isSignedLetter reports whether the signs make another word of a letter: "C++" and "C#" are not "C". A single plus does

@@ -3,25 +3,23 @@ package words
 import (
 	"iter"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
-// split is analysis.Paired, but also splits a word such as "Dr.Martens" at its full stops, colons and underscores. A
+// split is SplitPaired, but also splits a word such as "Dr.Martens" at its full stops, colons and underscores. A
 // number such as 3.14 stays whole, and so does "C++".
-func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
-	return func(visit func(analysis.Word) bool) {
-		yield := func(word analysis.Word) bool {
+func (a Analyzer) split(text string) iter.Seq[Segment] {
+	return func(visit func(Segment) bool) {
+		yield := func(word Segment) bool {
 			word.Text = unify(word.Text) // here, so that all digits are joined and grouped alike
 			return word.Text == "" || visit(word)
 		}
-		for word := range analysis.Paired(text) {
+		for word := range SplitPaired(text) {
 			from := word.From
 			for at := from; at < word.To; at++ {
 				if !separates(text, at) {
 					continue
 				}
-				if from < at && !yield(analysis.Word{Text: strings.ToLower(text[from:at]), From: from, To: at}) {
+				if from < at && !yield(Segment{Text: strings.ToLower(text[from:at]), From: from, To: at}) {
 					return
 				}
 				from = at + 1

@@ -1,5 +1,5 @@
-// Package terms analyzes the documents and queries of views with a text section. Every engine stores what it returns,
-// so all find and rank the same words.
+// Package words splits texts into words, and analyzes the documents and queries of views with a text section. Every
+// engine stores what it returns, so all find and rank the same words.
 //
 // A word has a spelling, in lower case and without accents, and a term, which is the stem of the spelling. Both are
 // stored in indexes, so a change of the rules needs a new format of these indexes.
@@ -11,9 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
 // Settings is the part of a text section that decides what is stored. Generations store it as JSON.
@@ -82,7 +79,7 @@ type Analyzer struct {
 
 // Analyzer returns the analyzer of the settings' language.
 func (s *Settings) Analyzer() Analyzer {
-	stemmer, _ := stem.For(s.Language) // views and sinks refuse an unknown language
+	stemmer, _ := Stemmer(s.Language) // views and sinks refuse an unknown language
 	a := Analyzer{language: s.Language, stem: stemmer}
 	for i, f := range s.Fields {
 		if f.Parts {
@@ -107,7 +104,7 @@ func (a Analyzer) Words(text string) iter.Seq[Word] {
 }
 
 // visit passes a word to yield, unless it has no spelling. It reports false if yield does.
-func (a Analyzer) visit(word analysis.Word, yield func(Word) bool) bool {
+func (a Analyzer) visit(word Segment, yield func(Word) bool) bool {
 	spelling := a.spelling(word.Text)
 	return spelling == "" || yield(Word{Spelling: spelling, Term: a.Term(spelling), From: word.From, To: word.To})
 }
@@ -130,9 +127,9 @@ func (a Analyzer) Term(spelling string) string {
 
 // spelling returns the spelling of a word in lower case. It is "" if the word has only invisible characters.
 func (a Analyzer) spelling(word string) string {
-	if analysis.IsUnspaced(word) {
+	if IsUnspaced(word) {
 		return word
 	}
 	word = strings.ReplaceAll(foldAll(word), ",", ".") // only a number has a comma
-	return shorten(stem.TrimApostrophes(a.language, word))
+	return shorten(TrimApostrophes(a.language, word))
 }

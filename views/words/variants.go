@@ -5,9 +5,6 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
-
-	"github.com/lanternist/lanternist/internal/text/analysis"
-	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
 // Variants has the tokens that keep what the spelling of a word loses.
@@ -33,11 +30,11 @@ var digraphs = map[string]*strings.Replacer{
 
 // Variants returns the variants of a word, which is given as it is written.
 func (a Analyzer) Variants(written string) (v Variants) {
-	if isASCII(written) && a.language != "turkish" || analysis.IsUnspaced(written) {
+	if isASCII(written) && a.language != "turkish" || IsUnspaced(written) {
 		return v
 	}
 	written = strings.ToLower(written)
-	spelling, accented := a.spelling(written), unify(shorten(stem.TrimApostrophes(a.language, keepAccents(written))))
+	spelling, accented := a.spelling(written), unify(shorten(TrimApostrophes(a.language, keepAccents(written))))
 	if v.Keys = keystrokes(spelling); spelling == "" || accented == "" {
 		return v
 	}

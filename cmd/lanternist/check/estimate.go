@@ -9,7 +9,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/used"
-	"github.com/lanternist/lanternist/internal/cli/sizing"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -19,11 +18,11 @@ import (
 const savingMin = 100 << 20
 
 // estimate returns the cost of the deployment that the files describe.
-func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
+func (s *examinedSource) estimate(ctx context.Context) *Estimate {
 	least := *s.cfg
 	least.Source.Columns = config.ColumnsUsed
 	use := used.ReadersOf(&least).With(s.compiled, nil)
-	return sizing.Run(ctx, sizing.Request{
+	return EstimateCost(ctx, SizingRequest{
 		Source: capture.SourceConfig(s.cfg), Mirror: mirror.Config{PlainIndexes: !*s.cfg.Mirror.IndexColumns},
 		Tables: s.report.Tables, Views: s.compiled, SinksOf: sinks.Configured(s.cfg).Of,
 		IsUsed: func(table *row.Schema, column string) bool {
@@ -35,7 +34,7 @@ func (s *examinedSource) estimate(ctx context.Context) *sizing.Estimate {
 }
 
 // recommendUsed returns a note if unused columns are a large part of the mirror.
-func recommendUsed(e *sizing.Estimate) []kind.Problem {
+func recommendUsed(e *Estimate) []kind.Problem {
 	if e.All == nil || e.All.MirrorBytes-e.Used.MirrorBytes < max(savingMin, e.All.MirrorBytes/4) {
 		return nil
 	}

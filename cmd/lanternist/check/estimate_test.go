@@ -3,13 +3,11 @@ package check
 import (
 	"strings"
 	"testing"
-
-	"github.com/lanternist/lanternist/internal/cli/sizing"
 )
 
 func TestRecommendUsed(t *testing.T) {
-	mirror := func(mib int64) *sizing.Cost { return &sizing.Cost{MirrorBytes: mib << 20} }
-	for name, e := range map[string]*sizing.Estimate{
+	mirror := func(mib int64) *Cost { return &Cost{MirrorBytes: mib << 20} }
+	for name, e := range map[string]*Estimate{
 		"failed":        {Error: "locked"},
 		"already set":   {Used: mirror(500)},
 		"few bytes":     {All: mirror(90), Used: mirror(1)},
@@ -19,7 +17,7 @@ func TestRecommendUsed(t *testing.T) {
 			t.Errorf("%s: %v", name, notes)
 		}
 	}
-	notes := recommendUsed(&sizing.Estimate{All: mirror(1000), Used: mirror(700)})
+	notes := recommendUsed(&Estimate{All: mirror(1000), Used: mirror(700)})
 	if len(notes) != 1 || !strings.Contains(notes[0].What, "700.0 MiB instead of 1000.0 MiB") {
 		t.Error(notes)
 	}

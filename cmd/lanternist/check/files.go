@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/used"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -65,7 +64,7 @@ func checkFit(ctx context.Context, cfg *config.Config, running *daemonQuery, def
 	}
 	memory := running.memory(ctx, cfg)
 	f.usable = slices.Concat(catalog, folds.Definitions(declared))
-	f.compiled, err = daemon.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).Follows), f.usable)
+	f.compiled, err = daemon.CompileViews(cfg, memory.Apply(defs, config.HealingOf(cfg).Follows), f.usable)
 	f.problems = slices.Concat(f.problems,
 		problemsOf("privacy", daemon.CheckPrivacy(cfg, f.usable, memory.Personal)),
 		daemon.SensitiveColumns(cfg, used.Mark(cfg, nil, catalog, f.compiled), memory.Personal),

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,7 +51,7 @@ func (q *daemonQuery) readMemory(ctx context.Context, cfg *config.Config) (m fol
 
 // currentTables returns the names of the tables that the daemon captures, and where source.tables differs from them.
 func currentTables(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config) (names []string, warnings []kind.Problem) {
-	if !healing.Of(cfg).Follows || len(daemon.memory(ctx, cfg).Tables) == 0 {
+	if !config.HealingOf(cfg).Follows || len(daemon.memory(ctx, cfg).Tables) == 0 {
 		return source.Tables, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)

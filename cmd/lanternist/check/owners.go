@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/engine/owners"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -21,7 +20,7 @@ func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	running := sync.OnceValue(func() []httpapi.ProjectorStatus { return runningProjectors(ctx, cfg) })
-	return owners.Check(ctx, cfg, compiled, func(projector string) bool {
+	return takenNames(ctx, cfg, compiled, func(projector string) bool {
 		return slices.ContainsFunc(running(), func(s httpapi.ProjectorStatus) bool {
 			return s.Projector == projector && s.Generation != 0 && s.State != projectors.StateStopped
 		})

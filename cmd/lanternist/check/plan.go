@@ -15,8 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/internal/cli/sizing"
-	"github.com/lanternist/lanternist/internal/engine/healing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -29,7 +27,7 @@ type Report struct {
 	Against  string         `json:"compared_with,omitempty"` // what the plan is compared with
 	SQL      string         `json:"sql,omitempty"`           // with --sql
 
-	Estimate *sizing.Estimate `json:"estimate,omitempty"` // absent without a plan, and with --sql
+	Estimate *Estimate `json:"estimate,omitempty"` // absent without a plan, and with --sql
 
 	Views []daemon.Prediction `json:"views,omitzero"`  // with --before
 	Saved string              `json:"saved,omitempty"` // the file that --save has written
@@ -99,7 +97,7 @@ func compare(ctx context.Context, file string, running *daemonQuery, tables []*r
 		return nil, "", err
 	}
 	memory, usable := running.memory(ctx, cfg), slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := daemon.CompileViews(cfg, memory.Apply(defs, healing.Of(cfg).Follows), usable)
+	compiled, err := daemon.CompileViews(cfg, memory.Apply(defs, config.HealingOf(cfg).Follows), usable)
 	if err != nil {
 		return nil, "", err
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/textfile"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 const (
@@ -94,7 +94,7 @@ func readSaved(file string) (*savedSchema, error) {
 		return nil, fmt.Errorf("%s is larger than %d MiB", file, savedBytesMax>>20)
 	}
 	s := &savedSchema{}
-	err = json.Unmarshal(textfile.Decode(text), s)
+	err = json.Unmarshal(yamlfile.DecodeText(text), s)
 	switch newer := jsonrecord.Check(s.Format, savedFormat); {
 	case newer != nil:
 		return nil, fmt.Errorf("read %s: %w", file, newer)

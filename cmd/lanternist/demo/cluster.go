@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -106,7 +106,7 @@ func (c *cluster) await(ctx context.Context, done func(*httpapi.Status) bool) (*
 	if err != nil {
 		return nil, err
 	}
-	for delay.For(ctx, askEvery) == nil {
+	for backoff.Sleep(ctx, askEvery) == nil {
 		s := &httpapi.Status{}
 		if client.Send(ctx, http.MethodGet, "/v1/status", s) != nil {
 			continue // a node is starting, or was killed
@@ -140,13 +140,13 @@ func (c *cluster) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for delay.For(ctx, askEvery) == nil {
+	for backoff.Sleep(ctx, askEvery) == nil {
 		var change struct{ State, Error string }
 		err := client.Send(ctx, http.MethodPost, "/v1/apply", &change)
 		if answer, ok := errors.AsType[*remote.AnswerError](err); ok && answer.Status == http.StatusUnprocessableEntity {
 			return err
 		}
-		for err == nil && change.State == string(httpapi.JobRunning) && delay.For(ctx, askEvery) == nil {
+		for err == nil && change.State == string(httpapi.JobRunning) && backoff.Sleep(ctx, askEvery) == nil {
 			err = client.Send(ctx, http.MethodGet, "/v1/apply", &change)
 		}
 		switch {

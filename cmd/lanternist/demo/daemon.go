@@ -39,7 +39,9 @@ func (c *demonstration) runDaemon(ctx context.Context, perform func(context.Cont
 		return err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	return d.While(ctx, func(running context.Context, n *daemon.Daemon) error { return perform(running, singleDaemon{n, &c.Options}) })
+	return d.While(ctx, func(running context.Context, n *daemon.Daemon) error {
+		return perform(running, singleDaemon{n, &c.Options})
+	})
 }
 
 func (d singleDaemon) awaitViews(ctx context.Context) (int64, error) {

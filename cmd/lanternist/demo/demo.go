@@ -23,7 +23,6 @@ import (
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/internal/testing/traffic"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -251,13 +250,13 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())
 	}
-	cfg := traffic.Config{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
+	cfg := shop.LoopConfig{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
 	if c.Rate > 0 {
 		cfg.Hold = func(ctx context.Context) error { return keepUp(ctx, n) }
 	}
 	if !c.Once {
 		say("Traffic is on (seed %d). Ctrl-C ends everything.", seed)
-		return nil, c.trafficFor(ctx, n, pool, &plausibleTraffic{Config: cfg, pause: 2 * time.Second}, 0)
+		return nil, c.trafficFor(ctx, n, pool, &plausibleTraffic{LoopConfig: cfg, pause: 2 * time.Second}, 0)
 	}
 	say("Traffic for %s (seed %d) …", c.For, seed)
 	awkward := &shop.Traffic{Pool: pool, Workers: cfg.Workers, Rate: cfg.Rate, Hold: cfg.Hold, Seed: seed}

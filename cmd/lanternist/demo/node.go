@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -50,7 +50,7 @@ func (c *cluster) supervise(ctx context.Context, n *node) error {
 			return fmt.Errorf("node %s has failed: %w", n.name, err)
 		}
 		c.say("Node %s has ended, and starts again in %s.", n.name, output.Duration(restartAfter))
-		if delay.For(ctx, restartAfter) != nil {
+		if backoff.Sleep(ctx, restartAfter) != nil {
 			return nil //nolint:nilerr // the demo was stopped
 		}
 	}

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-
-	"github.com/lanternist/lanternist/internal/cli/demo/pageserver"
 )
 
 // startPage starts the example page, with its own database and daemon. It returns the page's URL, and a function that
@@ -34,7 +32,7 @@ func (c *demonstration) runPage(ctx context.Context, ready chan<- string) (err e
 	if err != nil {
 		return err
 	}
-	page, err := pageserver.Start(ctx, pageserver.Options{
+	page, err := StartPage(ctx, PageOptions{
 		Database: database, Dir: filepath.Join(filepath.Dir(c.cfg.File), "storefront"), API: FreeAddress(ctx, "127.0.0.1:0"),
 	})
 	if err != nil {

@@ -11,8 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/traffic"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 var (
@@ -39,7 +38,7 @@ func createPlausible(ctx context.Context, conn *pgx.Conn, size shop.Size) error 
 
 // plausibleActions are mostly visits, carts and stock counts, so that the shop grows slowly. Orders can leave each open
 // status faster than they enter it.
-var plausibleActions = []traffic.Action{
+var plausibleActions = []shop.Action{
 	call(330, "view_product(demo.any_customer(), demo.any_product())"),
 	call(6, "add_customers(1, '0')"),
 	call(2, "move(demo.any_customer())"),
@@ -56,8 +55,8 @@ var plausibleActions = []traffic.Action{
 }
 
 // call returns an action that calls a function of the schema demo. The traffic's seed determines its random values.
-func call(weight int, function string) traffic.Action {
-	return traffic.Action{Kind: function, Weight: weight, Run: func(ctx context.Context, tx pgx.Tx, r *rand.Rand) error {
+func call(weight int, function string) shop.Action {
+	return shop.Action{Kind: function, Weight: weight, Run: func(ctx context.Context, tx pgx.Tx, r *rand.Rand) error {
 		_, err := tx.Exec(ctx, "SELECT demo."+function+" FROM setseed($1)", r.Float64())
 		return err
 	}}
@@ -75,9 +74,9 @@ var exampleChanges = []string{
 
 // plausibleTraffic changes the shop of createPlausible as customers and staff would.
 type plausibleTraffic struct {
-	traffic.Config
+	shop.LoopConfig
 	pause time.Duration // before each of exampleChanges
-	loop  traffic.Loop
+	loop  shop.Loop
 }
 
 func (t *plausibleTraffic) Counts() shop.Counts { return shop.Counts(t.loop.Counts()) }
@@ -85,14 +84,14 @@ func (t *plausibleTraffic) Counts() shop.Counts { return shop.Counts(t.loop.Coun
 func (t *plausibleTraffic) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return t.changeExample(ctx) })
-	g.Go(func() error { return t.loop.Run(ctx, t.Config, plausibleActions) })
+	g.Go(func() error { return t.loop.Run(ctx, t.LoopConfig, plausibleActions) })
 	return g.Wait()
 }
 
 // changeExample commits each of exampleChanges once.
 func (t *plausibleTraffic) changeExample(ctx context.Context) error {
 	for _, change := range exampleChanges {
-		if err := delay.For(ctx, t.pause); err != nil {
+		if err := backoff.Sleep(ctx, t.pause); err != nil {
 			return err
 		}
 		if _, err := t.Pool.Exec(ctx, change); err != nil {

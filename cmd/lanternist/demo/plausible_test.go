@@ -20,9 +20,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/traffic"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const within = 3 * time.Minute
@@ -100,7 +99,7 @@ func configureDemo(t *testing.T, out io.Writer) *demonstration {
 	ctx, server := t.Context(), devstack.PostgresServer(t, devstack.PostgresOptions{})
 	log := slog.New(slog.NewTextHandler(failing{t}, &slog.HandlerOptions{Level: slog.LevelError}))
 	c := &demonstration{Options: Options{
-		Workers: 2, Seed: testseed.Get(t), Listen: FreeAddress(ctx, "127.0.0.1:0"), Out: out,
+		Workers: 2, Seed: testplan.Seed(t), Listen: FreeAddress(ctx, "127.0.0.1:0"), Out: out,
 		Log:      func(config.Log) *slog.Logger { return log },
 		Progress: func(string, string) capture.Progress { return noProgress{} },
 	}}
@@ -123,7 +122,7 @@ func runTraffic(t *testing.T, c *demonstration, pool *pgxpool.Pool, n int64) (st
 	var begun atomic.Int64
 	var running sync.WaitGroup
 	held := make(chan error, c.Workers+1)
-	load := &plausibleTraffic{Config: traffic.Config{Pool: pool, Workers: c.Workers, Seed: c.Seed, Hold: func(ctx context.Context) error {
+	load := &plausibleTraffic{LoopConfig: shop.LoopConfig{Pool: pool, Workers: c.Workers, Seed: c.Seed, Hold: func(ctx context.Context) error {
 		if begun.Add(1) > n {
 			held <- nil
 			<-ctx.Done()

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -27,7 +27,7 @@ type rate struct {
 // watch follows the status of the current leader until ctx ends.
 func (c *cluster) watch(ctx context.Context) error {
 	client := outgoing.Options{NoKeepAlive: true, NoProxy: true, Redirect: outgoing.FollowRedirects}.Client()
-	for delay.For(ctx, askEvery) == nil {
+	for backoff.Sleep(ctx, askEvery) == nil {
 		if err := c.readStream(ctx, client); err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // The variables by which a command finds its run.
@@ -51,7 +51,7 @@ func RunCommand(ctx context.Context, o Options, words []string) (code int, err e
 
 func checkCommand(words []string) error {
 	if _, err := exec.LookPath(words[0]); err != nil {
-		return badinput.Mark(fmt.Errorf("the command %q cannot be run: %w", words[0], errors.Unwrap(err)))
+		return diag.BadInput(fmt.Errorf("the command %q cannot be run: %w", words[0], errors.Unwrap(err)))
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func execute(ctx context.Context, words, env []string) (int, error) {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
 	defer signal.Stop(signals)
 	if err := cmd.Start(); err != nil {
-		return 0, badinput.Mark(err)
+		return 0, diag.BadInput(err)
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
@@ -103,7 +103,7 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			session.ServeHTTP(w, r)
 			return
 		}
-		if f.failures.Load() >= last || time.Now().After(end) || delay.For(r.Context(), pollInterval) != nil {
+		if f.failures.Load() >= last || time.Now().After(end) || backoff.Sleep(r.Context(), pollInterval) != nil {
 			writeNotReady(w)
 			return
 		}

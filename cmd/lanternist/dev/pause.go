@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // pauseTimeout limits the wait for sessions to disconnect.
@@ -42,7 +42,7 @@ func Pause(ctx context.Context, o Options, words []string) (code int, err error)
 		if delete(used, pauseName); len(used) == 0 {
 			return execute(ctx, words, nil)
 		}
-		if err := delay.For(ctx, pollInterval); err != nil {
+		if err := backoff.Sleep(ctx, pollInterval); err != nil {
 			return 0, err
 		}
 	}
@@ -52,7 +52,7 @@ func Pause(ctx context.Context, o Options, words []string) (code int, err error)
 func loadFolders(file string) (*config.Config, folders, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
-		return nil, folders{}, badinput.Mark(err)
+		return nil, folders{}, diag.BadInput(err)
 	}
 	f, err := foldersOf(cfg)
 	return cfg, f, err

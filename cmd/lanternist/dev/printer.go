@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/daemon"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // rememberedMax limits how many texts a printer remembers.
@@ -75,7 +75,7 @@ func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
 	}
 	lines := strings.Split(text, "\n")
 	for i := range lines {
-		lines[i] = escape.Line(lines[i])
+		lines[i] = output.EscapeLine(lines[i])
 	}
 	h.out.print(strings.Join(lines, "\n  "))
 	return nil

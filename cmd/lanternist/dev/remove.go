@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
@@ -91,7 +91,7 @@ func removeSchema(ctx context.Context, cfg *config.Config, out *printer) error {
 			return err
 		}
 		if len(readers) > 0 {
-			out.print(escape.Line(listed("Dropping the SQL views that read the temporary schema, and all that depend on them", readers)))
+			out.print(output.EscapeLine(listed("Dropping the SQL views that read the temporary schema, and all that depend on them", readers)))
 		}
 		_, err := conn.Exec(ctx, "DROP SCHEMA IF EXISTS "+pgx.Identifier{cfg.Postgres.Schema}.Sanitize()+" CASCADE")
 		return err
@@ -105,7 +105,7 @@ func removePublication(ctx context.Context, cfg *config.Config) error {
 		for exists := true; exists && err == nil; {
 			err = conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1)`, cfg.Source.Slot).Scan(&exists)
 			if exists && err == nil {
-				err = delay.For(ctx, pollInterval)
+				err = backoff.Sleep(ctx, pollInterval)
 			}
 		}
 		return err

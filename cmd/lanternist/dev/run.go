@@ -13,8 +13,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 const (
@@ -87,7 +87,7 @@ func (r *run) run(ctx context.Context) (err error) {
 		case errors.As(err, new(outdatedError)):
 			r.out.print("Starting over: " + err.Error() + ".")
 		case r.commandWaits():
-			return badinput.Mark(err)
+			return diag.BadInput(err)
 		case errors.Is(err, cdc.ErrSlotMissing): // its advice is for a permanent slot
 			r.out.print("Starting over: the replication connection was lost.")
 		case s.ready:
@@ -116,7 +116,7 @@ func (r *run) awaitRetry(ctx context.Context) {
 // await polls a condition until it is met or ctx ends.
 func await(ctx context.Context, met func() bool) {
 	for !met() {
-		if delay.For(ctx, pollInterval) != nil {
+		if backoff.Sleep(ctx, pollInterval) != nil {
 			return
 		}
 	}

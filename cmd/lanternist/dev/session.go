@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // session is one daemon with its state.
@@ -116,7 +116,7 @@ func (s *session) serve(ctx context.Context, cfg *config.Config, dir string) err
 	}}
 	ctx = cdc.WithWaitReport(ctx, func(reason string) {
 		if reason != "" {
-			s.out.print("The replication slot is not created yet: " + escape.Line(reason))
+			s.out.print("The replication slot is not created yet: " + output.EscapeLine(reason))
 		}
 	})
 	return daemon.ServeTemporary(ctx, cfg, log, o, func(ctx context.Context, n *daemon.Daemon) error {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -52,7 +52,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		if err := w.poll(ctx, status); err != nil {
 			return err
 		}
-		if err := delay.For(ctx, pollInterval); err != nil {
+		if err := backoff.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

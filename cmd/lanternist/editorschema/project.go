@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // folder has the schemas of a project. It is hidden, so that it is not taken for the folder of an event type.
@@ -76,7 +76,7 @@ func addComment(file, schema string) (bool, error) {
 		return false, err
 	}
 	if !utf8.Valid(old) {
-		return false, badinput.Mark(errors.New("the file is not in UTF-8; save it in that encoding"))
+		return false, diag.BadInput(errors.New("the file is not in UTF-8; save it in that encoding"))
 	}
 	text := withComment(old, "# yaml-language-server: $schema="+(&url.URL{Path: filepath.ToSlash(relative)}).EscapedPath())
 	if bytes.Equal(text, old) {

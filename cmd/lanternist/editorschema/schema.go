@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/text/stem"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Kind is a kind of file that has a schema.
@@ -40,7 +40,7 @@ func (k Kind) Schema() ([]byte, error) {
 		maps.Copy(definitions, own)
 	}
 	if k == View {
-		definitions["language"] = object{"enum": stem.Languages()}
+		definitions["language"] = object{"enum": words.Languages()}
 	}
 	schema["$schema"], schema["definitions"] = "http://json-schema.org/draft-07/schema#", definitions
 	schema["$comment"] = "Do not edit. To write this file again, run: lanternist editors"

@@ -10,8 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/preview"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/test/viewgen"
 )
@@ -22,8 +20,8 @@ func TestGenerated(t *testing.T) {
 	db := database(t)
 	db.Exec(viewgen.Types, "ALTER DATABASE "+db.Name()+" SET jit = off")
 	conn, compared := db.Conn(t.Context()), 0
-	first := testseed.Get(t)
-	for n := range uint64(testsize.Pick(20, 200)) {
+	first := testplan.Seed(t)
+	for n := range uint64(testplan.Size(20, 200)) {
 		seed := first + n
 		c := viewgen.Generate(seed, viewgen.All...)
 		db.Exec(c.Create() + c.Alter())

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -75,12 +75,12 @@ func Run(ctx context.Context, req Request) (Result, error) {
 func (r *Result) fill(ctx context.Context, req Request) error {
 	s, err := openSnapshot(ctx, req.Source, req.Limits.Time)
 	if err != nil {
-		return badinput.Mark(fmt.Errorf("open the source: %w", err))
+		return diag.BadInput(fmt.Errorf("open the source: %w", err))
 	}
 	defer s.close(ctx)
 	tables, err := cdc.LoadConfigured(ctx, s.conn, req.Source)
 	if err != nil {
-		return badinput.Mark(fmt.Errorf("read source.tables: %w", err))
+		return diag.BadInput(fmt.Errorf("read source.tables: %w", err))
 	}
 	v, err := req.Compile(tables)
 	if err != nil {

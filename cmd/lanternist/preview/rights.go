@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // checkRights returns an error for each table in which the role cannot read the used columns of all rows.
@@ -49,7 +49,7 @@ func (s *snapshot) checkRights(ctx context.Context, tables map[uint32]*table) er
 		return fmt.Errorf("read rights: %w", err)
 	}
 	if len(problems) > 0 {
-		return badinput.Mark(errors.Join(problems...))
+		return diag.BadInput(errors.Join(problems...))
 	}
 	return nil
 }

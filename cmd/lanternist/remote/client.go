@@ -19,9 +19,9 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/dev"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/textfile"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/outgoing"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // ErrNoDaemon means that nothing listens at the configured address.
@@ -54,7 +54,7 @@ func NewClient(cfg *config.Config) (*Client, error) {
 	}
 	options, scheme := outgoing.Options{Timeout: ClientTimeout, Redirect: outgoing.FollowRedirects}, "http://"
 	if cfg.HTTP.TLSCert != "" {
-		pem, err := textfile.Read(cfg.Path(cfg.HTTP.TLSCert))
+		pem, err := yamlfile.ReadText(cfg.Path(cfg.HTTP.TLSCert))
 		if err != nil {
 			return nil, fmt.Errorf("http.tls_cert: %w", err)
 		}
@@ -77,12 +77,12 @@ func Connect(file string) (*config.Config, *Client, error) {
 		}
 		var err error
 		if cfg, err = load(file); err != nil {
-			return nil, nil, badinput.Mark(err)
+			return nil, nil, diag.BadInput(err)
 		}
 	}
 	client, err := NewClient(cfg)
 	if err != nil {
-		return nil, nil, badinput.Mark(err)
+		return nil, nil, diag.BadInput(err)
 	}
 	client.problems = problems
 	if name, base, ok := dev.Surrounding(); ok {
@@ -202,7 +202,7 @@ func (c *Client) absent(err error) error {
 	if c.problems == nil {
 		return err
 	}
-	return badinput.Mark(fmt.Errorf("%v; the configuration has problems:\n%w", err, c.problems)) //nolint:errorlint // see above
+	return diag.BadInput(fmt.Errorf("%v; the configuration has problems:\n%w", err, c.problems)) //nolint:errorlint // see above
 }
 
 // AnswerError is an error answer of the daemon.
@@ -218,7 +218,7 @@ func (e *AnswerError) Error() string { return e.Text }
 func Refusal(err error, others ...int) error {
 	refused, ok := errors.AsType[*AnswerError](err)
 	if ok && (refused.Status == http.StatusUnprocessableEntity || slices.Contains(others, refused.Status)) {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 const (
@@ -31,7 +31,7 @@ func (c *Client) AcceptGap(ctx context.Context) (gap httpapi.AcceptedGap, err er
 	}
 	for {
 		err = c.Post(ctx, "/v1/source/accept-gap", &gap)
-		if err == nil || !time.Now().Before(until) || delay.For(ctx, outagePoll) != nil {
+		if err == nil || !time.Now().Before(until) || backoff.Sleep(ctx, outagePoll) != nil {
 			return gap, err
 		}
 	}
@@ -42,7 +42,7 @@ func (c *Client) AcceptGap(ctx context.Context) (gap httpapi.AcceptedGap, err er
 func (c *Client) awaitSource(ctx context.Context) (reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, reconnectWithin)
 	defer cancel()
-	for pause := time.Duration(0); delay.For(ctx, pause) == nil; pause = outagePoll {
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; pause = outagePoll {
 		var status httpapi.Status
 		err := c.Send(ctx, http.MethodGet, "/v1/status", &status)
 		if o := status.Source.Outage; o != nil && !slices.Equal(o.Reasons, []string{"source-unavailable"}) {

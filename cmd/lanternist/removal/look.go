@@ -15,8 +15,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -117,7 +117,7 @@ func (r *Remover) look(ctx context.Context) error {
 	if len(r.obstacles) > 0 { // without the slot, what stays would be read but never written again
 		text := "drop or change these objects first:"
 		for _, obstacle := range r.obstacles {
-			text += escape.Sprintf("\n  %s", obstacle)
+			text += output.Escapef("\n  %s", obstacle)
 		}
 		return &refusedError{text}
 	}
@@ -140,7 +140,7 @@ func errRunning(how string) error {
 func (r *Remover) refuseRunning(ctx context.Context) error {
 	client, err := remote.NewClient(r.cfg)
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	err = client.Get(ctx, "/v1/status", nil, nil)
 	if _, refused := errors.AsType[*remote.AnswerError](err); err == nil || refused {
@@ -211,7 +211,7 @@ func (r *Remover) ownRecord() error {
 	s := r.record.Source
 	parsed, err := pgconnect.Parse(r.cfg.Source.URL.Renewable())
 	if err != nil {
-		return badinput.Mark(fmt.Errorf("source.url: %w", err))
+		return diag.BadInput(fmt.Errorf("source.url: %w", err))
 	}
 	if r.record.Slot.Name != r.cfg.Source.Slot || parsed.Database != "" && s.Database != parsed.Database {
 		return r.foreign(fmt.Sprintf("slot %s of database %s", r.cfg.Source.Slot, parsed.Database))
@@ -225,7 +225,7 @@ func (r *Remover) foreign(configured string) error {
 	if r.cfg.Journal.InPostgres() {
 		copied = "; " + identity.DropCopiedState
 	}
-	return badinput.Mark(&refusedError{fmt.Sprintf("%s belongs to slot %s of database %s (system %s), and the configuration names %s; "+
+	return diag.BadInput(&refusedError{fmt.Sprintf("%s belongs to slot %s of database %s (system %s), and the configuration names %s; "+
 		"use the configuration of that deployment, or correct source.url and source.slot", r.controlPlace(), r.record.Slot.Name, s.Database, s.SystemID, configured) + copied})
 }
 

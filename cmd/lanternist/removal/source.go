@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/pgdepend"
 	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -163,7 +163,7 @@ func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 		r.keep("%s: the reader of slot %s may need it, too; when it does not: DROP SCHEMA lanternist CASCADE;", what, strings.Join(others, ", "))
 		return nil
 	}
-	dependents, err := pgdepend.Find(ctx, conn, "lanternist", nil)
+	dependents, err := pgconnect.Dependents(ctx, conn, "lanternist", nil)
 	if err != nil {
 		return fmt.Errorf("find what depends on schema lanternist: %w", err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -75,7 +75,7 @@ func (r *Remover) lookView(h postgres.Holding) (others []string) {
 // lookCopies finds the generations that a dump has brought into the schema of the views.
 func (r *Remover) lookCopies(ctx context.Context) error {
 	if r.cfg.Postgres == nil {
-		return badinput.Mark(&refusedError{"--copies looks in postgres.schema, and the configuration has no postgres section"})
+		return diag.BadInput(&refusedError{"--copies looks in postgres.schema, and the configuration has no postgres section"})
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -40,7 +40,7 @@ func OpenAudit(h *kind.Host, rules *Rules) (kind.Service, *audit.Index, error) {
 	}
 	a, err := newAuditing(h, rules)
 	if err != nil {
-		return kind.Service{}, nil, badinput.Mark(err)
+		return kind.Service{}, nil, diag.BadInput(err)
 	}
 	expire := func(ctx context.Context) { _ = a.index.Run(ctx, h.Logger) } // it returns only the cause of the context
 	return kind.Service{

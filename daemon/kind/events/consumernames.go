@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -30,7 +29,7 @@ func AdmitNames(names *consumers.Names, ev *event.Event) error {
 }
 
 // selectEvents sets which events the projector of a consumer without a view hands on, and at which it waits.
-func selectEvents(h *kind.Host, cfg *stream.Config, spec *consumerSpec, feed envelopes.Feed, consumer *consumers.Consumer, route *relay.Route, sender *existing.Sender) {
+func selectEvents(h *kind.Host, cfg *stream.Config, spec *consumerSpec, feed envelopes.Feed, consumer *consumers.Consumer, route *relay.Route, sender *consumers.Sender) {
 	names := route.Follow(consumer, KnownTables(h, spec.tables))
 	wants := func(eventType string) bool {
 		return consumer.Wants(eventType) || slices.ContainsFunc(names.Synonyms(eventType), consumer.Wants)

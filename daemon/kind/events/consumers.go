@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -102,12 +101,12 @@ type consumerObjects struct {
 
 // openConsumer is the value of the instance of a relay or a queue.
 type openConsumer struct {
-	sender *existing.Sender
+	sender *consumers.Sender
 	queue  *queue.Queue // nil for a relay
 }
 
 // ConsumerParts returns the senders of existing rows and the queues that are open, in the order of their objects.
-func ConsumerParts(now kind.State) (senders []*existing.Sender, queues []*queue.Queue) {
+func ConsumerParts(now kind.State) (senders []*consumers.Sender, queues []*queue.Queue) {
 	for _, value := range now.InstanceValues() {
 		if c, ok := value.(*openConsumer); ok {
 			if senders = append(senders, c.sender); c.queue != nil {
@@ -139,7 +138,7 @@ func (s *consumerSpec) previousParts() openConsumer {
 
 // keepsCopy returns a function that reports whether the consumer keeps a copy of a table. Existing rows and tombstones
 // serve that purpose.
-func (s *consumerSpec) keepsCopy(sender *existing.Sender) func() bool {
+func (s *consumerSpec) keepsCopy(sender *consumers.Sender) func() bool {
 	configured := s.From == fromExisting || s.To != nil && s.To.Tombstones
 	return func() bool { return configured || sender.SendsRows() }
 }
@@ -290,7 +289,7 @@ func removedTableWarnings(h *kind.Host, t kind.Target, name string, validated bo
 // stored returns the relays or queues that have a checkpoint, messages or a request for existing rows.
 func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, error) {
 	names, err := c.StoredStreams(ctx, prefix)
-	sending, errSending := existing.Stored(ctx, c.Control)
+	sending, errSending := consumers.StoredRuns(ctx, c.Control)
 	names = append(names, slices.DeleteFunc(sending, func(name string) bool { return !strings.HasPrefix(name, prefix) })...)
 	if prefix == queue.Prefix && err == nil {
 		var queues []string
@@ -308,7 +307,7 @@ func (c *consumerObjects) forget(ctx context.Context, projector string) error {
 			return err
 		}
 	}
-	if err := existing.Forget(ctx, c.Control, projector); err != nil {
+	if err := consumers.ForgetRun(ctx, c.Control, projector); err != nil {
 		return err
 	}
 	return stream.Forget(ctx, c.Control, projector)
@@ -375,7 +374,7 @@ func (c *consumerObjects) keptWarnings(ctx context.Context, now kind.State, o *p
 
 // openStream returns the configuration of the projector of a relay or a queue, and the sender of its existing rows. It
 // gives a new one its checkpoint, and drops one that is unusable.
-func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (cfg stream.Config, sender *existing.Sender, err error) {
+func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (cfg stream.Config, sender *consumers.Sender, err error) {
 	if sender, err = c.openSender(ctx, spec); err != nil { // first: a request for rows is made only without a checkpoint
 		return cfg, nil, err
 	}

@@ -8,10 +8,10 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // headerWarnings returns the headers of a webhook that probably have a secret.
@@ -20,7 +20,7 @@ func headerWarnings(to *config.Relay) (warnings []string) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(to.Headers)) {
-		if connurl.IsSecretHeader(name, to.Headers[name]) {
+		if secret.IsSecretHeader(name, to.Headers[name]) {
 			warnings = append(warnings, "to.headers."+name+" looks like a secret; if it is one, move it to secret_headers")
 		}
 	}
@@ -71,7 +71,7 @@ func columnWarnings(c *config.Consumer, tables []*row.Schema) (warnings []string
 	for _, use := range uses {
 		if len(columns) > 0 && !use.Optional && !columns[use.Column] {
 			warnings = append(warnings, fmt.Sprintf("%s reads the column %q, which is in no table of this consumer, so the consumer waits%s",
-				use.Setting, use.Column, cmp.Or(suggest.Hint(use.Column, slices.Sorted(maps.Keys(columns))), "; correct the name")))
+				use.Setting, use.Column, cmp.Or(diag.Suggestion(use.Column, slices.Sorted(maps.Keys(columns))), "; correct the name")))
 		}
 	}
 	return warnings

@@ -8,8 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/typegen"
-	"github.com/lanternist/lanternist/internal/configtexts"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas"
@@ -24,7 +22,7 @@ func LoadContracts(c *config.Config) (*contracts.Registry, error) {
 	return read.Types, read.Err
 }
 
-func contractsOf(c *config.Config) *configtexts.Contracts {
+func contractsOf(c *config.Config) *config.ContractFiles {
 	return c.Texts.Contracts.OrRead(c.Path(c.Events.Contracts.Dir), c.Events.Contracts.Compatibility)
 }
 
@@ -106,7 +104,7 @@ func NewConsumers(cfg *config.Config, registry *contracts.Registry) (*consumers.
 	configs := map[string]consumers.Config{}
 	for name, c := range cfg.Events.Consumers {
 		if c.View != "" { // without types, the consumer's key could read all events from the API
-			c.Types = map[string]int{c.View + documents.Stored: 0, c.View + documents.Removed: 0}
+			c.Types = map[string]int{c.View + consumers.DocumentStored: 0, c.View + consumers.DocumentRemoved: 0}
 		}
 		configs[name] = consumers.Config{Types: c.Types, Mode: consumers.Mode(c.Mode)}
 	}

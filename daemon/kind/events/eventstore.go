@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -30,7 +30,7 @@ func NewStore(h *kind.Host) (*eventstore.Store, error) {
 	}
 	pool, err := StorePool(h.Config, h.Guard)
 	if err != nil {
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	}
 	h.OnClose(func() error {
 		pool.Close()

@@ -9,8 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -25,7 +24,7 @@ const (
 
 // openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows. A
 // changed consumer keeps its sender, so that no request is lost.
-func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*existing.Sender, error) {
+func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*consumers.Sender, error) {
 	selection, err := existingSelection(&spec.Consumer)
 	if err != nil {
 		return nil, err
@@ -40,7 +39,7 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 	if sender != nil {
 		sender.Select(selection)
 	} else {
-		tables := func() []existing.Table {
+		tables := func() []consumers.Table {
 			now := c.State()
 			current, _ := follow.OutboxesOf(c.ConfigInForce(), c.Registry).Current(c.ConfigInForce(), now.CapturedTables())
 			all := existingTables(current, now.CapturedTables())
@@ -49,8 +48,8 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 			}
 			return append(all, c.ledgers.uncaptured(now)...)
 		}
-		sender, err = existing.Open(ctx, existing.Config{Consumer: spec.name, Projector: spec.projector, Selection: selection},
-			existing.Parts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.Logger)
+		sender, err = consumers.OpenSender(ctx, consumers.SenderConfig{Consumer: spec.name, Projector: spec.projector, Selection: selection},
+			consumers.SenderParts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.Logger)
 	}
 	if err != nil {
 		return nil, err
@@ -62,7 +61,7 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 }
 
 // requestFirst requests what a new consumer gets beside the journal: existing rows, or the history of the event store.
-func (c *consumerObjects) requestFirst(ctx context.Context, spec *consumerSpec, sender *existing.Sender) error {
+func (c *consumerObjects) requestFirst(ctx context.Context, spec *consumerSpec, sender *consumers.Sender) error {
 	_, begun, err := c.checkpoint(ctx, spec.projector)
 	if _, requested := sender.Status(); err != nil || requested {
 		return err
@@ -77,33 +76,33 @@ func (c *consumerObjects) requestFirst(ctx context.Context, spec *consumerSpec, 
 		return nil
 	}
 	err = sender.Start(ctx, nil)
-	if _, refused := errors.AsType[*existing.RefusedError](err); refused {
-		err = badinput.Mark(fromExistingError(spec.name, err))
+	if _, refused := errors.AsType[*consumers.RefusedError](err); refused {
+		err = diag.BadInput(fromExistingError(spec.name, err))
 	}
 	return err
 }
 
 // existingSelection returns the selection of tables for a consumer's existing rows.
-func existingSelection(c *config.Consumer) (existing.Selection, error) {
+func existingSelection(c *config.Consumer) (consumers.Selection, error) {
 	types := map[string]int{} // without versions, which need the contracts
 	for name := range c.Types {
 		types[name] = 0
 	}
 	set, err := consumers.New(map[string]consumers.Config{"": {Types: types}}, nil)
 	if err != nil {
-		return existing.Selection{}, err
+		return consumers.Selection{}, err
 	}
 	consumer, err := set.Get("")
-	return existing.Selection{Wants: consumer.Wants, OnlyOutbox: c.To != nil && presetOf(c.To) == relay.Debezium}, err
+	return consumers.Selection{Wants: consumer.Wants, OnlyOutbox: c.To != nil && presetOf(c.To) == relay.Debezium}, err
 }
 
 // existingTables describes captured tables. problems has those that are not followed, by name.
-func existingTables(cfg *config.Config, captured []*row.Schema) []existing.Table {
-	tables := make([]existing.Table, len(captured))
+func existingTables(cfg *config.Config, captured []*row.Schema) []consumers.Table {
+	tables := make([]consumers.Table, len(captured))
 	for i, s := range captured {
 		name := s.QualifiedName()
 		outbox := name == "lanternist.outbox" || slices.ContainsFunc(cfg.Events.Outbox, func(o config.Outbox) bool { return o.Table == name })
-		tables[i] = existing.Table{Schema: s, HasEvents: outbox || name == envelopes.EventStoreTable}
+		tables[i] = consumers.Table{Schema: s, HasEvents: outbox || name == envelopes.EventStoreTable}
 	}
 	return tables
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -62,7 +62,7 @@ func CheckFilterNames(ctx context.Context, s *stores.Stores, t *envelopes.Transl
 		}
 	}
 	if len(problems) > 0 {
-		return badinput.Mark(errors.Join(problems...))
+		return diag.BadInput(errors.Join(problems...))
 	}
 	return nil
 }

@@ -12,11 +12,11 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
 
@@ -57,10 +57,10 @@ func (ls *ledgers) wanted() (all []*viewLedger) {
 }
 
 // uncaptured returns the wanted ledgers that are not captured yet, so that requests for their rows can wait.
-func (ls *ledgers) uncaptured(now kind.State) (tables []existing.Table) {
+func (ls *ledgers) uncaptured(now kind.State) (tables []consumers.Table) {
 	for _, l := range ls.wanted() {
 		if l.table(now) == nil {
-			tables = append(tables, existing.Table{Schema: l.name, Problem: cmp.Or(l.problem(), "view "+l.view+" is being built or read")})
+			tables = append(tables, consumers.Table{Schema: l.name, Problem: cmp.Or(l.problem(), "view "+l.view+" is being built or read")})
 		}
 	}
 	return tables
@@ -86,7 +86,7 @@ func (ls *ledgers) run(ctx context.Context) {
 			}
 			swept = time.Now()
 		}
-		if delay.For(ctx, pause) != nil {
+		if backoff.Sleep(ctx, pause) != nil {
 			return
 		}
 	}
@@ -107,7 +107,7 @@ func (ls *ledgers) sweep(ctx context.Context, known map[string]*row.Schema) erro
 		if slices.ContainsFunc(wanted, func(l *viewLedger) bool { return captureName(l.name) == name }) {
 			continue
 		}
-		readers, err := existing.Readers(ctx, ls.Control, table.QualifiedName())
+		readers, err := consumers.RunsOfTable(ctx, ls.Control, table.QualifiedName())
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // DeclaredProcesses returns the valid processes of the configuration, and the errors of all others.
@@ -33,7 +33,7 @@ func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
 			for _, use := range p.Uses() {
 				if use.Service != "" && !slices.Contains(services, use.Service) {
 					errs = append(errs, p.Problemf(use.Line, "there is no service %q%s; set processes.services.%s.url in %s",
-						use.Service, suggest.Hint(use.Service, services), use.Service, cfg.File))
+						use.Service, diag.Suggestion(use.Service, services), use.Service, cfg.File))
 				}
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/queue"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -48,7 +48,7 @@ func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter
 func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*kind.Instance, error) {
 	route, err := consumerRoute(spec.name, &spec.Consumer)
 	if err != nil {
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	}
 	consumer, err := c.consumers.Get(spec.name)
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/relay/targets"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -50,7 +49,7 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 	if c.To == nil {
 		return nil, nil, nil
 	}
-	target, opening := targets.OpenConfigured(ctx, c.To)
+	target, opening := openConfiguredTarget(ctx, c.To)
 	route, compiling := relay.NewRoute(consumerRules(c))
 	if opening != nil {
 		opening = fmt.Errorf("to: %w", opening)
@@ -70,7 +69,7 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (opened *kind.Instance, err error) {
 	target, route, err := OpenRelay(ctx, spec.name, &spec.Consumer)
 	if err != nil {
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	}
 	defer func() {
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -93,7 +93,7 @@ func readRules(ctx context.Context, cfg *config.Config, s *stores.Stores, tables
 		_, err = envelopes.New(d, event.Source{}, nil)
 	}
 	if err != nil {
-		return d, stored, badinput.Mark(err)
+		return d, stored, diag.BadInput(err)
 	}
 	if _, err := jsonrecord.Read(ctx, s.Control, keyRules, jsonrecord.First, &stored); err != nil {
 		return d, stored, fmt.Errorf("read the stored event rules: %w", err)

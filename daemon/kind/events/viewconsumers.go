@@ -12,10 +12,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -31,7 +31,7 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, o
 		switch i := slices.Index(names, c.View); {
 		case c.View == "":
 		case i < 0:
-			problems = append(problems, cfg.Problem(at+".view", "there is no view "+c.View+cmp.Or(suggest.Hint(c.View, names), "; add it, or remove the consumer")))
+			problems = append(problems, cfg.Problem(at+".view", "there is no view "+c.View+cmp.Or(diag.Suggestion(c.View, names), "; add it, or remove the consumer")))
 		case cfg.Postgres == nil:
 			problems = append(problems, cfg.Problem(at+".view", "documents are sent from Postgres; add the section postgres, with the source's url"))
 		case !slices.Contains(sinks.Configured(cfg).Of(compiled[i]), sinks.Postgres):
@@ -109,7 +109,7 @@ func (c *consumerObjects) ledgerOf(spec *consumerSpec) *viewLedger {
 
 // requestDocuments requests all documents, unless a consumer has got those of this ledger, and can continue. Then
 // it requests only those for which a changed filter has another result.
-func (c *consumerObjects) requestDocuments(ctx context.Context, spec *consumerSpec, sender *existing.Sender) error {
+func (c *consumerObjects) requestDocuments(ctx context.Context, spec *consumerSpec, sender *consumers.Sender) error {
 	cp, continues, err := c.checkpoint(ctx, spec.projector)
 	if err == nil && continues {
 		continues, err = c.CanContinue(cp)

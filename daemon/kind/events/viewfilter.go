@@ -14,15 +14,14 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/documents"
-	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 )
 
-// storedFilter is the form of existing.Selection.Filter.
+// storedFilter is the form of consumers.Selection.Filter.
 type storedFilter struct {
 	When    string `json:"when,omitempty"`
 	Pattern any    `json:"pattern,omitempty"`
@@ -44,7 +43,7 @@ func parseFilter(text string) (*relay.Route, error) {
 }
 
 // viewReader reads a view for one consumer. It returns no documents that the consumer's filter would misread. It
-// implements documents.State.
+// implements consumers.ViewState.
 type viewReader struct {
 	*viewLedger
 	rules relay.Rules
@@ -66,8 +65,8 @@ func readerOf(c *consumerObjects, spec *consumerSpec) *viewReader {
 }
 
 // feed returns the feed of the consumer, and what is left of its route. It sets which events its projector hands on.
-func (r *viewReader) feed(cfg *stream.Config, route *relay.Route, sender *existing.Sender) (*documents.Feed, *relay.Route) {
-	f := &documents.Feed{View: r.view, Table: r.name, Source: r.host.Source, State: r, Resend: sender.Restart, Refiltered: sender.Refiltered}
+func (r *viewReader) feed(cfg *stream.Config, route *relay.Route, sender *consumers.Sender) (*consumers.DocumentFeed, *relay.Route) {
+	f := &consumers.DocumentFeed{View: r.view, Table: r.name, Source: r.host.Source, State: r, Resend: sender.Restart, Refiltered: sender.Refiltered}
 	if earlier, err := parseFilter(sender.Earlier()); err == nil { // without it, all documents are sent
 		f.Earlier, _ = earlier.Split()
 	}
@@ -105,7 +104,7 @@ func (r *viewReader) addTo(s projectors.Status) projectors.Status {
 	return s
 }
 
-// check returns an error that wraps documents.ErrUnfit if the filter does not fit a generation.
+// check returns an error that wraps consumers.ErrUnfitFilter if the filter does not fit a generation.
 func (r *viewReader) check(generation projectors.Info) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,14 +112,14 @@ func (r *viewReader) check(generation projectors.Info) error {
 	if next := r.host.State().ObjectStatus(r.own.Name).Target; next != nil && next.Same(&r.own.Object) {
 		r.own = next
 	} else if next != nil && len(r.rules.DocumentPaths()) > 0 { // the view may have switched already
-		return fmt.Errorf("%w: the consumer is being changed", documents.ErrUnfit)
+		return fmt.Errorf("%w: the consumer is being changed", consumers.ErrUnfitFilter)
 	}
 	now := viewVersions{hash: generation.Hash, stored: generation.Definition, paused: len(r.status().Paused) > 0}
 	now.file, _ = r.own.Value.(*views.Definition)
 	if now.wanted, now.served = r.compiled(); now != r.checked {
 		r.checked, r.unfit = now, nil
 		if why := now.misfit(r.rules); why != "" {
-			r.unfit = fmt.Errorf("%w: in the live generation of view %s, %s", documents.ErrUnfit, r.view, why)
+			r.unfit = fmt.Errorf("%w: in the live generation of view %s, %s", consumers.ErrUnfitFilter, r.view, why)
 		}
 	}
 	return r.unfit

@@ -11,9 +11,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
-	"github.com/lanternist/lanternist/internal/documents"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -65,15 +65,15 @@ func (l *viewLedger) Recorded(ctx context.Context, atLeast event.Offset, ids []s
 	ctx, cancel := context.WithTimeout(ctx, mirrorWait)
 	defer cancel()
 	if table == nil || !m.Loaded(table.OID) || broadcast.Until(ctx, m.Progress, func(at mirror.Progress) bool { return at.Offset >= atLeast }) != nil {
-		return nil, documents.ErrNotReady
+		return nil, consumers.ErrLaterNotice
 	}
 	snapshot, err := m.Snapshot(ctx)
 	if err != nil { // Snapshot fails only when ctx ends
-		return nil, documents.ErrNotReady
+		return nil, consumers.ErrLaterNotice
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
 	if !m.Loaded(table.OID) {
-		return nil, documents.ErrNotReady
+		return nil, consumers.ErrLaterNotice
 	}
 	for _, id := range ids {
 		rec, _, err := snapshot.Get(table.OID, row.KeyOf(id))

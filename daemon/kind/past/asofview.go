@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/views"
 )
@@ -18,7 +18,7 @@ func (p *Past) Freeze(ctx context.Context, now *views.View, moment asof.Moment, 
 	plan, err := p.Views.Plan(ctx, now, moment, into)
 	switch {
 	case errors.Is(err, asof.ErrName), errors.Is(err, asof.ErrFuture):
-		return nil, badinput.Mark(err)
+		return nil, diag.BadInput(err)
 	case err != nil:
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func DropAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, name st
 	d := &kind.Host{Stores: open, Config: cfg, Logger: log}
 	s := asof.New(asofConfig(d), asof.Parts{Control: d.Control, Schemas: d.Registry, Letters: d.Letters, Stores: frozenStores(&d.Sinks)}, d.Logger)
 	if err := s.Drop(ctx, name, nil); errors.Is(err, asof.ErrUnknown) {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	} else if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
@@ -144,7 +144,7 @@ func CheckFrozen(ctx context.Context, h *kind.Host) error {
 		}
 	}
 	if len(errs) > 0 {
-		return badinput.Mark(errors.Join(errs...))
+		return diag.BadInput(errors.Join(errs...))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/control"
@@ -45,7 +45,7 @@ func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.P
 	defer cancel()
 	x, err := newExecutor(cfg, nil, executor.Config{Processes: wanted, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	defer x.Pool().Close()
 	problems, err := x.Check(ctx)
@@ -54,7 +54,7 @@ func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.P
 	}
 	some, err := compareProcesses(ctx, cfg, x, deployed)
 	if problems = append(problems, some...); problems != nil {
-		return badinput.Mark(errors.Join(problems...))
+		return diag.BadInput(errors.Join(problems...))
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (p *processObjects) admit(ctx context.Context, t kind.Target, wanted []*pro
 		return nil
 	}
 	err := admitProcesses(ctx, t.Config, wanted, deployed)
-	if err == nil || !optional || errors.As(err, new(*badinput.Error)) {
+	if err == nil || !optional || errors.As(err, new(*diag.InputError)) {
 		return err
 	}
 	p.Logger.Warn("processes not checked against the event store", "error", err)

@@ -5,7 +5,6 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/process/locks"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -13,6 +12,6 @@ import (
 func exposeProcesses(h *kind.Host, x *executor.Executor, parts *httpapi.Parts) error {
 	scan := inspect.ScanFolds(h.Mirror, func() []*row.Schema { return h.State().FoldTables() })
 	parts.Processes = httpapi.Processes{Executor: x, Inspector: inspect.New(x, scan)}
-	parts.Locks = locks.New(x.Pool())
+	parts.Locks = inspect.NewLocks(x.Pool())
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // admitChange refuses a changed definition that would harm open instances, and returns the warnings for the plan. It
@@ -29,7 +29,7 @@ func (p *processObjects) admitChange(ctx context.Context, t kind.Target, next *p
 		return nil, err
 	}
 	if problems != nil {
-		return nil, badinput.Mark(errors.Join(problems...))
+		return nil, diag.BadInput(errors.Join(problems...))
 	}
 	if was := p.executor.Process(next.Name); was != nil && t.File != nil {
 		more, err := p.executor.ChangeWarnings(ctx, was, next)
@@ -70,7 +70,7 @@ func admitChangesAtStart(ctx context.Context, cfg *config.Config, changed []*pro
 	defer cancel()
 	x, err := newChecker(cfg)
 	if err != nil {
-		return badinput.Mark(err)
+		return diag.BadInput(err)
 	}
 	defer x.Pool().Close()
 	var problems []error
@@ -82,7 +82,7 @@ func admitChangesAtStart(ctx context.Context, cfg *config.Config, changed []*pro
 		problems = append(problems, some...)
 	}
 	if problems != nil {
-		return badinput.Mark(errors.Join(problems...))
+		return diag.BadInput(errors.Join(problems...))
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // CheckStore returns what keeps the processes from running on the event store's database.
@@ -115,7 +115,7 @@ func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (pro
 			ofTable := slices.Contains([]string{"created", "updated", "deleted"}, typ[strings.LastIndexByte(typ, '.')+1:])
 			if !ofTable && !slices.Contains(known, typ) {
 				problems = append(problems, kind.Problem{Where: "processes", Warning: true,
-					What: p.Problemf(0, "%s waits for %s, which no contract declares and no process emits%s", p.Name, typ, suggest.Hint(typ, known)).Error()})
+					What: p.Problemf(0, "%s waits for %s, which no contract declares and no process emits%s", p.Name, typ, diag.Suggestion(typ, known)).Error()})
 			}
 		}
 	}

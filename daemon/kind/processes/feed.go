@@ -18,9 +18,8 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/base/logsafe"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -145,7 +144,7 @@ func (f *processFeed) run(ctx context.Context) {
 	case <-ctx.Done():
 	case <-f.prepared:
 	}
-	for delay.For(ctx, failoverCheckInterval) == nil {
+	for backoff.Sleep(ctx, failoverCheckInterval) == nil {
 		f.retry(ctx, "recover inputs", f.recoverInputs)
 	}
 }
@@ -266,7 +265,7 @@ func (f *processFeed) handle(ctx context.Context, events []event.Event, omits fu
 	}
 	partial := &stream.PartialError{}
 	for _, i := range slices.Sorted(maps.Keys(reasons)) {
-		why := logsafe.Mark(reasons[i], "the process cannot take the event; the dead letter has the cause")
+		why := secret.HideFromLog(reasons[i], "the process cannot take the event; the dead letter has the cause")
 		partial.Refused = append(partial.Refused, stream.RefusedEvent{Index: i, Err: why})
 	}
 	return partial

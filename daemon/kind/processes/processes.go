@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -80,7 +80,7 @@ func Open(h *kind.Host, rules *events.Rules) (s kind.Service, err error) {
 	}
 	x, err := newExecutor(h.Config, h.Guard, executor.Config{Rows: newProcessRows(h).read, Marks: h.Control}, h.Logger)
 	if err != nil {
-		return s, badinput.Mark(err)
+		return s, diag.BadInput(err)
 	}
 	s.Objects = ObjectKinds(h, rules, x, isStoreCaptured)
 	h.OnClose(func() error {

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/internal/engine/recoverylog"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views/trust"
@@ -22,7 +22,7 @@ import (
 // daemon outlasts gaps. A repeated input has no second effect.
 type redoer struct {
 	feed    *processFeed
-	losses  recoverylog.Losses
+	losses  capture.Losses
 	earlier earlierStarts
 
 	mu        sync.Mutex // held while inputs are decided
@@ -36,7 +36,7 @@ type redoer struct {
 // newRedoer returns the redoer of a feed that has its position.
 func newRedoer(ctx context.Context, f *processFeed) (*redoer, error) {
 	h := f.host
-	all, err := recoverylog.Read(ctx, h.Control)
+	all, err := capture.ReadRecoveries(ctx, h.Control)
 	if err != nil {
 		return nil, err
 	}

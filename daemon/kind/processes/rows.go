@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/internal/broadcast"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -109,7 +109,7 @@ func rowKey(table *row.Schema, v *process.RowValue) ([]byte, error) {
 		t := &table.Columns[table.Key[n]].Type
 		if t.Class == row.Bool {
 			texts[n] = strings.NewReplacer("true", "t", "false", "f").Replace(text)
-		} else if value, err := celrow.Text(t, types.String(text)); err == nil { // other types are compared as written
+		} else if value, err := expr.ColumnText(t, types.String(text)); err == nil { // other types are compared as written
 			texts[n] = string(value.Text)
 		}
 	}

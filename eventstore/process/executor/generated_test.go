@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -43,11 +41,11 @@ func TestGeneratedDecisions(t *testing.T) {
 
 // generate runs rounds for a share of the time. It stops at the first failure.
 func generate(t *testing.T, s system, share float64, instances int, what string) {
-	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_PROCESSES_FOR"), testsize.Pick("15s", "1m")))
+	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_PROCESSES_FOR"), testplan.Size("15s", "1m")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	first, ends := seed, map[process.Status]int{}
 	defer func() {
 		if t.Logf("seeds %d to %d; instances: %v", first, seed, ends); t.Failed() {

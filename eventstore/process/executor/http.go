@@ -16,8 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
-	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/internal/secret"
 )
@@ -129,7 +128,7 @@ func (c *client) secretsOf(req *http.Request) (secrets []string) {
 		secrets = append(secrets, password, base64.StdEncoding.EncodeToString([]byte(req.URL.User.Username()+":"+password)))
 	}
 	for name := range c.Headers {
-		if value := req.Header.Get(name); connurl.IsSecretHeader(name, value) {
+		if value := req.Header.Get(name); secret.IsSecretHeader(name, value) {
 			secrets = append(secrets, value[strings.LastIndexByte(value, ' ')+1:])
 		}
 	}
@@ -144,7 +143,7 @@ func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 	if err != nil {
 		body = nil // it may end within a secret
 	}
-	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryafter.Parse(resp.Header, time.Now(), maxRetryAfter)}
+	o := outcome{class: classify(resp.StatusCode), answer: body, wait: backoff.RetryAfter(resp.Header, time.Now(), maxRetryAfter)}
 	o.status, o.summary = resp.StatusCode, strings.TrimSpace(strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode))
 	o.open = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout // a proxy has given up
 	if o.class != answered && one.Personal {

@@ -14,15 +14,15 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 const clients = 32
 
 // record runs the clients, and returns their operations.
 func record(t *testing.T, rounds int, operate func(client int, random *rand.Rand) (any, error)) (history []porcupine.Operation) {
-	seed, began := testseed.Get(t), time.Now()
+	seed, began := testplan.Seed(t), time.Now()
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	for client := range clients {

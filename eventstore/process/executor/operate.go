@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Errors of operators' requests.
@@ -43,7 +43,7 @@ func (d *deployed) exists(kind, name string) error {
 		return fmt.Errorf("%w: %q is neither process nor service", ErrInvalid, kind)
 	}
 	if !slices.Contains(known, name) {
-		return fmt.Errorf("%s %q %w%s", kind, name, ErrNotFound, suggest.Hint(name, known))
+		return fmt.Errorf("%s %q %w%s", kind, name, ErrNotFound, diag.Suggestion(name, known))
 	}
 	return nil
 }

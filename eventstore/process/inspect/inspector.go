@@ -1,4 +1,4 @@
-// Package inspect answers an operator's questions about running processes. It changes nothing.
+// Package inspect answers an operator's questions about running processes, and takes and releases their semantic locks.
 //
 // Counts and lists scan the process's fold in the mirror, so they are slightly behind the source. Their memory does
 // not depend on the number of instances. A single instance is read from its stream in the source, and is current.
@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Inspector reads the instances of an executor. It is safe for concurrent use.
@@ -121,5 +121,5 @@ func (i *Inspector) process(name string) (*process.Process, error) {
 	for _, p := range i.executor.Processes() {
 		names = append(names, p.Name)
 	}
-	return nil, fmt.Errorf("process %q %w%s", name, executor.ErrNotFound, suggest.Hint(name, names))
+	return nil, fmt.Errorf("process %q %w%s", name, executor.ErrNotFound, diag.Suggestion(name, names))
 }

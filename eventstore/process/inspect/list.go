@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/internal/diag"
 )
 
 // Filter selects a page of instances. Zero values select all, but Limit must be positive.
@@ -52,7 +52,7 @@ func (i *Inspector) List(ctx context.Context, name string, f Filter) (InstancePa
 		found.add(r)
 	})
 	if err == nil && !known {
-		err = fmt.Errorf("%w: %s has no state %q%s", executor.ErrInvalid, name, f.State, suggest.Hint(f.State, states))
+		err = fmt.Errorf("%w: %s has no state %q%s", executor.ErrInvalid, name, f.State, diag.Suggestion(f.State, states))
 	}
 	return found.page(), err
 }

@@ -14,9 +14,8 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // The variables that expressions can use, by where they are.
@@ -99,7 +98,7 @@ func environment(variables []string) *expr.Env {
 // columnType returns the type of the column that a path such as state.total names, or nil.
 func (p *parser) columnType(path string) *cel.Type {
 	if name, ok := strings.CutPrefix(path, "state."); ok && p.process.Column(name) != nil {
-		return celrow.Type(&p.process.Column(name).Type)
+		return expr.ColumnType(&p.process.Column(name).Type)
 	}
 	return nil
 }
@@ -136,7 +135,7 @@ func (p *parser) checkMembers(root ast.Expr, line int, what string) (columns []s
 		}
 		if !slices.Contains(known, member) {
 			valid = false
-			p.Addf(line, "%s: %s has no %q%s; it has %s", what, variable, member, suggest.Hint(member, known), strings.Join(known, ", "))
+			p.Addf(line, "%s: %s has no %q%s; it has %s", what, variable, member, diag.Suggestion(member, known), strings.Join(known, ", "))
 		}
 	}))
 	return columns, valid

@@ -12,8 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celjson"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -29,7 +27,7 @@ func (e *celProgram) JSON(v *process.Values, required bool) (json.RawMessage, er
 	if err != nil {
 		return nil, err
 	}
-	text, err := celjson.Append(nil, result.Value)
+	text, err := expr.AppendJSON(nil, result.Value)
 	if err == nil && required {
 		err = result.Required()
 	}
@@ -129,7 +127,7 @@ func stateOf(v *process.Values) (map[string]any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("column %s: %w", c.Name, err)
 		}
-		value, err := celrow.Value(&c.Type, text)
+		value, err := expr.ColumnValue(&c.Type, text)
 		if err != nil {
 			return nil, fmt.Errorf("column %s: %w", c.Name, err)
 		}
@@ -142,7 +140,7 @@ func decode(text json.RawMessage) (any, error) {
 	if len(text) == 0 {
 		return types.NullValue, nil
 	}
-	return celrow.JSON(text)
+	return expr.JSONValue(text)
 }
 
 // columnText returns the text that Postgres has for a JSON value in a column of type t.
@@ -154,11 +152,11 @@ func columnText(t *row.Type, value json.RawMessage) (row.Value, error) {
 	case t.Class == row.JSON:
 		return row.Value{Kind: row.Text, Text: value}, nil
 	case t.Class == row.Numeric && value[0] != '"' && !bytes.ContainsAny(value, "eE"):
-		return celrow.Text(t, types.String(value)) // to the last digit
+		return expr.ColumnText(t, types.String(value)) // to the last digit
 	}
-	v, err := celrow.JSON(value)
+	v, err := expr.JSONValue(value)
 	if err != nil {
 		return row.Value{}, process.ErrNoJSON
 	}
-	return celrow.Text(t, v)
+	return expr.ColumnText(t, v)
 }

@@ -13,12 +13,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -59,8 +57,8 @@ type parser struct {
 // name returns a name of lower-case letters, digits and _.
 func (p *parser) name(n *yaml.Node, what string) string {
 	name := p.Text(n, what)
-	if name != "" && !ident.Valid(name) {
-		p.Addf(n.Line, "%s: %q is no name: %s", what, name, ident.Rule)
+	if name != "" && !diag.IsValidName(name) {
+		p.Addf(n.Line, "%s: %q is no name: %s", what, name, diag.NameRule)
 	}
 	return name
 }
@@ -315,7 +313,7 @@ func (p *parser) assignments(n *yaml.Node, what string, variables []string) (all
 			for i := range names {
 				names[i] = p.process.Columns[i].Name
 			}
-			p.Addf(key.Line, "%s: columns has no %q%s", what, key.Value, suggest.Hint(key.Value, names))
+			p.Addf(key.Line, "%s: columns has no %q%s", what, key.Value, diag.Suggestion(key.Value, names))
 		}
 		all = append(all, &process.Assignment{Column: key.Value, Value: p.expression(value, what+"."+key.Value, variables)})
 	})

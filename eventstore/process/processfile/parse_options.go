@@ -8,8 +8,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // maxLocks is how many locks an instance may take.
@@ -55,7 +55,7 @@ func (p *parser) versions(n *yaml.Node) {
 	types := p.process.AllTypes()
 	p.Pairs(n, "versions", nil, func(key, value *yaml.Node) {
 		if !slices.Contains(types, key.Value) {
-			p.Addf(key.Line, "versions: the process neither reads nor emits %q%s", key.Value, suggest.Hint(key.Value, types))
+			p.Addf(key.Line, "versions: the process neither reads nor emits %q%s", key.Value, diag.Suggestion(key.Value, types))
 		}
 		version, err := strconv.ParseInt(value.Value, 10, 32)
 		if err != nil || version < 1 || value.ShortTag() != "!!int" {

@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // maxRows is how many rows a process may declare.
@@ -57,6 +57,6 @@ func (p *parser) rowColumn(n *yaml.Node, what string) *process.RowColumn {
 		names = append(names, source.Name)
 	}
 	p.Addf(n.Line, "%s: rows has no %q%s; declare it, as in rows: {%s: {SCHEMA.TABLE: state.KEY}}",
-		what, path[1], suggest.Hint(path[1], names), path[1])
+		what, path[1], diag.Suggestion(path[1], names), path[1])
 	return nil
 }

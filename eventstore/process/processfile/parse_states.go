@@ -9,9 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 )
 
 // addState adds a state or step.
@@ -80,7 +79,7 @@ func (p *parser) duration(n *yaml.Node, what string) time.Duration {
 	if text == "" {
 		return 0
 	}
-	d, err := duration.Parse(text)
+	d, err := yamlfile.ParseDuration(text)
 	if err != nil {
 		p.Addf(n.Line, "%s: %v", what, err)
 	} else if d <= 0 {
@@ -161,7 +160,7 @@ func (p *parser) connect() {
 			} else if next != nil {
 				following[s] = append(following[s], next)
 			} else if r.To != "" && !slices.Contains(names, r.To) {
-				p.Addf(r.Line, "to: there is no state %q%s; there are %s", r.To, suggest.Hint(r.To, names), strings.Join(names, ", "))
+				p.Addf(r.Line, "to: there is no state %q%s; there are %s", r.To, diag.Suggestion(r.To, names), strings.Join(names, ", "))
 			}
 		}
 		if next := p.process.State(s.Next); next != nil {

@@ -8,7 +8,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
@@ -82,7 +81,7 @@ func (p *parser) times(s *process.State, n *yaml.Node, what string) {
 
 // time reads an expression for a time. It checks the type of a constant and of a single column.
 func (p *parser) time(n *yaml.Node, what string) *process.Expression {
-	if _, err := duration.Parse(n.Value); err == nil {
+	if _, err := yamlfile.ParseDuration(n.Value); err == nil {
 		p.Addf(n.Line, `%s: %s is a duration; write a time such as %s, or use "within" or "after"`, what, n.Value, timeExample)
 		return nil
 	}

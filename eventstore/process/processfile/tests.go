@@ -15,8 +15,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -303,7 +303,7 @@ func (p *parser) statedTables(n *yaml.Node, what string) process.StatedTables {
 				read = append(read, source.Table)
 			}
 			if !slices.Contains(read, table.Value) {
-				p.Addf(table.Line, "%s: the process reads no table %q%s", what, table.Value, suggest.Hint(table.Value, read))
+				p.Addf(table.Line, "%s: the process reads no table %q%s", what, table.Value, diag.Suggestion(table.Value, read))
 			}
 		}
 		tables[table.Value] = map[string]json.RawMessage{}

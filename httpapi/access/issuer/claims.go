@@ -16,7 +16,6 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
 // costLimit bounds the work of one expression, in CEL's units.
@@ -89,7 +88,7 @@ func variables(payload map[string]any) (expr.Variables, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, err := celrow.JSON(text)
+	value, err := expr.JSONValue(text)
 	return expr.Variables{"jwt": value}, err
 }
 

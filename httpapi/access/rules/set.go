@@ -4,6 +4,8 @@
 // in them. A condition without a value selects none. Without such a rule the user reads nothing.
 //
 // Package views reads and checks the section. The callers pass every document through Grant.Matches and Grant.Project.
+//
+// A ClaimsStore composes the claims that come from a view.
 package rules
 
 import (
@@ -16,7 +18,6 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/internal/expr/userexpr"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -203,7 +204,7 @@ func (r *rule) checkWhen(served *views.View, claims map[string]any) error {
 		return undecided(err)
 	}
 	for _, e := range slices.Concat(r.rows, slices.Concat(r.any...)) {
-		if len(userexpr.Common(e.claims, r.when.claims)) == 0 {
+		if len(expr.CommonPaths(e.claims, r.when.claims)) == 0 {
 			continue
 		}
 		c := newCondition(served, e.field)
@@ -227,10 +228,10 @@ type expression struct {
 func compile(text string) *expression {
 	e := &expression{text: strings.Join(strings.Fields(text), " ")}
 	var problems []expr.Problem
-	if e.program, problems = userexpr.Compile(text); e.program == nil {
+	if e.program, problems = expr.CompileRule(text); e.program == nil {
 		e.err = fmt.Errorf("%s is not valid: %v", e.text, problems)
 	}
-	e.claims = userexpr.Paths(e.program)
+	e.claims = expr.ClaimPaths(e.program)
 	return e
 }
 
@@ -238,7 +239,7 @@ func (e *expression) eval(claims map[string]any) (ref.Val, error) {
 	if e.err != nil {
 		return nil, e.err
 	}
-	result, err := e.program.Eval(userexpr.Claims(claims))
+	result, err := e.program.Eval(expr.Claims(claims))
 	if err == nil {
 		return result.Value, nil
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/cloud/azureauth"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 )
 
 func init() { blob.Register("azblob", open, validate) }
@@ -67,7 +67,7 @@ func bearer(credential azcore.TokenCredential, service *url.URL) (func(*http.Req
 	if service.Scheme != "https" {
 		return nil, fmt.Errorf("%s is not authenticated with a token, which anyone on the way could read; use https", service.Redacted())
 	}
-	tokens := azureauth.NewTokens(credential, "https://storage.azure.com/.default")
+	tokens := cloudauth.NewAzureTokens(credential, "https://storage.azure.com/.default")
 	return func(r *http.Request, _ []byte) error {
 		token, err := tokens.Get(r.Context())
 		if err != nil {

@@ -18,8 +18,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/secret"
 )
 
 // schemes are the schemes of all supported stores.
@@ -46,18 +46,18 @@ func Validate(address string) error {
 // Open opens the store of a URL. Relative folders begin at dir, and a missing folder is created.
 func Open(ctx context.Context, address, dir string) (*blob.Bucket, error) {
 	if err := Validate(address); err != nil {
-		return nil, fmt.Errorf("open %s: %w", connurl.Mask(address), err)
+		return nil, fmt.Errorf("open %s: %w", secret.MaskURLs(address), err)
 	}
 	u, err := url.Parse(address)
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", connurl.Mask(address), err)
+		return nil, fmt.Errorf("open %s: %w", secret.MaskURLs(address), err)
 	}
 	if u.Scheme == "file" {
 		return openFolder(u, dir)
 	}
 	b, err := blob.Open(context.WithoutCancel(ctx), u) // the store is used after ctx has ended
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", connurl.Mask(address), err)
+		return nil, fmt.Errorf("open %s: %w", secret.MaskURLs(address), err)
 	}
 	return b, nil
 }

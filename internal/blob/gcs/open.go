@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/cloud/googleauth"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 )
 
 func init() { blob.Register("gs", open, validate) }
@@ -71,14 +71,14 @@ func open(ctx context.Context, u *url.URL) (blob.Store, error) {
 		return s, nil
 	}
 	if !o.anonymous {
-		found, err := google.FindDefaultCredentialsWithParams(googleauth.Context(ctx), google.CredentialsParams{Scopes: []string{scope}, UniverseDomain: o.universe})
+		found, err := google.FindDefaultCredentialsWithParams(cloudauth.GoogleContext(ctx), google.CredentialsParams{Scopes: []string{scope}, UniverseDomain: o.universe})
 		if err != nil {
 			return nil, err
 		}
 		if o.universe, err = found.GetUniverseDomain(); err != nil {
 			return nil, err
 		}
-		s.client.Sign = googleauth.NewSigner(found.TokenSource).Sign
+		s.client.Sign = cloudauth.NewGoogleSigner(found.TokenSource).Sign
 	}
 	if o.universe == "" {
 		o.universe = "googleapis.com"

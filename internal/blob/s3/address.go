@@ -64,7 +64,7 @@ func parseEndpoint(text string) *url.URL {
 
 // host returns the host name of the region. The caller adds the bucket.
 func host(o options) string {
-	domain := cloudauth.Domain(o.region)
+	domain := cloudauth.AWSDomain(o.region)
 	fips, dualStack := "", ""
 	if o.fips {
 		fips = "-fips"

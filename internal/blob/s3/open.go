@@ -18,7 +18,7 @@ func open(ctx context.Context, u *url.URL) (blob.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := cloudauth.Load(ctx, cloudauth.Options{Region: o.region, Profile: o.profile, Role: o.role, Anonymous: o.anonymous})
+	cfg, err := cloudauth.LoadAWS(ctx, cloudauth.AWSOptions{Region: o.region, Profile: o.profile, Role: o.role, Anonymous: o.anonymous})
 	if err != nil {
 		return nil, err
 	}
@@ -31,10 +31,10 @@ func open(ctx context.Context, u *url.URL) (blob.Store, error) {
 	}
 	s.client = rest.Client{HTTP: rest.NewHTTP(), Decode: func(e *rest.Error, header http.Header, body []byte) {
 		if decode(e, header, body); e.Code == "ExpiredToken" || e.Code == "TokenRefreshRequired" {
-			e.Passing = cloudauth.Discard(cfg.Credentials)
+			e.Passing = cloudauth.DiscardAWSCredentials(cfg.Credentials)
 		}
 	}}
-	cloudauth.Trust(cfg, s.client.HTTP.Transport.(*http.Transport))
+	cloudauth.TrustAWSBundle(cfg, s.client.HTTP.Transport.(*http.Transport))
 	if !o.anonymous {
 		signing := &signer{credentials: cfg.Credentials, region: o.region, service: "s3"}
 		if o.express() {
@@ -50,7 +50,7 @@ func complete(ctx context.Context, o options, cfg aws.Config) (options, error) {
 	o.region = cfg.Region
 	if o.endpoint == "" {
 		var err error
-		if o.endpoint, err = cloudauth.Endpoint(ctx, cfg, "S3"); err != nil {
+		if o.endpoint, err = cloudauth.AWSEndpoint(ctx, cfg, "S3"); err != nil {
 			return o, err
 		}
 	}
@@ -73,7 +73,7 @@ func complete(ctx context.Context, o options, cfg aws.Config) (options, error) {
 	}
 	if !o.fips {
 		var err error
-		if o.fips, err = cloudauth.FIPS(ctx, cfg); err != nil {
+		if o.fips, err = cloudauth.AWSUsesFIPS(ctx, cfg); err != nil {
 			return o, err
 		}
 	}

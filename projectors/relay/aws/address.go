@@ -12,7 +12,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/lanternist/lanternist/internal/cloudauth"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -52,7 +51,7 @@ type place struct {
 	parent   string // the URL or ARN up to the name
 	target   string // the name
 	endpoint *url.URL
-	login    cloudauth.Options // with the region
+	login    cloudauth.AWSOptions // with the region
 	source   string
 }
 
@@ -91,7 +90,7 @@ func (k kind) read(address relay.Address) (*place, error) {
 }
 
 func (p *place) readOptions(query string) (errs []error) {
-	values, errs := requests.Options(query)
+	values, errs := relay.ReadOptions(query)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(p.options, name) {
 			errs = append(errs, fmt.Errorf("unknown option %q; there are %s", name, strings.Join(p.options, ", ")))
@@ -100,7 +99,7 @@ func (p *place) readOptions(query string) (errs []error) {
 			errs = append(errs, fmt.Errorf("option %s is there several times", name))
 		}
 	}
-	p.login = cloudauth.Options{Region: values.Get("region"), Profile: values.Get("profile"), Role: values.Get("role")}
+	p.login = cloudauth.AWSOptions{Region: values.Get("region"), Profile: values.Get("profile"), Role: values.Get("role")}
 	if p.login.Role != "" && !strings.HasPrefix(p.login.Role, "arn:") {
 		errs = append(errs, fmt.Errorf("option role is %q, want an ARN, such as arn:aws:iam::123456789012:role/relay", p.login.Role))
 	}
@@ -170,7 +169,7 @@ func (p *place) readSecret(secret string) []error {
 }
 
 func readEndpoint(text string) (*url.URL, error) {
-	u := requests.Endpoint(text, "http", "https")
+	u := relay.Endpoint(text, "http", "https")
 	if u == nil {
 		return nil, errors.New("the endpoint is not a URL such as https://vpce-1.sqs.eu-central-1.vpce.amazonaws.com")
 	}

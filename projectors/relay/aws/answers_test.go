@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -156,7 +155,7 @@ func TestOneSpoilsTheRequest(t *testing.T) {
 	if err != nil || len(rejected) != 1 || rejected[0].Index != 3 || projectors.Class(rejected[0].Err) != projectors.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
-	if want := "a b c d e " + requests.Digest(messages[6].Key); strings.Join(stored, " ") != want {
+	if want := "a b c d e " + relay.Digest(messages[6].Key); strings.Join(stored, " ") != want {
 		t.Errorf("stored %s, want %s", stored, want)
 	}
 }

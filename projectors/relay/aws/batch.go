@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -15,7 +14,7 @@ type batcher struct{ *client }
 
 // openBatcher returns the target of SQS or SNS. A message of more than requestBytes is sent alone.
 func (k kind) openBatcher(ctx context.Context, address relay.Address, requestBytes int, build func(batcher) service) (relay.Target, error) {
-	return k.open(ctx, address, requests.Limits{Messages: 10, Bytes: requestBytes, Parallel: 10}, func(c *client) *target {
+	return k.open(ctx, address, relay.RequestLimits{Messages: 10, Bytes: requestBytes, Parallel: 10}, func(c *client) *target {
 		return &target{
 			service:      build(batcher{c}),
 			capabilities: relay.Capabilities{Order: c.isFIFO(""), Deduplicate: c.isFIFO(""), MaxBytes: 1 << 20, MaxHeaders: maxHeaders},
@@ -62,7 +61,7 @@ func identifier(text string) string {
 	if len(text) <= 128 && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return text
 	}
-	return requests.Digest(text)
+	return relay.Digest(text)
 }
 
 // maxHeaders limits the user's headers. SQS accepts ten attributes, and the relay uses four.

@@ -17,20 +17,19 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // client sends signed requests to one service.
 type client struct {
 	*place
-	rest   *requests.Client
+	rest   *relay.HTTPClient
 	config aws.Config
 }
 
 // connect returns a client for an address. It sends nothing. parallel is the default of the concurrency.
 func connect(ctx context.Context, p *place, address relay.Address, parallel int) (*client, error) {
-	cfg, err := cloudauth.Load(ctx, p.login)
+	cfg, err := cloudauth.LoadAWS(ctx, p.login)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +37,7 @@ func connect(ctx context.Context, p *place, address relay.Address, parallel int)
 		cfg.Region = "us-east-1" // servers of one's own expect it
 	}
 	if address.Endpoint == "" {
-		configured, err := cloudauth.Endpoint(ctx, cfg, p.id)
+		configured, err := cloudauth.AWSEndpoint(ctx, cfg, p.id)
 		if err != nil {
 			return nil, err
 		}
@@ -49,14 +48,14 @@ func connect(ctx context.Context, p *place, address relay.Address, parallel int)
 		}
 	}
 	if p.endpoint == nil {
-		fips, err := cloudauth.FIPS(ctx, cfg)
+		fips, err := cloudauth.AWSUsesFIPS(ctx, cfg)
 		if err != nil {
 			return nil, err
 		}
 		p.endpoint = &url.URL{Scheme: "https", Host: p.host(cfg.Region, fips), Path: "/"}
 	}
-	c := &client{place: p, config: cfg, rest: requests.NewClient(address, parallel, decode)}
-	cloudauth.Trust(cfg, c.rest.Transport)
+	c := &client{place: p, config: cfg, rest: relay.NewHTTPClient(address, parallel, decode)}
+	cloudauth.TrustAWSBundle(cfg, c.rest.Transport)
 	c.rest.Sign = c.sign
 	return c, nil
 }
@@ -67,7 +66,7 @@ func (k kind) host(region string, fips bool) string {
 	if fips && !strings.HasPrefix(region, "us-gov-") {
 		name += "-fips"
 	}
-	return name + "." + region + "." + cloudauth.Domain(region)
+	return name + "." + region + "." + cloudauth.AWSDomain(region)
 }
 
 // sign signs a request with AWS Signature Version 4.

@@ -80,7 +80,7 @@ func (c *client) classify(topic, code string, status int, err error) error {
 	switch {
 	case has(passingCodes), status >= 500, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
 		return fmt.Errorf("%s: %w", path, err)
-	case has(expiredCodes) && cloudauth.Discard(c.config.Credentials):
+	case has(expiredCodes) && cloudauth.DiscardAWSCredentials(c.config.Credentials):
 		return fmt.Errorf("%s: %w", path, err)
 	case strings.HasPrefix(strings.ToLower(code), "kms"):
 		return projectors.Fatalf("Check the KMS key that encrypts the "+c.noun+", and the permission to use it.", "%s: %w", path, err)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -35,7 +34,7 @@ type buses struct {
 
 // OpenEventBridge returns the target for the ARN of an event bus. It sends no request yet.
 func OpenEventBridge(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return eventBridgeKind.open(ctx, address, requests.Limits{Messages: 10, Bytes: 1_000_000, Parallel: 10}, func(c *client) *target {
+	return eventBridgeKind.open(ctx, address, relay.RequestLimits{Messages: 10, Bytes: 1_000_000, Parallel: 10}, func(c *client) *target {
 		return &target{
 			service:      eventBridge{c, &buses{seen: map[string]time.Time{}}},
 			capabilities: relay.Capabilities{MaxHeaders: relay.NoHeaders, MaxBytes: 1<<20 - 1},

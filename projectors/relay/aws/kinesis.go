@@ -3,7 +3,6 @@ package aws
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -12,7 +11,7 @@ type kinesis struct{ *client }
 
 // OpenKinesis returns the target for the ARN of a stream. It sends no request yet.
 func OpenKinesis(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return kinesisKind.open(ctx, address, requests.Limits{Messages: 500, Bytes: 10 << 20, Parallel: 2}, func(c *client) *target {
+	return kinesisKind.open(ctx, address, relay.RequestLimits{Messages: 500, Bytes: 10 << 20, Parallel: 2}, func(c *client) *target {
 		return &target{
 			service:      kinesis{c},
 			capabilities: relay.Capabilities{MaxHeaders: relay.NoHeaders, Order: true, MaxBytes: 10 << 20},
@@ -27,7 +26,7 @@ func partitionKey(key string) string {
 	if len(key) <= 256 {
 		return key
 	}
-	return requests.Digest(key)
+	return relay.Digest(key)
 }
 
 type kinesisRecord struct {

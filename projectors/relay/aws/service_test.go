@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -126,7 +125,7 @@ func attributesArrive(t *testing.T, server string) {
 	for _, h := range all[0].Headers {
 		got[h.Name] = h.Value
 	}
-	if !reflect.DeepEqual(got, want) || all[0].Key != requests.Digest(m.Key) || string(all[0].Body) != `{"text":"\uffff"}` {
+	if !reflect.DeepEqual(got, want) || all[0].Key != relay.Digest(m.Key) || string(all[0].Body) != `{"text":"\uffff"}` {
 		t.Errorf("attributes %v, want %v; group %s, body %s", got, want, all[0].Key, all[0].Body)
 	}
 }

@@ -3,7 +3,6 @@ package aws
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -12,7 +11,7 @@ import (
 type service interface {
 	// size returns the size of a message as the service counts it.
 	size(m *relay.Message) int
-	// send sends one request, as requests.Call describes.
+	// send sends one request, as relay.Request describes.
 	send(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error)
 	// look requests a description of the target.
 	look(ctx context.Context) error
@@ -23,11 +22,11 @@ type target struct {
 	*client
 	service
 	capabilities relay.Capabilities
-	limits       requests.Limits
+	limits       relay.RequestLimits
 }
 
 // open reads an address and returns the target that build completes. limits.Parallel is a default.
-func (k kind) open(ctx context.Context, address relay.Address, limits requests.Limits, build func(*client) *target) (relay.Target, error) {
+func (k kind) open(ctx context.Context, address relay.Address, limits relay.RequestLimits, build func(*client) *target) (relay.Target, error) {
 	p, err := k.read(address)
 	if err != nil {
 		return nil, err
@@ -50,7 +49,7 @@ func (t *target) Capabilities() relay.Capabilities { return t.capabilities }
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.Send(ctx, messages, t.limits, t.size, func(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
+	return relay.SendBatches(ctx, messages, t.limits, t.size, func(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
 		// Another form of name could lead to another account.
 		if topic := messages[0].Topic; topic != "" && !t.names.MatchString(topic) {
 			return nil, projectors.Permanentf("%q is not the name of a %s", topic, t.noun)

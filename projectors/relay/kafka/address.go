@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -46,7 +45,7 @@ func (a *address) String() string { return strings.Join(a.brokers, ",") }
 // parse returns an error that names every problem of an address. The error quotes only host names, topics and names of
 // options: any other part can be a password with a special character.
 func parse(given relay.Address) (*address, error) {
-	a, problems := &address{compression: "snappy"}, new(broker.Problems)
+	a, problems := &address{compression: "snappy"}, new(relay.URLProblems)
 	a.read(given, problems)
 	if err := problems.Err("kafka", form); err != nil {
 		return nil, err
@@ -54,13 +53,13 @@ func parse(given relay.Address) (*address, error) {
 	return a, nil
 }
 
-func (a *address) read(given relay.Address, problems *broker.Problems) {
+func (a *address) read(given relay.Address, problems *relay.URLProblems) {
 	rest, ok := strings.CutPrefix(given.URL, "kafka://")
 	if !ok {
 		problems.Add("it does not begin with kafka://")
 		return
 	}
-	u, ok := broker.Split(rest, problems)
+	u, ok := relay.SplitURL(rest, problems)
 	if !ok {
 		return
 	}
@@ -78,9 +77,9 @@ func (a *address) read(given relay.Address, problems *broker.Problems) {
 	}
 }
 
-func (a *address) findBrokers(hosts string, problems *broker.Problems) {
+func (a *address) findBrokers(hosts string, problems *relay.URLProblems) {
 	for i, text := range strings.Split(hosts, ",") {
-		switch host, port, portOK := broker.SplitHost(text); {
+		switch host, port, portOK := relay.SplitHost(text); {
 		case host == "":
 			problems.Add("broker %d has no host name", i+1)
 		case !portOK:
@@ -93,7 +92,7 @@ func (a *address) findBrokers(hosts string, problems *broker.Problems) {
 	}
 }
 
-func (a *address) findTopic(path string, problems *broker.Problems) {
+func (a *address) findTopic(path string, problems *relay.URLProblems) {
 	topic, err := url.PathUnescape(path)
 	if err != nil || topic != "" && !isTopic(topic) {
 		problems.Add("%q %s", path, noTopic)
@@ -101,19 +100,19 @@ func (a *address) findTopic(path string, problems *broker.Problems) {
 	a.topic = topic
 }
 
-func (a *address) findOptions(u broker.URL, problems *broker.Problems) {
+func (a *address) findOptions(u relay.BrokerURL, problems *relay.URLProblems) {
 	options, ok := u.ReadOptions(problems,
-		broker.Bool("tls", &a.tls),
-		broker.Text("ca_file", &a.caFile), broker.Text("cert_file", &a.certFile), broker.Text("key_file", &a.keyFile),
-		broker.Func("sasl", func(value string, problems *broker.Problems) {
+		relay.BoolOption("tls", &a.tls),
+		relay.TextOption("ca_file", &a.caFile), relay.TextOption("cert_file", &a.certFile), relay.TextOption("key_file", &a.keyFile),
+		relay.FuncOption("sasl", func(value string, problems *relay.URLProblems) {
 			if a.sasl = strings.ToLower(value); !slices.Contains(mechanisms, a.sasl) {
 				problems.Add("sasl must be one of %s", strings.Join(mechanisms, ", "))
 			}
 		}),
-		broker.Text("token_url", &a.oauth.tokenURL), broker.Text("token_file", &a.oauth.tokenFile),
-		broker.Text("scope", &a.oauth.scope), broker.Text("audience", &a.oauth.audience),
-		broker.Func("extensions", a.oauth.readExtensions),
-		broker.Func("compression", func(value string, problems *broker.Problems) {
+		relay.TextOption("token_url", &a.oauth.tokenURL), relay.TextOption("token_file", &a.oauth.tokenFile),
+		relay.TextOption("scope", &a.oauth.scope), relay.TextOption("audience", &a.oauth.audience),
+		relay.FuncOption("extensions", a.oauth.readExtensions),
+		relay.FuncOption("compression", func(value string, problems *relay.URLProblems) {
 			if a.compression = value; !slices.Contains(compressions, value) {
 				problems.Add("compression must be one of %s", strings.Join(compressions, ", "))
 			}
@@ -133,7 +132,7 @@ func (a *address) findOptions(u broker.URL, problems *broker.Problems) {
 }
 
 // checkLogin compares the user and the password with the mechanism.
-func (a *address) checkLogin(problems *broker.Problems) {
+func (a *address) checkLogin(problems *relay.URLProblems) {
 	switch {
 	case a.sasl == "aws-msk-iam" && (a.user != "" || a.password != ""):
 		problems.Add("sasl=aws-msk-iam needs no user and no password")

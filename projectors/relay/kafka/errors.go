@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/lanternist/lanternist/internal/base/logsafe"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -48,7 +48,7 @@ func isOneOf(err error, list []*kerr.Error) bool {
 func (t *Target) classify(err error, named string) error {
 	code, answered := errors.AsType[*kerr.Error](err)
 	if answered {
-		err = logsafe.Mark(err, "kafka: "+code.Error())
+		err = secret.HideFromLog(err, "kafka: "+code.Error())
 	}
 	switch {
 	case err == nil:

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
-	"github.com/lanternist/lanternist/internal/cloud/azureauth"
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloudauth"
+	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // maxEventHubsBytes is the largest message. Event Hubs closes the connection after a request of 1,046,528 bytes.
@@ -22,13 +22,13 @@ const maxEventHubsBytes = 1_000_000
 const connectionString = "$ConnectionString"
 
 // namespaceHost matches the hosts of namespaces in all of Azure's clouds.
-var namespaceHost = regexp.MustCompile(connurl.AzureNamespaceSuffix + `$`)
+var namespaceHost = regexp.MustCompile(secret.AzureNamespaceSuffix + `$`)
 
 // isEventHubs reports whether a host is a namespace of Azure Event Hubs.
 func isEventHubs(host string) bool { return namespaceHost.MatchString(host) }
 
 // completeEventHubs adds what is the same for every namespace.
-func (a *address) completeEventHubs(problems *broker.Problems) {
+func (a *address) completeEventHubs(problems *relay.URLProblems) {
 	a.tls = true
 	switch {
 	case a.sasl == oauthBearer:
@@ -55,7 +55,7 @@ func azureLogin(host string) (sasl.Mechanism, error) {
 
 // bearer returns a function that makes a token for a namespace.
 func bearer(credential azcore.TokenCredential, host string) func(context.Context) (oauth.Auth, error) {
-	tokens := azureauth.NewTokens(credential, "https://"+host+"/.default")
+	tokens := cloudauth.NewAzureTokens(credential, "https://"+host+"/.default")
 	return func(ctx context.Context) (oauth.Auth, error) {
 		token, err := tokens.Get(ctx)
 		if err != nil {

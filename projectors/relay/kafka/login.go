@@ -17,7 +17,7 @@ import (
 func (a *address) logins(ctx context.Context) ([]sasl.Mechanism, error) {
 	switch {
 	case a.sasl == "aws-msk-iam":
-		cfg, err := cloudauth.Load(ctx, cloudauth.Options{})
+		cfg, err := cloudauth.LoadAWS(ctx, cloudauth.AWSOptions{})
 		if err != nil {
 			return nil, err
 		}

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 const (
@@ -39,7 +39,7 @@ type oauthOptions struct {
 var extension = regexp.MustCompile(`^([A-Za-z]+):([!-~]+)$`)
 
 // readExtensions reads name:value,name:value.
-func (o *oauthOptions) readExtensions(text string, problems *broker.Problems) {
+func (o *oauthOptions) readExtensions(text string, problems *relay.URLProblems) {
 	o.extensions = map[string]string{}
 	for pair := range strings.SplitSeq(text, ",") {
 		found := extension.FindStringSubmatch(pair)
@@ -52,7 +52,7 @@ func (o *oauthOptions) readExtensions(text string, problems *broker.Problems) {
 }
 
 // checkOAuth compares the options with the mechanism, the user and the password.
-func (a *address) checkOAuth(problems *broker.Problems) {
+func (a *address) checkOAuth(problems *relay.URLProblems) {
 	o := &a.oauth
 	switch {
 	case a.sasl != oauthBearer:

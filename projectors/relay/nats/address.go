@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/natsconn"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -16,7 +16,7 @@ import (
 // and contains no part of the credentials.
 func parse(address relay.Address) (servers, subject string, options natsconn.Files, err error) {
 	var problems []string
-	if err := connurl.Check(address.URL); err != nil {
+	if err := secret.CheckURLs(address.URL); err != nil {
 		problems = append(problems, err.Error())
 	} else {
 		servers, subject, problems = split(address.URL, &options)

@@ -10,7 +10,6 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/natstest"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -99,5 +98,5 @@ func TestSuite(t *testing.T) {
 func TestLongAttribute(t *testing.T) {
 	s := natstest.Start(t, 0)
 	r := newStream(t, s.URL(), jetstream.StreamConfig{Name: "ORDERS", Subjects: []string{"orders"}})
-	headertest.LongAttribute(t, open(t, s.URL()+"/orders"), 66_000, r.received)
+	relaytest.LongAttribute(t, open(t, s.URL()+"/orders"), 66_000, r.received)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/internal/cloud/sockets"
 	"github.com/lanternist/lanternist/internal/natsconn"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -33,7 +33,7 @@ const (
 type target struct {
 	servers, subject string
 	options          []nats.Option
-	sockets          *sockets.Group // of conn
+	sockets          *outgoing.Sockets // of conn
 
 	mu     sync.Mutex
 	conn   *nats.Conn // nil before the first use
@@ -57,8 +57,8 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	return &target{servers: servers, subject: subject, options: options, sockets: newSockets(), denials: make(chan struct{}, 1)}, nil
 }
 
-func newSockets() *sockets.Group {
-	return sockets.NewGroup((&net.Dialer{Timeout: nats.DefaultTimeout}).DialContext)
+func newSockets() *outgoing.Sockets {
+	return outgoing.NewSockets((&net.Dialer{Timeout: nats.DefaultTimeout}).DialContext)
 }
 
 // Capabilities implements relay.Target.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMatchDetails(t *testing.T) {
@@ -106,7 +106,7 @@ func TestCostIsBounded(t *testing.T) {
 }
 
 func TestNumbersAreExact(t *testing.T) {
-	r := random{rand.New(rand.NewPCG(testseed.Get(t), 0))}
+	r := random{rand.New(rand.NewPCG(testplan.Seed(t), 0))}
 	number := func() json.Number {
 		text := pick(r, "", "-") + pick(r, "0", "1", "10", "120", "9007199254740993", "7")
 		if r.oneIn(2) {

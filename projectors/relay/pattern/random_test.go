@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestRandomPairs compares Match with the reference matcher. LANTERNIST_PATTERN_PAIRS is the number of pairs.
 func TestRandomPairs(t *testing.T) {
-	pairs, seed := 5000, testseed.Get(t)
+	pairs, seed := 5000, testplan.Seed(t)
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_PATTERN_PAIRS")); err == nil {
 		pairs = n
 	}

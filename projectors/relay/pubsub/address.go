@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -53,7 +52,7 @@ func read(address relay.Address) (*place, error) {
 			errs = append(errs, fmt.Errorf("%q is not the name of a topic", p.topic))
 		}
 	}
-	region, wrong := requests.OnlyOption(query, "region")
+	region, wrong := relay.OnlyOption(query, "region")
 	errs = append(errs, wrong...)
 	if regionName.MatchString(region) {
 		p.endpoint.Host = region + "-pubsub.googleapis.com"
@@ -86,7 +85,7 @@ func (p *place) readEndpoint(given string) []error {
 			given = "http://" + given
 		}
 	}
-	u := requests.Endpoint(given, "http", "https")
+	u := relay.Endpoint(given, "http", "https")
 	if u == nil {
 		return []error{fmt.Errorf("%s is not an address such as https://europe-west1-pubsub.googleapis.com", source)}
 	}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/oauth2/google"
 	"golang.org/x/oauth2/jwt"
 
-	"github.com/lanternist/lanternist/internal/cloud/googleauth"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 )
 
 const scope = "https://www.googleapis.com/auth/pubsub"
@@ -18,7 +18,7 @@ type login struct {
 	key *jwt.Config // of a service account; nil for the machine's credentials
 
 	mu     sync.Mutex
-	signer *googleauth.Signer // nil before the first request, and after discard
+	signer *cloudauth.GoogleSigner // nil before the first request, and after discard
 }
 
 // newLogin reads the key of a service account. Without a key, the first request finds the machine's
@@ -35,25 +35,25 @@ func newLogin(secret string) (*login, error) {
 }
 
 // find returns the signer. Finding the credentials may need requests, so it is not part of Open.
-func (l *login) find(ctx context.Context) (*googleauth.Signer, error) {
+func (l *login) find(ctx context.Context) (*cloudauth.GoogleSigner, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
 	case l.signer != nil:
 	case l.key != nil:
-		l.signer = googleauth.NewSigner(l.key.TokenSource(googleauth.Context(ctx)))
+		l.signer = cloudauth.NewGoogleSigner(l.key.TokenSource(cloudauth.GoogleContext(ctx)))
 	default:
-		found, err := google.FindDefaultCredentials(googleauth.Context(ctx), scope)
+		found, err := google.FindDefaultCredentials(cloudauth.GoogleContext(ctx), scope)
 		if err != nil {
 			return nil, err
 		}
-		l.signer = googleauth.NewSigner(found.TokenSource)
+		l.signer = cloudauth.NewGoogleSigner(found.TokenSource)
 	}
 	return l.signer, nil
 }
 
 // discard forgets a signer whose token was refused, unless another request has replaced it already.
-func (l *login) discard(refused *googleauth.Signer) {
+func (l *login) discard(refused *cloudauth.GoogleSigner) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.signer == refused {

@@ -15,7 +15,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -169,7 +168,7 @@ func TestExpiredToken(t *testing.T) {
 
 func TestLongAttribute(t *testing.T) {
 	f := newStrictFake(t)
-	headertest.LongAttribute(t, openAt(t, relay.Address{URL: example}, f.Server), 1025, f.received)
+	relaytest.LongAttribute(t, openAt(t, relay.Address{URL: example}, f.Server), 1025, f.received)
 }
 
 func TestCheckOfAnEmulator(t *testing.T) {

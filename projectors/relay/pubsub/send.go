@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -24,7 +23,7 @@ const (
 // target is a relay.Target.
 type target struct {
 	*place
-	rest  *requests.Client
+	rest  *relay.HTTPClient
 	login *login // nil for an emulator
 }
 
@@ -34,7 +33,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &target{place: p, rest: requests.NewClient(address, parallel, decode)}
+	t := &target{place: p, rest: relay.NewHTTPClient(address, parallel, decode)}
 	if !p.emulated {
 		if t.login, err = newLogin(address.Secret); err != nil {
 			return nil, fmt.Errorf("address of Pub/Sub: %w", err)
@@ -53,7 +52,7 @@ func (t *target) Capabilities() relay.Capabilities {
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.SendEach(ctx, messages, t.rest.Parallel, t.publish)
+	return relay.SendEach(ctx, messages, t.rest.Parallel, t.publish)
 }
 
 type pubsubMessage struct {
@@ -89,7 +88,7 @@ func orderingKey(key string) string {
 	if len(key) <= 1024 {
 		return key
 	}
-	return requests.Digest(key)
+	return relay.Digest(key)
 }
 
 // Check reports whether the service answers and allows this account to publish to the topic. It sends no message.

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -30,7 +29,7 @@ func (a *address) String() string { return a.host }
 // parse returns an error that names every problem of an address. The error quotes only the names of options: any other
 // part can be a password with a special character.
 func parse(given relay.Address) (*address, error) {
-	a, problems := &address{vhost: "/"}, new(broker.Problems)
+	a, problems := &address{vhost: "/"}, new(relay.URLProblems)
 	a.read(given, problems)
 	if err := problems.Err("rabbitmq", form); err != nil {
 		return nil, err
@@ -38,17 +37,17 @@ func parse(given relay.Address) (*address, error) {
 	return a, nil
 }
 
-func (a *address) read(given relay.Address, problems *broker.Problems) {
+func (a *address) read(given relay.Address, problems *relay.URLProblems) {
 	scheme, rest, _ := strings.Cut(given.URL, "://")
 	if a.scheme = scheme; ports[scheme] == "" {
 		problems.Add("it does not begin with amqp:// or amqps://")
 		return
 	}
-	u, ok := broker.Split(rest, problems)
+	u, ok := relay.SplitURL(rest, problems)
 	if !ok {
 		return
 	}
-	switch host, port, portOK := broker.SplitHost(u.Hosts); {
+	switch host, port, portOK := relay.SplitHost(u.Hosts); {
 	case host == "":
 		problems.Add("it has no host name")
 	case !portOK:
@@ -70,11 +69,11 @@ func (a *address) read(given relay.Address, problems *broker.Problems) {
 	}
 }
 
-func (a *address) findOptions(u broker.URL, problems *broker.Problems) {
+func (a *address) findOptions(u relay.BrokerURL, problems *relay.URLProblems) {
 	mandatory := true
 	_, ok := u.ReadOptions(problems,
-		broker.Text("exchange", &a.exchange), broker.Text("queue", &a.queue), broker.Bool("mandatory", &mandatory),
-		broker.Text("ca_file", &a.caFile), broker.Text("cert_file", &a.certFile), broker.Text("key_file", &a.keyFile))
+		relay.TextOption("exchange", &a.exchange), relay.TextOption("queue", &a.queue), relay.BoolOption("mandatory", &mandatory),
+		relay.TextOption("ca_file", &a.caFile), relay.TextOption("cert_file", &a.certFile), relay.TextOption("key_file", &a.keyFile))
 	if !ok {
 		return
 	}
@@ -91,7 +90,7 @@ func (a *address) findOptions(u broker.URL, problems *broker.Problems) {
 }
 
 // completeLogin adds the user that a new RabbitMQ has, unless a certificate is the login.
-func (a *address) completeLogin(problems *broker.Problems) {
+func (a *address) completeLogin(problems *relay.URLProblems) {
 	switch {
 	case a.user == "" && a.password != "":
 		problems.Add("there is a password, but no user")

@@ -13,7 +13,6 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -44,7 +43,7 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("checks the address", s.check)
 	t.Run("sends a long attribute in the body", func(t *testing.T) {
 		queue := s.queue(t, "", "", nil)
-		headertest.LongAttribute(t, s.target(t, "?queue="+queue), maxHeaderBytes+1, s.consume(t, queue))
+		relaytest.LongAttribute(t, s.target(t, "?queue="+queue), maxHeaderBytes+1, s.consume(t, queue))
 	})
 }
 

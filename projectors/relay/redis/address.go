@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -30,7 +30,7 @@ type options struct {
 // parse returns the parts of an address. Its error names all problems, and contains no part of the credentials.
 func parse(address relay.Address) (o options, err error) {
 	var problems []string
-	if err := connurl.Check(address.URL); err != nil {
+	if err := secret.CheckURLs(address.URL); err != nil {
 		problems = append(problems, err.Error())
 	} else if u, err := url.Parse(address.URL); err != nil {
 		problems = append(problems, "not a valid URL")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/base/logsafe"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -23,7 +23,7 @@ var (
 func classify(m *relay.Message, stream string, err error) error {
 	if answer, ok := errors.AsType[redis.Error](err); ok {
 		code, _, _ := strings.Cut(answer.Error(), " ")
-		err = logsafe.Mark(err, "redis: "+code)
+		err = secret.HideFromLog(err, "redis: "+code)
 	}
 	err = fmt.Errorf("redis stream %q: %w", stream, err)
 	is := func(prefixes ...string) bool {

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -46,7 +45,7 @@ func read(address relay.Address) (*place, error) {
 	text, query, _ := strings.Cut(address.URL, "?")
 	p := &place{maxBytes: standardBytes}
 	errs := p.readOptions(query)
-	if u := requests.Endpoint(text, "https"); u == nil {
+	if u := relay.Endpoint(text, "https"); u == nil {
 		errs = append(errs, errors.New("it is not a URL with https and without a password"))
 	} else {
 		p.namespace, p.entity = "https://"+u.Host, strings.Trim(u.Path, "/")
@@ -56,7 +55,7 @@ func read(address relay.Address) (*place, error) {
 		}
 	}
 	if address.Endpoint != "" {
-		if p.endpoint = requests.Endpoint(address.Endpoint, "https"); p.endpoint == nil {
+		if p.endpoint = relay.Endpoint(address.Endpoint, "https"); p.endpoint == nil {
 			errs = append(errs, errors.New("the endpoint is not a URL such as https://10.0.0.4"))
 		}
 	}
@@ -73,7 +72,7 @@ func read(address relay.Address) (*place, error) {
 }
 
 func (p *place) readOptions(query string) (errs []error) {
-	text, errs := requests.OnlyOption(query, "max_bytes")
+	text, errs := relay.OnlyOption(query, "max_bytes")
 	if text != "" {
 		var err error
 		if p.maxBytes, err = strconv.Atoi(text); err != nil || p.maxBytes <= ownBytes {

@@ -9,7 +9,6 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -92,5 +91,5 @@ func identifier(text string) string {
 	if utf8.RuneCountInString(text) <= 128 {
 		return text
 	}
-	return requests.Digest(text)
+	return relay.Digest(text)
 }

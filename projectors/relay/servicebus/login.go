@@ -14,7 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
-	"github.com/lanternist/lanternist/internal/cloud/azureauth"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 )
 
 // validity is how long a signature can be used. It allows for clocks that differ.
@@ -70,7 +70,7 @@ func (t *target) login() error {
 
 // useTokens authenticates requests with the tokens of a credential.
 func (t *target) useTokens(credential azcore.TokenCredential) {
-	t.tokens = azureauth.NewTokens(credential, "https://servicebus.azure.net/.default")
+	t.tokens = cloudauth.NewAzureTokens(credential, "https://servicebus.azure.net/.default")
 	t.rest.Sign = func(r *http.Request, _ []byte) error {
 		token, err := t.tokens.Get(r.Context())
 		if err != nil {

@@ -8,8 +8,7 @@ import (
 	"net/url"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/internal/cloud/azureauth"
-	"github.com/lanternist/lanternist/internal/relay/requests"
+	"github.com/lanternist/lanternist/internal/cloudauth"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -25,8 +24,8 @@ const (
 // target is a relay.Target.
 type target struct {
 	*place
-	rest   *requests.Client
-	tokens *azureauth.Tokens // nil with a shared access key
+	rest   *relay.HTTPClient
+	tokens *cloudauth.AzureTokens // nil with a shared access key
 }
 
 // Open returns the target for the URL of a queue or topic. It sends no request yet.
@@ -43,8 +42,8 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 }
 
 // newClient returns a client for HTTP/1.1. HTTP/2 would change the names of properties to lower case.
-func newClient(address relay.Address) *requests.Client {
-	client := requests.NewClient(address, parallel, decode)
+func newClient(address relay.Address) *relay.HTTPClient {
+	client := relay.NewHTTPClient(address, parallel, decode)
 	transport := client.Transport
 	transport.TLSNextProto, transport.Protocols = nil, new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
@@ -66,7 +65,7 @@ func (t *target) Capabilities() relay.Capabilities {
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.SendEach(ctx, messages, t.rest.Parallel, t.post)
+	return relay.SendEach(ctx, messages, t.rest.Parallel, t.post)
 }
 
 // post sends one message.

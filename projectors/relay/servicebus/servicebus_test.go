@@ -16,7 +16,6 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -191,7 +190,7 @@ func TestNamesKeepTheirCase(t *testing.T) {
 
 func TestLongAttribute(t *testing.T) {
 	f := newStrictFake(t)
-	headertest.LongAttribute(t, openAt(t, example, f.Server), 33<<10, f.received)
+	relaytest.LongAttribute(t, openAt(t, example, f.Server), 33<<10, f.received)
 }
 
 // credential is what Azure's library finds on a machine. It numbers its tokens.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -24,7 +24,7 @@ const (
 // parse returns the URL and the keys of an address. Its error names all problems, and contains no part of a secret.
 func parse(address relay.Address) (u *url.URL, keys [][]byte, err error) {
 	var problems []string
-	if err := connurl.Check(address.URL); err != nil {
+	if err := secret.CheckURLs(address.URL); err != nil {
 		problems = append(problems, err.Error())
 	} else if u, err = url.Parse(address.URL); err != nil {
 		problems = append(problems, "not a valid URL")

@@ -7,13 +7,13 @@ import (
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
-const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+const testSecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
 func TestAddress(t *testing.T) {
 	for _, address := range []relay.Address{
 		{URL: "https://partner.example/hooks"},
-		{URL: "http://user:p%40ss@partner.example:8080/hooks/T0/B1?tenant=7&to=a@b", Secret: secret},
-		{URL: "https://[2001:db8::1]", Secret: secret + " whsec_c2Vjb25k"},
+		{URL: "http://user:p%40ss@partner.example:8080/hooks/T0/B1?tenant=7&to=a@b", Secret: testSecret},
+		{URL: "https://[2001:db8::1]", Secret: testSecret + " whsec_c2Vjb25k"},
 	} {
 		if target, err := Open(t.Context(), address); err != nil {
 			t.Errorf("%s: %v", address.URL, err)
@@ -41,7 +41,7 @@ func TestWrongAddress(t *testing.T) {
 			[]string{`"a b" is not a name`, "Webhook-Id is reserved", "K is empty, or has a line break", "k is set twice", "L is empty"}},
 		{relay.Address{URL: form, SecretHeaders: map[string]string{"K": strings.Repeat("x", secretHeaderBytes)}}, []string{"at most 16384"}},
 		{relay.Address{URL: form, Secret: "whsec_"}, []string{"openssl rand"}},
-		{relay.Address{URL: form, Secret: secret + " whsk_" + secret[6:]}, []string{"openssl rand"}},
+		{relay.Address{URL: form, Secret: testSecret + " whsk_" + testSecret[6:]}, []string{"openssl rand"}},
 	} {
 		_, err := Open(t.Context(), test.address)
 		if err == nil {
@@ -56,7 +56,7 @@ func TestWrongAddress(t *testing.T) {
 				t.Errorf("%+v: %v; want %q in it", test.address, err, want)
 			}
 		}
-		for _, part := range []string{"hid", "den", secret[6:]} {
+		for _, part := range []string{"hid", "den", testSecret[6:]} {
 			if strings.Contains(err.Error(), part) {
 				t.Errorf("%+v: part of a secret is in the error: %v", test.address, err)
 			}

@@ -3,7 +3,6 @@ package webhook
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -25,9 +24,9 @@ func (b batching) Capabilities() relay.Capabilities {
 
 // Send implements relay.Target. A rejected batch is halved until the rejected events are alone.
 func (b batching) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	limits := requests.Limits{Messages: b.events, Bytes: batchBytes - len("["), Parallel: 1}
+	limits := relay.RequestLimits{Messages: b.events, Bytes: batchBytes - len("["), Parallel: 1}
 	size := func(m *relay.Message) int { return len(m.Body) + len(",") }
-	return requests.Send(ctx, messages, limits, size, func(ctx context.Context, part []*relay.Message) ([]relay.Rejected, error) {
+	return relay.SendBatches(ctx, messages, limits, size, func(ctx context.Context, part []*relay.Message) ([]relay.Rejected, error) {
 		if err := b.awaitResume(ctx); err != nil {
 			return nil, err
 		}
@@ -43,5 +42,5 @@ func batchOf(messages []*relay.Message) *relay.Message {
 		body = append(append(body, m.Body...), ',')
 	}
 	body[len(body)-1] = ']'
-	return &relay.Message{ID: requests.Digest(string(body)), ContentType: "application/cloudevents-batch+json; charset=UTF-8", Body: body}
+	return &relay.Message{ID: relay.Digest(string(body)), ContentType: "application/cloudevents-batch+json; charset=UTF-8", Body: body}
 }

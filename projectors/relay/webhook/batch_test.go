@@ -55,7 +55,7 @@ func TestBatchLimits(t *testing.T) {
 	} {
 		r := newReceiver(t)
 		r.sizeMax = 2 * batchBytes
-		target, err := Open(t.Context(), relay.Address{URL: r.URL, Secret: secret, Batch: 3, Concurrency: 1})
+		target, err := Open(t.Context(), relay.Address{URL: r.URL, Secret: testSecret, Batch: 3, Concurrency: 1})
 		if err != nil {
 			t.Fatal(err)
 		}

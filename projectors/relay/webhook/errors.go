@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
@@ -38,7 +38,7 @@ func (t *target) refusal(status int, header http.Header, body []byte) error {
 	if status/100 == 4 && !unavailable && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
 		return projectors.Permanentf("%w", answer)
 	}
-	wait := retryafter.Parse(header, time.Now(), retryAfterMax)
+	wait := backoff.RetryAfter(header, time.Now(), retryAfterMax)
 	switch t.pause(wait); {
 	case wait > 0, status == http.StatusTooManyRequests:
 		return marked{answer, relay.ErrBusy}

@@ -14,7 +14,7 @@ import (
 
 // TestSignatures checks the example of the library, and that requests have a signature by each of several secrets.
 func TestSignatures(t *testing.T) {
-	opened, err := Open(t.Context(), relay.Address{URL: "https://partner.example", Secret: secret + " whsec_c2Vjb25k"})
+	opened, err := Open(t.Context(), relay.Address{URL: "https://partner.example", Secret: testSecret + " whsec_c2Vjb25k"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestSignatures(t *testing.T) {
 	if got, want := header.Get("webhook-signature"), "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE= v1,"; !strings.HasPrefix(got, want) {
 		t.Errorf("the signatures are %s, want %s…", got, want)
 	}
-	for _, one := range []string{secret, "whsec_c2Vjb25k"} {
+	for _, one := range []string{testSecret, "whsec_c2Vjb25k"} {
 		receiver, err := standardwebhooks.NewWebhook(one)
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestSignedEventIsInTheBody(t *testing.T) {
 		secret string
 		mode   relay.Mode
 		prefix string // of the headers with attributes
-	}{{secret, "", ""}, {secret, relay.Binary, "ce-"}, {"", "", "ce-"}} {
+	}{{testSecret, "", ""}, {testSecret, relay.Binary, "ce-"}, {"", "", "ce-"}} {
 		opened, err := Open(t.Context(), relay.Address{URL: "https://partner.example", Secret: c.secret, Mode: c.mode})
 		if err != nil {
 			t.Fatal(err)

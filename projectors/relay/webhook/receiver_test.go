@@ -29,7 +29,7 @@ type receiver struct {
 }
 
 func newReceiver(t *testing.T) *receiver {
-	signature, err := standardwebhooks.NewWebhook(secret)
+	signature, err := standardwebhooks.NewWebhook(testSecret)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func (r *receiver) open() *target { return open(r.t, r.URL+"/hooks") }
 
 func open(t *testing.T, url string) *target {
 	t.Helper()
-	opened, err := Open(t.Context(), relay.Address{URL: url, Secret: secret, Mode: relay.Binary})
+	opened, err := Open(t.Context(), relay.Address{URL: url, Secret: testSecret, Mode: relay.Binary})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/logsafe"
-	"github.com/lanternist/lanternist/internal/relay/requests"
+	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -30,7 +29,7 @@ type target struct {
 	secretHeaders map[string]string
 	timeout       time.Duration
 	noAnswer      error // after the timeout
-	client        *requests.Client
+	client        *relay.HTTPClient
 
 	mu       sync.Mutex
 	resumeAt time.Time // the receiver asked for no requests before this time
@@ -44,10 +43,10 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	t := &target{
 		url: u, name: u.Scheme + "://" + u.Host, hide: hider(u, address.SecretHeaders), keys: keys, secretHeaders: address.SecretHeaders,
-		timeout: cmp.Or(address.Timeout, defaultTimeout), client: requests.NewClient(address, defaultConcurrency, nil),
+		timeout: cmp.Or(address.Timeout, defaultTimeout), client: relay.NewHTTPClient(address, defaultConcurrency, nil),
 	}
 	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
-	t.noAnswer = logsafe.Mark(t.noAnswer, t.name+": "+t.noAnswer.Error())
+	t.noAnswer = secret.HideFromLog(t.noAnswer, t.name+": "+t.noAnswer.Error())
 	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0       // t.timeout applies, and may be longer
 	if t.binding.Escape = true; len(keys) == 0 || address.Mode == relay.Binary { // a signature covers only the body
 		t.binding.Prefix = "ce-"

@@ -31,7 +31,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/natsconn"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/store/journal"
@@ -134,7 +134,7 @@ func checkVersion(version string) error {
 	var major, minor, patch int
 	_, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch)
 	if err != nil || cmp.Or(major-2, minor-12, patch-1) < 0 {
-		return badinput.Mark(fmt.Errorf("the server has version %q, but a cluster needs nats-server 2.12.1 or later: "+
+		return diag.BadInput(fmt.Errorf("the server has version %q, but a cluster needs nats-server 2.12.1 or later: "+
 			"upgrade all servers, or remove the cluster section", version))
 	}
 	return nil
@@ -144,7 +144,7 @@ func checkVersion(version string) error {
 func (s *State) bind(ctx context.Context) error {
 	stream, err := s.js.Stream(ctx, natsconn.BucketStream+s.cfg.Stream)
 	if err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) && s.lacksJetStream(ctx) {
-		return badinput.Mark(errors.New("JetStream is not enabled: start the servers with -js, and enable it for the account of journal.url"))
+		return diag.BadInput(errors.New("JetStream is not enabled: start the servers with -js, and enable it for the account of journal.url"))
 	}
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		stream, err = s.js.CreateStream(ctx, forCluster(jetstream.StreamConfig{
@@ -161,7 +161,7 @@ func (s *State) bind(ctx context.Context) error {
 	}
 	c := stream.CachedInfo().Config
 	if c.MaxAge != 0 {
-		return badinput.Mark(fmt.Errorf("the bucket deletes values after %s: set its TTL to 0", c.MaxAge))
+		return diag.BadInput(fmt.Errorf("the bucket deletes values after %s: set its TTL to 0", c.MaxAge))
 	}
 	if !suitsCluster(c) {
 		if stream, err = s.js.UpdateStream(ctx, forCluster(c)); err != nil {
@@ -169,7 +169,7 @@ func (s *State) bind(ctx context.Context) error {
 		}
 	}
 	if !suitsCluster(stream.CachedInfo().Config) {
-		return badinput.Mark(errors.New("the bucket does not allow atomic batches: upgrade all servers to nats-server 2.12.1 or later"))
+		return diag.BadInput(errors.New("the bucket does not allow atomic batches: upgrade all servers to nats-server 2.12.1 or later"))
 	}
 	s.valueMax = int(s.conn.MaxPayload())
 	if c.MaxMsgSize > 0 {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
 )
@@ -35,7 +35,7 @@ SELECT pg_catalog.set_config(name, wanted, false)
 func parseURL(url *secret.Value, application string) (*pgconnect.Config, error) {
 	c, err := pgconnect.Parse(url)
 	if err != nil {
-		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))
+		return nil, diag.BadInput(fmt.Errorf("journal.url: %w", err))
 	}
 	c.RuntimeParams["application_name"], c.DefaultTimeout = application, connectTimeout
 	c.DefaultQueryExecMode, c.StatementCacheCapacity = pgx.QueryExecModeCacheStatement, statementsMax

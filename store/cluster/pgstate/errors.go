@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -16,7 +16,7 @@ import (
 var ErrNoState = errors.New("nothing is stored there")
 
 var (
-	errPooler = badinput.Mark(errors.New("journal.url leads to a connection pooler, such as PgBouncer, but the journal needs sessions of its own; " +
+	errPooler = diag.BadInput(errors.New("journal.url leads to a connection pooler, such as PgBouncer, but the journal needs sessions of its own; " +
 		"put the host and port of Postgres itself into journal.url"))
 	errReadOnly = errors.New("the server is a standby, or default_transaction_read_only is on; " +
 		"let journal.url name the primary, or all servers that can become it")
@@ -90,12 +90,12 @@ func (s *State) explain(err error) error {
 	case err == nil:
 		return nil
 	case code(err) == codeDenied:
-		return badinput.Mark(fmt.Errorf("%w; the role of journal.url must be allowed to connect, and must own the tables in schema %s. All nodes need the same role",
+		return diag.BadInput(fmt.Errorf("%w; the role of journal.url must be allowed to connect, and must own the tables in schema %s. All nodes need the same role",
 			err, s.schema))
 	case class(err) == classCredentials:
-		return badinput.Mark(fmt.Errorf("%w; check user and password in journal.url", err))
+		return diag.BadInput(fmt.Errorf("%w; check user and password in journal.url", err))
 	case code(err) == codeNoDatabase:
-		return badinput.Mark(fmt.Errorf("%w; create the database that journal.url names", err))
+		return diag.BadInput(fmt.Errorf("%w; create the database that journal.url names", err))
 	case isMissing(err):
 		return fmt.Errorf("%w; a table was dropped from schema %s: restore it from a backup", err, s.schema)
 	}

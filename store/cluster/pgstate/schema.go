@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -111,7 +111,7 @@ func (s *State) checkFormat(ctx context.Context, conn *connection) error {
 	case number > Format:
 		return fmt.Errorf("%w: the tables have format %d, and this version reads format %d", journal.ErrNewer, number, Format)
 	case number < 1:
-		return badinput.Mark(errors.New("its table format has no valid number; restore the schema, or choose another journal.schema"))
+		return diag.BadInput(errors.New("its table format has no valid number; restore the schema, or choose another journal.schema"))
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (s *State) checkWritable(ctx context.Context, conn *connection, c catalog) 
 			"name another database in journal.url, or let the publication list its tables", strings.Join(names, ", ")))
 	}
 	if len(problems) > 0 {
-		return badinput.Mark(errors.Join(problems...))
+		return diag.BadInput(errors.Join(problems...))
 	}
 	return nil
 }

@@ -21,9 +21,9 @@ import (
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -202,7 +202,7 @@ func opened(b *blob.Bucket) Bucket {
 // from where they are stored.
 func newWorld(t testing.TB, store *blob.Bucket, retention journal.Retention) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), store: store, random: rand.New(rand.NewPCG(testseed.Get(t), 1)), all: map[uint64]string{}}
+	w := &world{t: t, dir: t.TempDir(), store: store, random: rand.New(rand.NewPCG(testplan.Seed(t), 1)), all: map[uint64]string{}}
 	w.open(retention)
 	return w
 }

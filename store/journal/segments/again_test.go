@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/raft-wal/metadb"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/journaltest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestFaultJournalSyncFailsThenLies fails sync i for every i. The disk never writes the data of a failed sync, but
@@ -23,7 +23,7 @@ func TestFaultJournalSyncFailsThenLies(t *testing.T) {
 		Promise: "the batch is not acknowledged; the next start writes what may be missing once more before it trusts it, so that what it has found stays",
 		Answer:  "nothing: the daemon ends, and goes on when it is started again; look at the disk (`dmesg`)",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	found := 0
 	for i := 1; ; i++ {
 		r := newDiskRun(t, seed+uint64(i))

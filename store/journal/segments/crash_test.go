@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/journaltest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // crashDir is the variable that makes this test binary append to a folder until it is killed.
@@ -69,7 +69,7 @@ func growWriter() {
 // TestEveryAcknowledgedEntrySurvivesSIGKILL kills a writing process again and again, at any point of its work
 // including the change from one segment to the next.
 func TestEveryAcknowledgedEntrySurvivesSIGKILL(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	dir := t.TempDir()
 	acknowledged := uint64(0)
 	rounds := 30

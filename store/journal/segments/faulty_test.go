@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/journaltest"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // diskRun is a log on a faulty disk, and what it has promised.
@@ -120,7 +119,7 @@ func (r *diskRun) survives() error {
 
 // from returns the first operation that is tried, and the distance to the next one. Not every run tries them all.
 func from(seed uint64) (first, step int) {
-	step = testsize.Pick(9, 1)
+	step = testplan.Size(9, 1)
 	return 1 + int(seed%uint64(step)), step
 }
 
@@ -134,7 +133,7 @@ func TestFaultJournalDiskError(t *testing.T) {
 			"and then holds everything that was acknowledged, in order, and at most the one batch more whose outcome was unknown",
 		Answer: "nothing: the daemon ends, and goes on when it is started again; if it ends again, look at the disk, then `lanternist journal verify`",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	first, step := from(seed)
 	tried := 0
 	for i := first; ; i += step {
@@ -169,7 +168,7 @@ func TestFaultJournalCrash(t *testing.T) {
 		Promise: "every acknowledged batch is there after the start, in order, none half visible, and what the start has found stays, even if the power is lost again",
 		Answer:  "nothing: a batch that was torn is cut off, and the source sends it again",
 	})
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	first, step := from(seed)
 	crashes := 0
 	for k := first; ; k += step {
@@ -198,7 +197,7 @@ func TestFaultJournalCrash(t *testing.T) {
 // TestSkippedSyncIsNoticed proves that the tests above can fail: on a disk that reports a sync but skips it,
 // they find entries that are gone.
 func TestSkippedSyncIsNoticed(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testplan.Seed(t)
 	found := 0
 	for k := 20; k < 120; k += 20 {
 		r := newDiskRun(t, seed+uint64(k))

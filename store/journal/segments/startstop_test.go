@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // An engine is opened and closed at random moments, while it is appended to, read and trimmed: what was acknowledged is
 // there, and nothing between is missing.
 func TestClosedAtRandomMoments(t *testing.T) {
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	dir, acknowledged := t.TempDir(), uint64(0)
 	entry := func(sequence uint64) []byte { return bytes.Repeat(fmt.Appendf(nil, "%d ", sequence), 100) }
 	for range 40 {

@@ -1,4 +1,4 @@
-// Package checkpoint keeps copies of the mirror in a blob store. A copy, with the journal's events after it, gives the
+// Package copies keeps copies of the mirror in a blob store. A copy, with the journal's events after it, gives the
 // captured tables as they were at any later moment.
 //
 // The contents of files are stored by their SHA-256, so that a file which two copies share, as they do most of the

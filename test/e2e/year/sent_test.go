@@ -25,7 +25,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -99,7 +98,7 @@ func TestSentDocuments(t *testing.T) {
 }
 
 func startSending(t *testing.T, nodes int) *sending {
-	s := &sending{run: &run{t: t, dir: t.TempDir(), report: Report{Seed: testseed.Get(t)}}, column: "a"}
+	s := &sending{run: &run{t: t, dir: t.TempDir(), report: Report{Seed: testplan.Seed(t)}}, column: "a"}
 	s.ctx, s.cancel = context.WithCancel(t.Context())
 	s.stage.Store("start")
 	s.changes, s.hook, s.work, s.topic = s.random(0), s.newCopy("the webhook"), s.newCopy("the queue"), s.newCopy("the topic")

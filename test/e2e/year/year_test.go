@@ -15,8 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -87,7 +86,7 @@ func newRun(t *testing.T) (*run, []string) {
 		}
 		return n
 	}
-	r.report = Report{Seed: testseed.Get(t), Nodes: number("NODES", 2), State: "source"}
+	r.report = Report{Seed: testplan.Seed(t), Nodes: number("NODES", 2), State: "source"}
 	if r.report.Nodes == 1 {
 		r.report.State = "folders"
 	}
@@ -151,7 +150,7 @@ func (r *run) must(err error) {
 // every calls do in a goroutine, with pauses, until the run stops.
 func (r *run) every(pause time.Duration, do func()) {
 	r.workers.Go(func() {
-		for delay.For(r.ctx, pause) == nil {
+		for backoff.Sleep(r.ctx, pause) == nil {
 			do()
 		}
 	})
@@ -162,7 +161,7 @@ func (r *run) await(check func() error) error {
 	ctx, cancel := context.WithTimeout(r.ctx, patience)
 	defer cancel()
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
-		if err := check(); err == nil || delay.For(ctx, pause) != nil {
+		if err := check(); err == nil || backoff.Sleep(ctx, pause) != nil {
 			return err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/relay/targets"
+	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
@@ -55,7 +55,7 @@ func TestPage(t *testing.T) {
 	for kind, list := range addresses {
 		var all []relay.Capabilities
 		for _, address := range list {
-			target, err := targets.Open(t.Context(), kind, address)
+			target, err := events.OpenTarget(t.Context(), kind, address)
 			if err != nil {
 				t.Fatal(err)
 			}

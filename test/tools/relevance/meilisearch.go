@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -64,7 +64,7 @@ func (m meiliServer) change(ctx context.Context, method, path string, request an
 		return err
 	}
 	for task.Status == "enqueued" || task.Status == "processing" {
-		if err := delay.For(ctx, pollInterval); err != nil {
+		if err := backoff.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 		if err := m.call(ctx, http.MethodGet, fmt.Sprint("/tasks/", task.TaskUID), nil, &task); err != nil {
