@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -160,7 +160,7 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 		}
 		filling = filling || r.placer != nil && r.placer.Moving()
 		for _, failure := range failures {
-			filling = filling || errors.Is(failure, projectors.ErrBlocked)
+			filling = filling || errors.Is(failure, sink.ErrBlocked)
 		}
 		if filled && !filling {
 			for _, name := range slices.Sorted(maps.Keys(failures)) {

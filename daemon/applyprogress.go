@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -130,7 +131,7 @@ func setStep(s *httpapi.Step, running, done bool, err error) {
 	s.Error, s.Retrying = "", ""
 	s.Refused, _ = errors.AsType[*projectors.MissingError](err)
 	switch {
-	case errors.Is(err, projectors.ErrBlocked):
+	case errors.Is(err, sink.ErrBlocked):
 		s.State, s.Retrying = httpapi.StepRunning, err.Error()
 	case err != nil:
 		s.State, s.Error = httpapi.StepFailed, err.Error()

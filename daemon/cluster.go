@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/erasure"
@@ -86,7 +87,7 @@ type Placer interface {
 
 // Duty is the right to run the projectors of one view, in either role. It has the lease that the node holds now.
 type Duty interface {
-	projectors.Lease
+	sink.Lease
 	// Held reports whether this node is to run the projectors.
 	Held() bool
 	// Tenure returns a function that reports whether the present lease has ended.

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -50,7 +51,7 @@ func (d *definitions) placements(v *views.View) (all []placement) {
 }
 
 // compileStored compiles the definition that a generation has stored, with the present tables.
-func (d *definitions) compileStored(built projectors.Info) (*views.View, error) {
+func (d *definitions) compileStored(built sink.Info) (*views.View, error) {
 	defs, err := views.ParseStored(storedFile, built.Definition)
 	if err != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 
 // compileEarlier returns the view that follows a generation of an earlier version. If that view has another hash or
 // binding, it takes those of the generation, unless a migration may have changed its documents too.
-func (d *definitions) compileEarlier(def *views.Definition, built projectors.Info) (*views.View, error) {
+func (d *definitions) compileEarlier(def *views.Definition, built sink.Info) (*views.View, error) {
 	now := d.state.get()
 	deployed := now.view(def.Name)
 	list, err := views.Compile([]*views.Definition{def.After(views.Precedent{Names: deployed.startNames})}, now.tables.usable())
@@ -99,8 +100,8 @@ func (d *definitions) compileEarlier(def *views.Definition, built projectors.Inf
 }
 
 // compileFor returns projectors.Config.Compile for the projector of a view in a sink.
-func (d *definitions) compileFor(of placement) func(context.Context, projectors.Info) (projectors.Definition, error) {
-	return func(ctx context.Context, built projectors.Info) (def projectors.Definition, err error) {
+func (d *definitions) compileFor(of placement) func(context.Context, sink.Info) (projectors.Definition, error) {
+	return func(ctx context.Context, built sink.Info) (def projectors.Definition, err error) {
 		v, err := d.compileStored(built)
 		if err != nil {
 			return def, err
@@ -130,7 +131,7 @@ func (d *definitions) index(ctx context.Context, list ...*views.View) error {
 }
 
 // redefined returns the store of the same documents for another definition of the view.
-func (d *definitions) redefined(sink string, store projectors.Store, v *views.View) (projectors.Definition, error) {
+func (d *definitions) redefined(sink string, store sink.Store, v *views.View) (projectors.Definition, error) {
 	if !slices.Contains(d.stores.Sinks.Names().Of(v), sink) {
 		return projectors.Definition{}, errors.New("the definition has no section for this sink")
 	}
@@ -235,18 +236,18 @@ func (d *definitions) ensureIndexes(ctx context.Context, list []deployedView) er
 
 // liveGeneration asks a sink for the live generation of a view. It returns the zero Info if no generation is live, or
 // if the sink does not answer.
-func (d *definitions) liveGeneration(ctx context.Context, v *views.View, sink string) projectors.Info {
+func (d *definitions) liveGeneration(ctx context.Context, v *views.View, target string) sink.Info {
 	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
 	defer cancel()
-	var store projectors.Store
-	if redis := d.stores.Sinks.Redis(); sink == sinks.Cache && redis != nil {
+	var store sink.Store
+	if redis := d.stores.Sinks.Redis(); target == sinks.Cache && redis != nil {
 		store = redis.Store(sinks.AnyCacheView{View: v})
 	} else {
-		store = d.place(v, sink).Store
+		store = d.place(v, target).Store
 	}
 	generations, err := store.Generations(ctx)
 	if err != nil {
-		d.log.Warn("sink did not say what it holds", "view", v.Name(), "sink", sink, "error", err)
+		d.log.Warn("sink did not say what it holds", "view", v.Name(), "sink", target, "error", err)
 	}
 	live, _ := sinks.LiveGeneration(generations)
 	return live

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -26,7 +26,7 @@ func TestStoredFoldedExpressionKeepsItsHash(t *testing.T) {
 	d := &definitions{state: &stateStore{}}
 	d.state.update(func(next *state) { next.tables.latest = map[uint32]*row.Schema{table.OID: table} })
 	for by, stored := range map[string]string{"this version": built[0].Source(), "release 5451cac": head + "\n" + tail} {
-		v, err := d.compileStored(projectors.Info{Hash: built[0].Hash(), Definition: stored})
+		v, err := d.compileStored(sink.Info{Hash: built[0].Hash(), Definition: stored})
 		if err != nil || v.Hash() != built[0].Hash() {
 			t.Errorf("the text that %s stores has another hash (%v):\n%s", by, err, stored)
 		}

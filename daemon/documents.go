@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/verify"
 )
 
@@ -24,7 +25,7 @@ const comparisonReads = 16
 type sinkDocuments struct {
 	// store lists the ids. It is not the projector's store, because opening a generation again would take it from the
 	// projector.
-	store projectors.Store
+	store sink.Store
 	held  func(ctx context.Context, id string) (verify.Held, error)
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/erasure"
@@ -219,7 +219,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 			f.Left = append(f.Left, fmt.Sprintf("%s did not say which generations it keeps: %v", r.Name(), err))
 			continue
 		}
-		if slices.ContainsFunc(kept, func(g projectors.Info) bool { return !g.Live }) && slices.ContainsFunc(kept, func(g projectors.Info) bool { return g.Live }) {
+		if slices.ContainsFunc(kept, func(g sink.Info) bool { return !g.Live }) && slices.ContainsFunc(kept, func(g sink.Info) bool { return g.Live }) {
 			f.Left = append(f.Left, fmt.Sprintf("%s keeps older generations, which may show the subject; remove them: lanternist rebuild %s --retire", r.Name(), d.View.Name()))
 		}
 	}

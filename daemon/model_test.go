@@ -20,7 +20,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -111,7 +111,7 @@ func (m *model) record() *plan.Deployment {
 }
 
 // errKilled is the error of everything that a dead process tries.
-var errKilled = projectors.Fatalf("", "the process was killed")
+var errKilled = sink.Fatalf("", "the process was killed")
 
 // modelDaemon is one process of a daemon. It can be killed before or after any operation that changes the model.
 type modelDaemon struct {
@@ -225,7 +225,7 @@ func (m *model) start(t modelTarget, killAt int) *modelDaemon {
 	p.reconciler = newReconciler(m.cfg, open, &stateStore{}, p.capture, Quiet)
 	p.tables, p.runners.serving = p.capture, p.serve
 	p.host = &host{Host: &kind.Host{Stores: open, Config: m.cfg, Logger: Quiet, State: p.state.forKinds}, state: p.state}
-	opening := open.Sinks.OpenWith(m.cfg, func(name string, _ *projectors.Circuit) (sinks.Sink, error) {
+	opening := open.Sinks.OpenWith(m.cfg, func(name string, _ *sink.Circuit) (sinks.Sink, error) {
 		return modelSink{modelDaemon: p, name: name}, nil
 	})
 	if err := errors.Join(opening, p.open(t)); err != nil {

@@ -8,18 +8,18 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
 // modelGeneration is a generation in a sink of the model. model.mu guards it.
 type modelGeneration struct {
-	projectors.Info
+	sink.Info
 	refuses    bool     // the document 1
 	tables     []uint32 // that its documents are made of
 	documents  map[string]string
-	checkpoint *projectors.Checkpoint
+	checkpoint *sink.Checkpoint
 	builder    *modelDaemon // that has created it; nil after its promotion
 }
 
@@ -43,13 +43,13 @@ type modelSink struct {
 	name        string
 }
 
-func (s modelSink) Store(v *views.View) projectors.Store {
+func (s modelSink) Store(v *views.View) sink.Store {
 	return modelStore{s.modelDaemon, v, v.Name() + "." + s.name}
 }
 
-func (s modelSink) Redefined(_ projectors.Store, v *views.View) projectors.Store { return s.Store(v) }
+func (s modelSink) Redefined(_ sink.Store, v *views.View) sink.Store { return s.Store(v) }
 
-func (s modelSink) Generations(context.Context, string) ([]projectors.Info, error) { return nil, nil }
+func (s modelSink) Generations(context.Context, string) ([]sink.Info, error) { return nil, nil }
 
 func (s modelSink) Drop(_ context.Context, view string) error {
 	m, name := s.modelDaemon.model, view+"."+s.name
@@ -68,7 +68,7 @@ type modelStore struct {
 	projector string
 }
 
-func (s modelStore) Generations(context.Context) (infos []projectors.Info, err error) {
+func (s modelStore) Generations(context.Context) (infos []sink.Info, err error) {
 	err = s.read(func() {
 		held := s.model.generations[s.projector]
 		for _, number := range slices.Sorted(maps.Keys(held)) {
@@ -78,7 +78,7 @@ func (s modelStore) Generations(context.Context) (infos []projectors.Info, err e
 	return infos, err
 }
 
-func (s modelStore) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
+func (s modelStore) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	m := s.model
 	if hook := m.beforeCreate.Load(); hook != nil {
 		if err := (*hook)(ctx, s.projector); err != nil {
@@ -103,13 +103,13 @@ func (s modelStore) Create(ctx context.Context, info projectors.Info) (projector
 	})
 }
 
-func (s modelStore) Open(_ context.Context, number int) (projectors.Generation, error) {
+func (s modelStore) Open(_ context.Context, number int) (sink.Generation, error) {
 	var g *modelGeneration
 	if err := s.read(func() { g = s.model.generations[s.projector][number] }); err != nil {
 		return nil, err
 	}
 	if g == nil {
-		return nil, projectors.ErrNoGeneration
+		return nil, sink.ErrNoGeneration
 	}
 	return modelWriter{s, g}, nil
 }
@@ -146,19 +146,19 @@ func (s modelStore) Drop(context.Context) error {
 	return s.write("drop", func() { delete(s.model.generations, s.projector) })
 }
 
-func (s modelStore) PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error) {
+func (s modelStore) PeekCheckpoint(ctx context.Context, number int) (sink.Checkpoint, bool, error) {
 	g, err := s.Open(ctx, number)
 	if err != nil {
-		return projectors.Checkpoint{}, false, err
+		return sink.Checkpoint{}, false, err
 	}
 	return g.Checkpoint(ctx)
 }
 
-func (s modelStore) Relabel(_ context.Context, _ projectors.Store, info projectors.Info) error {
+func (s modelStore) Relabel(_ context.Context, _ sink.Store, info sink.Info) error {
 	return s.write("relabel", func() { s.model.generations[s.projector][info.Number].Info = info })
 }
 
-func (modelStore) Fits(projectors.Store) bool  { return false }
+func (modelStore) Fits(sink.Store) bool        { return false }
 func (modelStore) UseTerm(uint64)              {}
 func (modelStore) Fence(context.Context) error { return nil }
 func (modelStore) Remembers() time.Duration    { return 0 }
@@ -180,11 +180,11 @@ func (w modelWriter) change(operation string, f func()) error {
 	})
 }
 
-func (w modelWriter) Write(_ context.Context, _ event.Offset, docs []views.Document) (failures []projectors.Failure, err error) {
+func (w modelWriter) Write(_ context.Context, _ event.Offset, docs []views.Document) (failures []sink.Failure, err error) {
 	err = w.change("write", func() {
 		for i, d := range docs {
 			if w.g.refuses && d.ID == "1" {
-				failures = append(failures, projectors.Failure{Index: i, Err: projectors.Permanentf("mapping conflict")})
+				failures = append(failures, sink.Failure{Index: i, Err: sink.Permanentf("mapping conflict")})
 				continue
 			}
 			w.g.documents[d.ID] = string(d.Body)
@@ -195,8 +195,8 @@ func (w modelWriter) Write(_ context.Context, _ event.Offset, docs []views.Docum
 
 func (modelWriter) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 
-func (w modelWriter) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
-	held := make([]projectors.Held, len(ids))
+func (w modelWriter) Documents(_ context.Context, ids []string) ([]sink.Held, error) {
+	held := make([]sink.Held, len(ids))
 	return held, w.read(func() {
 		for i, id := range ids {
 			if body := w.g.documents[id]; body != "" {
@@ -206,11 +206,11 @@ func (w modelWriter) Documents(_ context.Context, ids []string) ([]projectors.He
 	})
 }
 
-func (w modelWriter) SaveCheckpoint(_ context.Context, cp projectors.Checkpoint) error {
+func (w modelWriter) SaveCheckpoint(_ context.Context, cp sink.Checkpoint) error {
 	return w.change("save", func() { w.g.checkpoint = &cp })
 }
 
-func (w modelWriter) Checkpoint(context.Context) (cp projectors.Checkpoint, found bool, err error) {
+func (w modelWriter) Checkpoint(context.Context) (cp sink.Checkpoint, found bool, err error) {
 	err = w.read(func() {
 		if found = w.g.checkpoint != nil; found {
 			cp = *w.g.checkpoint

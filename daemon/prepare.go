@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -190,7 +191,7 @@ func (a *begunApply) prepare(ctx context.Context, n *Daemon, progress *applyProg
 			err = showPrepared(ctx, n.state.get(), n.stores)
 		}
 		pause := progress.every / 5
-		if errors.Is(err, projectors.ErrBlocked) {
+		if errors.Is(err, sink.ErrBlocked) {
 			progress.showBlocked(err)
 			ready, err, pause = false, nil, pauses.Next()
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
@@ -272,7 +273,7 @@ func TestFailedApply(t *testing.T) {
 			return nil
 		}
 		attempts++
-		return projectors.Fatalf("", "no such analyzer")
+		return sink.Fatalf("", "no such analyzer")
 	}
 	m.beforeCreate.Store(&refuse)
 	steps, err := p.applyTarget(secondTarget, plan.Options{})
@@ -324,7 +325,7 @@ func TestFailedApplyDuringAnAutomaticBuild(t *testing.T) {
 			<-ctx.Done()
 			return context.Cause(ctx)
 		case 2:
-			return projectors.Fatalf("", "no such analyzer")
+			return sink.Fatalf("", "no such analyzer")
 		}
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/views"
 )
@@ -204,7 +205,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) schedu
 			return err
 		},
 		Report: func(err error) {
-			r.log.Error("changed definition not built", "projector", p.Name(), "view", v.name, "error", err, "hint", projectors.Hint(err))
+			r.log.Error("changed definition not built", "projector", p.Name(), "view", v.name, "error", err, "hint", sink.Hint(err))
 		},
 	}
 }

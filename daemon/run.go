@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // How long each stage may take to stop, in this order.
@@ -249,7 +250,7 @@ func (n *Daemon) drain(limit time.Duration) {
 	defer cancel()
 	head, _ := n.stores.Mirror.Progress()
 	for _, r := range n.state.get().projectors() {
-		if n.stores.Sinks.Find(r.sink).Circuit.Status().State != projectors.CircuitClosed {
+		if n.stores.Sinks.Find(r.sink).Circuit.Status().State != sink.CircuitClosed {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue
 		}

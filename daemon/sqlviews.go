@@ -16,7 +16,7 @@ import (
 const blockedPauseMax = 2 * time.Second
 
 // showPrepared makes one attempt to point the SQL views at the prepared generations, so that no report can delay the
-// switch after it has begun. It returns projectors.ErrBlocked if a report is in the way, and the status of the projectors
+// switch after it has begun. It returns sink.ErrBlocked if a report is in the way, and the status of the projectors
 // then names it. The context must last until the switch has ended: a SQL view whose generation is not live by then goes back.
 func showPrepared(ctx context.Context, now *state, stores *stores.Stores) error {
 	var list []postgres.Upcoming

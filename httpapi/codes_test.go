@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -74,7 +75,7 @@ func TestCodesOfRestrictedCallers(t *testing.T) {
 	check("/1", 503, "view_building", "unavailable")
 	w.down.Store(new(projectors.ErrForeign))
 	check("/1", 503, "view_failed", "unavailable")
-	w.down.Store(new(error(&projectors.OpenError{})))
+	w.down.Store(new(error(&sink.OpenError{})))
 	check("/1", 503, "sink_unavailable", "unavailable")
 	w.down.Store(new(context.DeadlineExceeded))
 	check("/1", 504, "timeout", "timeout")

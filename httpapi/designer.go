@@ -132,7 +132,7 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 		body.Notes = []string{"the foreign keys cannot be read from the source now; see the log"}
 	}
 	for _, table := range s.designer.Tables() {
-		entry := tableEntry{Table: table.QualifiedName(), Secret: views.SecretColumns(table), Key: []string{}, ForeignKeys: []foreignKey{}}
+		entry := tableEntry{Table: table.QualifiedName(), Secret: starter.SecretColumns(table), Key: []string{}, ForeignKeys: []foreignKey{}}
 		for i, c := range table.Columns {
 			if starter.HoldsFile(table, c) && !slices.Contains(table.Key, i) {
 				entry.Files = append(entry.Files, c.Name)

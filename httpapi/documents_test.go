@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -114,7 +114,7 @@ func TestSinkErrors(t *testing.T) {
 	}{
 		"lost":      {query.ErrUnavailable, 503},
 		"transient": {errors.New("dial tcp 10.1.2.3:6379: connection refused"), 503},
-		"fatal":     {projectors.Fatalf("check the password", "WRONGPASS for user secret"), 500},
+		"fatal":     {sink.Fatalf("check the password", "WRONGPASS for user secret"), 500},
 		"timeout":   {errTimeout{}, 504},
 	} {
 		fail = c.err

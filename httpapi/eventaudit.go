@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -90,7 +90,7 @@ func (s *eventRoutes) auditEnd(ctx context.Context, in *eventsInput, q *audit.Qu
 
 // auditProblem returns the problem of an audit index that cannot be read.
 func (s *eventRoutes) auditProblem(ctx context.Context, err error) error {
-	open, refused := errors.AsType[*projectors.OpenError](err)
+	open, refused := errors.AsType[*sink.OpenError](err)
 	switch {
 	case refused:
 		return problem(codeSinkUnavailable, "the audit index has not answered since %s", open.Since.UTC().Format(time.RFC3339)).retryAfter(open.RetryAfter)
@@ -98,10 +98,10 @@ func (s *eventRoutes) auditProblem(ctx context.Context, err error) error {
 		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, context.DeadlineExceeded):
 		return problem(codeTimeout, "the audit index did not answer in time").retryAfter(time.Second)
-	case projectors.Class(err) == projectors.Transient:
+	case sink.Class(err) == sink.Transient:
 		s.log.Debug("audit index not read", "error", err)
 		return problem(codeSinkUnavailable, "the audit index cannot be read now").retryAfter(time.Second)
 	}
-	s.log.Error("audit index not read", "error", err, "hint", projectors.Hint(err))
+	s.log.Error("audit index not read", "error", err, "hint", sink.Hint(err))
 	return problem(codeInternalError, "the audit index cannot be read; see the log")
 }

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // A view as of a moment may be of another server, or of an earlier timeline. Then it reflects no position of the
@@ -35,11 +35,11 @@ func TestFrozenViewIsReadFromTheSameSinksAsALiveOne(t *testing.T) {
 	defer redis.Close()
 	definition := compile(t, ordersYAML+"postgres: {}\n")
 	for _, c := range []struct {
-		stores        map[string]projectors.Store
+		stores        map[string]sink.Store
 		byID, byWords string
 	}{
-		{map[string]projectors.Store{"postgres": &postgres.Store{}, "search": &search.Store{}}, "postgres", "search"},
-		{map[string]projectors.Store{"postgres": &postgres.Store{}, "cache": redis.Store(definition)}, "cache", "postgres"},
+		{map[string]sink.Store{"postgres": &postgres.Store{}, "search": &search.Store{}}, "postgres", "search"},
+		{map[string]sink.Store{"postgres": &postgres.Store{}, "cache": redis.Store(definition)}, "cache", "postgres"},
 	} {
 		for range 100 { // a map has another order each time
 			v, err := NewFrozen(&asof.View{Definition: definition, Stores: c.stores})

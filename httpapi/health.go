@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -138,8 +139,8 @@ func (s *Server) silentSinks() map[string]bool {
 	if s.sinks == nil {
 		return silent
 	}
-	for _, sink := range s.sinks() {
-		silent[sink.Sink] = sink.Circuit.Reads != projectors.CircuitClosed
+	for _, status := range s.sinks() {
+		silent[status.Sink] = status.Circuit.Reads != sink.CircuitClosed
 	}
 	return silent
 }

@@ -8,20 +8,21 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // The daemon is ready when every view can be read and is kept up to date.
 func TestReadyMeansThatEveryViewCanBeRead(t *testing.T) {
-	closed, open := projectors.CircuitStatus{State: projectors.CircuitClosed, Reads: projectors.CircuitClosed}, projectors.CircuitStatus{State: projectors.CircuitOpen, Reads: projectors.CircuitOpen, Error: "refused"}
-	refusing := projectors.CircuitStatus{State: projectors.CircuitOpen, Reads: projectors.CircuitClosed, Error: "read-only"}
+	closed, open := sink.CircuitStatus{State: sink.CircuitClosed, Reads: sink.CircuitClosed}, sink.CircuitStatus{State: sink.CircuitOpen, Reads: sink.CircuitOpen, Error: "refused"}
+	refusing := sink.CircuitStatus{State: sink.CircuitOpen, Reads: sink.CircuitClosed, Error: "read-only"}
 	building := projectors.Status{State: projectors.StateBuilding}
 	refused := projectors.Status{State: projectors.StateStopped, Error: "No handler for type [keywrod]", Hint: "correct the view"}
 	running := projectors.Status{State: projectors.StateRunning, Generation: 1}
 	for name, c := range map[string]struct {
 		cache  projectors.Status
 		added  bool
-		sink   projectors.CircuitStatus
+		sink   sink.CircuitStatus
 		reason string // "" is ready
 	}{
 		"running":                             {running, false, closed, ""},
@@ -114,8 +115,8 @@ func TestReadyForReads(t *testing.T) {
 			silent = nil
 			w := newWorld(t, func(_ *Config, parts *Parts) {
 				parts.Sinks = func() (all []projectors.SinkStatus) {
-					for _, sink := range silent {
-						all = append(all, projectors.SinkStatus{Sink: sink, Circuit: projectors.CircuitStatus{Reads: projectors.CircuitOpen}})
+					for _, store := range silent {
+						all = append(all, projectors.SinkStatus{Sink: store, Circuit: sink.CircuitStatus{Reads: sink.CircuitOpen}})
 					}
 					return all
 				}
@@ -180,7 +181,7 @@ func TestAnErrorOfTheSinkIsNotThatOfAView(t *testing.T) {
 	const shared = "cache customers: write documents: connection refused"
 	w := newWorld(t, func(_ *Config, parts *Parts) {
 		parts.Sinks = func() []projectors.SinkStatus {
-			return []projectors.SinkStatus{{Sink: "cache", Circuit: projectors.CircuitStatus{State: projectors.CircuitOpen, Reads: projectors.CircuitClosed, Error: shared}}}
+			return []projectors.SinkStatus{{Sink: "cache", Circuit: sink.CircuitStatus{State: sink.CircuitOpen, Reads: sink.CircuitClosed, Error: shared}}}
 		}
 	})
 	w.cache.status.State, w.cache.status.Error = projectors.StateRetrying, shared

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -25,9 +25,9 @@ import (
 )
 
 // fill makes the documents of a world the live generation of a store. It deletes every second id that has no row.
-func (w *ruledWorld) fill(store projectors.Store) {
+func (w *ruledWorld) fill(store sink.Store) {
 	ctx, docs := w.t.Context(), w.rows.stored(w.view)
-	generation, err := store.Create(ctx, projectors.Info{Number: 1, Hash: w.view.Hash(), Definition: w.view.Stored(), Epoch: epoch, Created: time.Now()})
+	generation, err := store.Create(ctx, sink.Info{Number: 1, Hash: w.view.Hash(), Definition: w.view.Stored(), Epoch: epoch, Created: time.Now()})
 	must(w.t, err)
 	for i := 0; i < ticketIDs; i += 2 {
 		if _, ok := w.rows[strconv.Itoa(i)]; !ok {

@@ -25,6 +25,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/accesstest"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -234,9 +235,9 @@ func followedInPostgres(w *liveWorld) *View {
 }
 
 // writeTo gives a store its live generation, and sets w.store.
-func (w *liveWorld) writeTo(store projectors.Store) {
+func (w *liveWorld) writeTo(store sink.Store) {
 	ctx := w.t.Context()
-	generation, err := store.Create(ctx, projectors.Info{Number: 1, Hash: w.view.Hash(), Definition: w.view.Stored(), Epoch: epoch, Created: time.Now()})
+	generation, err := store.Create(ctx, sink.Info{Number: 1, Hash: w.view.Hash(), Definition: w.view.Stored(), Epoch: epoch, Created: time.Now()})
 	must(w.t, err)
 	must(w.t, store.Promote(ctx, 1))
 	w.store = func(version event.Offset, docs []views.Document) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -208,7 +209,7 @@ func TestReadWhileTheSinkFails(t *testing.T) {
 	w.get("/v1/views/orders/7?min_row_version=2").want(t, 200).header(t, readFrom, "mirror")
 
 	w.docs.get = func(string) (query.Document, error) {
-		return query.Document{}, &projectors.OpenError{Cause: errors.New("no route")}
+		return query.Document{}, &sink.OpenError{Cause: errors.New("no route")}
 	}
 	w.get("/v1/views/orders/8?after=0/20").want(t, 200).header(t, readFrom, "mirror")
 	w.get("/v1/views/orders/8").want(t, 503)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -125,19 +126,19 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 		return already
 	}
 	frozen := traitsOf(p).frozen != nil
-	open, refused := errors.AsType[*projectors.OpenError](err)
+	open, refused := errors.AsType[*sink.OpenError](err)
 	switch {
 	case refused:
 		log.Debug("sink not read: its circuit is open", "view", v.name(), "error", err)
 		return problem(codeSinkUnavailable, "the sink of view %s has not answered since %s", v.name(), open.Since.UTC().Format(time.RFC3339)).
 			retryAfter(open.RetryAfter).passesWithin(reconnectPatience)
 	case errors.Is(err, projectors.ErrForeign):
-		return problem(codeViewFailed, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
+		return problem(codeViewFailed, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, sink.Hint(err))
 	case errors.Is(err, query.ErrUpgrading):
 		return upgradeProblem(p)
 	case errors.Is(err, cache.ErrEvicts):
 		p.Recheck()
-		return problem(codeViewFailed, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).
+		return problem(codeViewFailed, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, sink.Hint(err)).
 			retryAfter(5 * time.Second)
 	case frozen && (errors.Is(err, query.ErrUnavailable) || errors.Is(err, query.ErrNotReady)):
 		return problem(codeViewFailed, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
@@ -158,12 +159,12 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 	case errors.Is(err, context.DeadlineExceeded):
 		log.Debug("sink did not answer in time", "view", v.name(), "error", err)
 		return problem(codeTimeout, "the sink of view %s did not answer in time", v.name()).retryAfter(time.Second)
-	case projectors.Class(err) == projectors.Transient:
+	case sink.Class(err) == sink.Transient:
 		log.Debug("read failed", "view", v.name(), "error", err)
 		return problem(codeSinkUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second).
 			passesWithin(reconnectPatience)
 	}
-	log.Error("read failed", "view", v.name(), "error", err, "hint", projectors.Hint(err))
+	log.Error("read failed", "view", v.name(), "error", err, "hint", sink.Hint(err))
 	return problem(codeInternalError, "the sink of view %s cannot be read; see the log", v.name())
 }
 

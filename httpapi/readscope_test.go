@@ -3,7 +3,7 @@ package httpapi
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -12,7 +12,7 @@ type withStale struct {
 	tenants []string
 }
 
-func (p withStale) Stale() projectors.Stale { return projectors.Stale{Branches: p.tenants} }
+func (p withStale) Stale() sink.Stale { return sink.Stale{Branches: p.tenants} }
 
 func TestStaleDocumentsHoldAReachedToken(t *testing.T) {
 	for _, c := range []struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
@@ -41,7 +41,7 @@ func TestRealCache(t *testing.T) {
 		t.Error("the projector was not told")
 	}
 
-	generation, err := store.Create(t.Context(), projectors.Info{Number: 1, Hash: compile(t, ordersYAML).Hash()})
+	generation, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: compile(t, ordersYAML).Hash()})
 	must(t, err)
 	must(t, store.Promote(t.Context(), 1))
 	write := func(version event.Offset, docs ...views.Document) {

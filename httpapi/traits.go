@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // traits has what a projector offers beyond its interface. A field is nil if the projector lacks that trait.
@@ -34,7 +35,7 @@ type traits struct {
 }
 
 type (
-	staleProjector   interface{ Stale() projectors.Stale }
+	staleProjector   interface{ Stale() sink.Stale }
 	pausingProjector interface{ PausedSince() time.Time }
 	definedProjector interface{ Definition() projectors.Definition }
 )

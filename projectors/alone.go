@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -22,7 +23,7 @@ type writerCheck struct {
 }
 
 // confirm returns an error if writing to a store is not allowed, or not known to be safe.
-func (a *writerCheck) confirm(ctx context.Context, j *journal.Journal, store Store) error {
+func (a *writerCheck) confirm(ctx context.Context, j *journal.Journal, store sink.Store) error {
 	if store.Remembers() <= 0 {
 		return nil
 	}
@@ -43,7 +44,7 @@ func (a *writerCheck) confirm(ctx context.Context, j *journal.Journal, store Sto
 // a generation.
 func replaced(err error) error {
 	if errors.Is(err, journal.ErrFenced) {
-		return Fatalf("another process has taken this one's place: stop this one", "write: %w", err)
+		return sink.Fatalf("another process has taken this one's place: stop this one", "write: %w", err)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -124,7 +125,7 @@ func TestLoadDuringARedefine(t *testing.T) {
 // The live generation cannot be followed, and its view is paused after the build has begun. Readers keep the old one
 // until the pause ends, whether the build succeeds or fails.
 func TestPauseDuringARepair(t *testing.T) {
-	for _, failure := range []error{nil, Fatalf("", "the documents are wrong")} {
+	for _, failure := range []error{nil, sink.Fatalf("", "the documents are wrong")} {
 		view := compile(t, orderView)
 		s, sink := newSource(t, view), newMemory()
 		r := s.runner(view, sink)
@@ -156,11 +157,11 @@ func TestPauseDuringARepair(t *testing.T) {
 func TestRollbackAfterAMigrationNamesItsFix(t *testing.T) {
 	defs, err := views.Parse("stored", []byte("{view: v, from: orders, fields: [note, weight], cache: {}}"))
 	check(t, err)
-	d := definitions{projector: &projector{cfg: Config{Compile: func(context.Context, Info) (Definition, error) {
+	d := definitions{projector: &projector{cfg: Config{Compile: func(context.Context, sink.Info) (Definition, error) {
 		_, err := views.Compile(defs, schemaList{ordersAgain})
 		return Definition{}, err
 	}}}}
-	_, err = d.compile(t.Context(), Info{Definition: defs[0].Source()})
+	_, err = d.compile(t.Context(), sink.Info{Definition: defs[0].Source()})
 	const want = `cannot be continued, because its definition no longer fits the tables (column "note" is not in public.orders); undo the migration first`
 	if got := refusedDefinition(err); got != want {
 		t.Errorf("got %s", got)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // blockedPauseMax is the longest pause between two attempts of an operation that another client of the sink blocks.
@@ -20,7 +21,7 @@ func (p *projector) whileBlocked(ctx context.Context, do func() error) error {
 	attempts.waits = backoff.New(backoff.Config{Min: p.cfg.Backoff.Min, Max: min(cmp.Or(p.cfg.Backoff.Max, blockedPauseMax), blockedPauseMax)})
 	for {
 		err := do()
-		if !errors.Is(err, ErrBlocked) {
+		if !errors.Is(err, sink.ErrBlocked) {
 			return err
 		}
 		if err := attempts.wait(ctx, err); err != nil {
@@ -31,7 +32,7 @@ func (p *projector) whileBlocked(ctx context.Context, do func() error) error {
 
 // postponeIfBlocked reports whether an error of removing a generation is ErrBlocked. If so, retireLeftovers tries again.
 func (gs *generationSet) postponeIfBlocked(err error) bool {
-	if !errors.Is(err, ErrBlocked) {
+	if !errors.Is(err, sink.ErrBlocked) {
 		return false
 	}
 	select {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-var errReader = fmt.Errorf("%w: process 42", ErrBlocked)
+var errReader = fmt.Errorf("%w: process 42", sink.ErrBlocked)
 
 // block makes one kind of operation return ErrBlocked.
 func block(sink *memory, operation string) {

@@ -13,11 +13,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 func TestWriteSize(t *testing.T) {
-	s := NewWriteSize(16<<10, 1<<20, 8<<20)
+	s := sink.NewWriteSize(16<<10, 1<<20, 8<<20)
 	for range 100 {
 		s.Accepted(s.Bytes(), time.Millisecond)
 	}
@@ -179,15 +180,15 @@ func TestBusySinkHasNotStalled(t *testing.T) {
 // for memory for documents.
 func TestBatchesDoNotWaitForDocuments(t *testing.T) {
 	view := compile(t, plainOrderView)
-	s, sink := newSource(t, view), newMemory()
+	s, store := newSource(t, view), newMemory()
 	budget := NewMemory(1 << 20)
-	r := s.runner(view, sink, func(c *Config) { c.Memory, c.PieceDocuments = budget, 1000 })
+	r := s.runner(view, store, func(c *Config) { c.Memory, c.PieceDocuments = budget, 1000 })
 	batches, err := budget.batches.reserve(t.Context(), 1<<30)
 	check(t, err)
 	defer batches.release()
-	generation, err := sink.Create(t.Context(), Info{Number: 1})
+	generation, err := store.Create(t.Context(), sink.Info{Number: 1})
 	check(t, err)
-	u := r.generations.newUpdater(r.generations.wanted.Load(), generation, Info{Number: 1}, Checkpoint{})
+	u := r.generations.newUpdater(r.generations.wanted.Load(), generation, sink.Info{Number: 1}, sink.Checkpoint{})
 	u.pool.beginRows(t.Context())
 	defer u.pool.end()
 	if held, err := u.roomForBatch(ended(t), 1); err == nil {

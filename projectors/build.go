@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -108,8 +109,8 @@ func (gs *generationSet) build(ctx context.Context, def *definition, progress Pr
 }
 
 // newInfo describes the first generation of a view.
-func (c *Config) newInfo(v *views.View) Info {
-	info := Info{Number: 1, Hash: v.Hash(), Definition: v.Stored(), Binding: v.Binding(), Epoch: c.Epoch, Behavior: Behavior, Created: time.Now().UTC()}
+func (c *Config) newInfo(v *views.View) sink.Info {
+	info := sink.Info{Number: 1, Hash: v.Hash(), Definition: v.Stored(), Binding: v.Binding(), Epoch: c.Epoch, Behavior: sink.Behavior, Created: time.Now().UTC()}
 	if len(c.Deployments) > 0 {
 		info.Deployment = c.Deployments[0]
 	}
@@ -130,7 +131,7 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*updater,
 		}
 	}
 	gs.status.change.enter(StepCreating)
-	var generation Generation
+	var generation sink.Generation
 	err = gs.ask(ctx, fmt.Sprintf("create generation %d", info.Number), func() (err error) {
 		generation, err = def.Store.Create(ctx, info)
 		return err
@@ -147,7 +148,7 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*updater,
 	gs.log.Info("generation created", "generation", info.Number)
 	// The journal keeps everything from a position at or before the snapshot, which fill takes later.
 	from, _ := gs.mirror.Progress()
-	return gs.newUpdater(def, generation, info, Checkpoint{Offset: from.Offset, JournalID: gs.journalID}), nil
+	return gs.newUpdater(def, generation, info, sink.Checkpoint{Offset: from.Offset, JournalID: gs.journalID}), nil
 }
 
 // fill writes the documents of all root rows from one snapshot, and saves the checkpoint of that snapshot.
@@ -248,7 +249,7 @@ func (gs *generationSet) promote(ctx context.Context, u *updater, request switch
 	gs.status.change.enter(StepPromoting)
 	undo := gs.addReachable(u.def)
 	if err := gs.switchReaders(ctx, u); err != nil {
-		if errors.Is(err, ErrBlocked) {
+		if errors.Is(err, sink.ErrBlocked) {
 			gs.unsettled = switchRequest{}
 			undo()
 		}
@@ -291,7 +292,7 @@ func (gs *generationSet) switchReaders(ctx context.Context, u *updater) error {
 			return err
 		}
 		err := u.def.Store.Promote(ctx, number)
-		if repeated && errors.Is(err, ErrBlocked) { // an earlier attempt may have succeeded without an answer
+		if repeated && errors.Is(err, sink.ErrBlocked) { // an earlier attempt may have succeeded without an answer
 			infos, listErr := u.def.Store.Generations(ctx)
 			if listErr != nil || liveOf(infos).Number == number {
 				return listErr
@@ -316,7 +317,7 @@ func (gs *generationSet) retireAfter(ctx context.Context) {
 // promotion.
 func (gs *generationSet) prepare(ctx context.Context, u *updater) error {
 	gs.status.change.enter(StepPreparing)
-	if store, ok := u.def.Store.(Preparer); ok {
+	if store, ok := u.def.Store.(sink.Preparer); ok {
 		number := u.info.Number
 		err := gs.ask(ctx, fmt.Sprintf("prepare promotion of generation %d", number), func() error { return store.Prepare(ctx, number) })
 		if err != nil {

@@ -68,7 +68,7 @@ func (c *claims) publish(name string) {
 // sink works again. Otherwise one failing sink would stop all other views, and the slot.
 func (p *projector) reviewClaims() {
 	since, retried := p.repetitions.state()
-	if p.cfg.Circuit.works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {
+	if p.cfg.Circuit.Works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {
 		p.claims.enter(claimsHeld)
 	} else if p.journal.NearlyFull() && p.claims.enter(claimsSuspended) {
 		p.log.Warn("view gives up its place in the journal while its sink fails, and is repaired if it misses changes")

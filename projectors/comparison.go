@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -13,19 +14,13 @@ import (
 // compareBatch is how many documents a comparison reads back, or hands to a round, at once.
 const compareBatch = 1000
 
-// PrefixLister is implemented by a Generation that can list the ids with a prefix more cheaply than all ids.
-type PrefixLister interface {
-	// IDsWithPrefix is like Generation.IDs, for the ids that begin with prefix.
-	IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error
-}
-
 // comparison finds the documents of some tenants that differ between one snapshot and the sink. It runs beside the
 // updater, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
 // as for any change.
 type comparison struct {
 	set        *generationSet
 	view       *views.View
-	generation Generation
+	generation sink.Generation
 	tenants    map[string]*staleTenant
 	cancel     context.CancelFunc
 
@@ -54,7 +49,7 @@ func (c *comparison) run(ctx context.Context) (err error) {
 		return err
 	}
 	// The offset may not have moved, so searches would not wait for these writes. Make them visible now.
-	if holder, ok := c.generation.(VectorHolder); ok {
+	if holder, ok := c.generation.(sink.VectorHolder); ok {
 		return c.set.ask(ctx, "show writes", func() error { return holder.ShowWrites(ctx) })
 	}
 	return nil
@@ -82,7 +77,7 @@ func (c *comparison) findChanged(ctx context.Context, tenant string) error {
 			return c.add(ctx, c.view.ID(key))
 		}
 		d, err := composer.ComposeRow(c.snapshot, key, rec)
-		if err != nil && Class(err) != Permanent {
+		if err != nil && sink.Class(err) != sink.Permanent {
 			return err
 		}
 		if err != nil {
@@ -132,7 +127,7 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		}
 		return c.add(ctx, id)
 	}
-	lister, byPrefix := c.generation.(PrefixLister)
+	lister, byPrefix := c.generation.(sink.PrefixLister)
 	for name, t := range c.tenants {
 		if t.empty {
 			continue

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -43,7 +44,7 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
 	if r.Standing() == Unreadable && def == r.generations.served.Load() {
-		mark, stale = snapshot.Progress(), Stale{} // no reader gets the documents of the sink
+		mark, stale = snapshot.Progress(), sink.Stale{} // no reader gets the documents of the sink
 	} else if err := r.generations.checkLive(live, def); err != nil {
 		return Composed{}, err
 	}
@@ -88,7 +89,7 @@ func (gs *generationSet) checkLive(live *stage, def *definition) error {
 
 // checkTenants returns an error unless the snapshot has the right rows for the tenants of some ids. stale and mark are
 // from before the snapshot.
-func (p *projector) checkTenants(v *views.View, ids []string, stale *Stale, mark mirror.Progress, s *mirror.Snapshot) error {
+func (p *projector) checkTenants(v *views.View, ids []string, stale *sink.Stale, mark mirror.Progress, s *mirror.Snapshot) error {
 	paused := p.pauses.ofBranches()
 	for i, id := range ids {
 		name := v.TenantOf(id)
@@ -96,7 +97,7 @@ func (p *projector) checkTenants(v *views.View, ids []string, stale *Stale, mark
 		if branch == nil || i > 0 && name == v.TenantOf(ids[i-1]) {
 			continue
 		}
-		if _, ok := paused[name]; ok || stale.has(name) {
+		if _, ok := paused[name]; ok || stale.Has(name) {
 			return staleError(id)
 		}
 		if err := p.checkLoads(branch, mark); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -103,7 +104,7 @@ func (r *round) removeOrphan(id string) error {
 	}
 	orphan, err := IsOrphan(view, r.snapshot, id)
 	if err != nil {
-		return Fatalf("", "%w", err)
+		return sink.Fatalf("", "%w", err)
 	}
 	if !orphan {
 		return nil

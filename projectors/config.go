@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -38,13 +39,13 @@ type Config struct {
 	// Lease is the right to write the view in a cluster. Each Run fences the sink with its term before it reads a
 	// checkpoint. When the lease is lost, Run and Serve return an error that wraps journal.ErrFenced. Default none: the
 	// writer of the journal is the only writer of the sink.
-	Lease Lease
+	Lease sink.Lease
 
 	// Compile compiles the definition that a generation stores (Info.Definition) with the tables as they are now. It
 	// makes the mirror keep the indexes that the definition needs. If the text can be compiled in several ways, it
 	// chooses the one with the generation's hash. Default none: the runner can then neither follow a generation of
 	// another definition nor roll back to it.
-	Compile func(ctx context.Context, built Info) (Definition, error)
+	Compile func(ctx context.Context, built sink.Info) (Definition, error)
 	// Serving is called when readers begin to see documents of another definition: after a promotion, or when the
 	// runner has found out which generation is live. It must not wait for the runner. Default: nothing is called.
 	Serving func(Definition)
@@ -115,7 +116,7 @@ type Config struct {
 	Congestion *Congestion
 	// Circuit is shared by the runners of one sink in this process, and by its readers. Default one of its own, whose
 	// pauses are those of Backoff.
-	Circuit *Circuit
+	Circuit *sink.Circuit
 	// Memory is shared by the runners of one sink in this process. Default one of its own, of 64 MiB.
 	Memory *Memory
 	// Dispatcher is shared by the runners of one mirror. Default one of its own.
@@ -152,7 +153,7 @@ func (c Config) withDefaults() Config {
 		c.Dispatcher = &Dispatcher{}
 	}
 	if c.Circuit == nil {
-		c.Circuit = NewCircuit(CircuitConfig{Pauses: c.Backoff})
+		c.Circuit = sink.NewCircuit(sink.CircuitConfig{Pauses: c.Backoff})
 	}
 	if c.Memory == nil {
 		c.Memory = NewMemory(64 << 20)

@@ -3,6 +3,8 @@ package projectors
 import (
 	"context"
 	"fmt"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // continues reports whether a generation of an earlier definition can switch to d without a rebuild.
@@ -49,7 +51,7 @@ func (u *updater) continueWith(ctx context.Context, request switchRequest) (err 
 }
 
 // relabel calls Store.Relabel on the store of def.
-func (gs *generationSet) relabel(ctx context.Context, was, def *definition, info Info) error {
+func (gs *generationSet) relabel(ctx context.Context, was, def *definition, info sink.Info) error {
 	return gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
 		if err := gs.confirm(ctx); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -36,7 +37,7 @@ func compileWith(t *testing.T, text string, tables ...*row.Schema) *views.View {
 // continuing is a sink in memory that all definitions fit.
 type continuing struct{ *memory }
 
-func (continuing) Fits(Store) bool { return true }
+func (continuing) Fits(sink.Store) bool { return true }
 
 // inPlace is a runner with Config.InPlace. Each tenant begins with two rows; notesBAgain differs from notesB in two.
 type inPlace struct {
@@ -64,7 +65,7 @@ func (w *inPlace) start(v *views.View) {
 	known := w.known
 	w.r = w.runner(v, w.sink, func(cfg *Config) {
 		cfg.InPlace = true
-		cfg.Compile = func(_ context.Context, info Info) (Definition, error) {
+		cfg.Compile = func(_ context.Context, info sink.Info) (Definition, error) {
 			i := slices.IndexFunc(known, func(v *views.View) bool { return v.Hash() == info.Hash && v.Binding() == info.Binding })
 			return Definition{View: known[i], Store: w.sink}, nil
 		}
@@ -121,7 +122,7 @@ func TestContinueWithOtherTenants(t *testing.T) {
 	w.r.Resume()
 	w.wantWrites(2)
 
-	w.sink.script(nil, func(views.Document) error { return Permanentf("refused") })
+	w.sink.script(nil, func(views.Document) error { return sink.Permanentf("refused") })
 	w.reach(w.r, w.commit(insert(notesC, "2", "parked", "")))
 	w.sink.script(nil, nil)
 	check(t, w.mirror.DropTable(notesC.OID))
@@ -180,7 +181,7 @@ func TestContinueAfterACrash(t *testing.T) {
 		var made atomic.Int64
 		w.sink.script(func(string) error {
 			if made.Add(1) > calls {
-				return Fatalf("", "killed")
+				return sink.Fatalf("", "killed")
 			}
 			return nil
 		}, nil)

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -22,7 +23,7 @@ type counters struct {
 }
 
 // wrote counts one answered Write, and returns how many documents it put and deleted.
-func (c *counters) wrote(took time.Duration, documents []views.Document, failures []Failure) (puts, deletes int) {
+func (c *counters) wrote(took time.Duration, documents []views.Document, failures []sink.Failure) (puts, deletes int) {
 	for i := range documents {
 		if documents[i].Body == nil {
 			deletes++

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -20,7 +21,7 @@ type Definition struct {
 	View *views.View
 	// Store has the sink's generations, and can create one for this definition. Stores of several definitions of one
 	// view share the same generations and their state (search.Store.Redefined, cache.Store.Redefined).
-	Store Store
+	Store sink.Store
 }
 
 // definition is a Definition with values that every event needs.
@@ -66,7 +67,9 @@ func define(d Definition) *definition {
 func (d *definition) is(other *definition) bool { return d.View.Same(other.View) }
 
 // built reports whether the generation's documents are those that the definition makes.
-func (d *definition) built(info Info) bool { return d.hash == info.Hash && d.binding == info.Binding }
+func (d *definition) built(info sink.Info) bool {
+	return d.hash == info.Hash && d.binding == info.Binding
+}
 
 // compiled caches the definitions of generations, because Status asks for them repeatedly. It is safe for concurrent
 // use; its zero value is empty.
@@ -95,13 +98,13 @@ type compilation struct {
 	refusal error // the reason, if def is nil
 }
 
-func (c *compiled) get(info Info) compilation {
+func (c *compiled) get(info sink.Info) compilation {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.known[compiledKey{info.Hash, info.Binding}]
 }
 
-func (c *compiled) put(info Info, found compilation) {
+func (c *compiled) put(info sink.Info, found compilation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.known == nil {
@@ -112,7 +115,7 @@ func (c *compiled) put(info Info, found compilation) {
 
 // keep caches a definition for the generations that it has built.
 func (c *compiled) keep(def *definition) {
-	c.put(Info{Hash: def.hash, Binding: def.binding}, compilation{def: def})
+	c.put(sink.Info{Hash: def.hash, Binding: def.binding}, compilation{def: def})
 }
 
 // keepOnly forgets the definitions that no generation has.
@@ -133,7 +136,7 @@ func (r *Runner) Configured() Definition { return r.generations.wanted.Load().De
 
 // definitionOf returns the definition that a generation was built by, compiled from the text that it stores. It
 // returns an error if it cannot reproduce that definition.
-func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition, error) {
+func (d *definitions) definitionOf(ctx context.Context, info sink.Info) (*definition, error) {
 	for _, def := range []*definition{d.wanted.Load(), d.served.Load()} {
 		if def.built(info) {
 			return def, nil
@@ -159,7 +162,7 @@ var errOtherMeaning = errors.New("a migration has changed the documents that its
 
 var errOtherRules = errors.New("it compares values by other rules: a collation or the type of a column has changed")
 
-func (d *definitions) compile(ctx context.Context, info Info) (*definition, error) {
+func (d *definitions) compile(ctx context.Context, info sink.Info) (*definition, error) {
 	switch {
 	case info.Definition == "":
 		return nil, errUnknownDefinition
@@ -187,7 +190,7 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 }
 
 // knownDefinition returns the result of definitionOf if it is known without I/O, or else the zero value.
-func (d *definitions) knownDefinition(info Info) compilation {
+func (d *definitions) knownDefinition(info sink.Info) compilation {
 	for _, def := range []*definition{d.wanted.Load(), d.served.Load()} {
 		if def.built(info) {
 			return compilation{def: def}
@@ -201,7 +204,7 @@ func (d *definitions) knownDefinition(info Info) compilation {
 func (d *definitions) serve(def *definition) {
 	d.firstHead.CompareAndSwap(nil, new(d.journal.Head().Offset))
 	was := d.served.Swap(def)
-	switch built := (Info{Hash: was.hash, Binding: was.binding}); {
+	switch built := (sink.Info{Hash: was.hash, Binding: was.binding}); {
 	case was.hash != def.hash || was.binding == def.binding:
 		d.compiled.keep(was)
 	case views.SameRules(was.binding, def.binding):

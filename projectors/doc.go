@@ -13,9 +13,9 @@
 //     which changes nothing: every write carries its version.
 //   - Memory is limited, however many documents a transaction, a TRUNCATE or a lookup row affects: documents are
 //     written in pieces.
-//   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
+//   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (sink.Class).
 //   - In a cluster, a runner fences its sink before it reads a checkpoint. The sink then refuses every change of an
-//     older term (Lease, Store.Fence).
+//     older term (sink.Fence).
 //   - A document has the vector of its present text, or none. No write waits for an embedder (Vectors).
 //   - An Observer gets every write of the live generation, or its observation ends.
 //
@@ -28,10 +28,10 @@
 //
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
 // last one. A load needs no build either, nor does another compilation of the definition (Redefine) with
-// Config.InPlace. The affected tenants are Stale until their documents have been compared with the sink. The checkpoint
+// Config.InPlace. The affected tenants are stale until their documents have been compared with the sink. The checkpoint
 // lists them, and covers only the others. A repair uses the same comparison for a generation that cannot follow the
 // journal.
 //
-// Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
+// Package sink has what sinks implement. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.
 package projectors

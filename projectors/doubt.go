@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/trust"
@@ -49,8 +50,8 @@ func (r *Runner) trusted() trust.Answer {
 }
 
 // showWaits adds to s the reasons why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
-func (p *projector) showWaits(s *Status, trusted trust.Answer, stale Stale) {
-	s.Warnings = append(slices.Clip(s.Warnings), stale.warnings()...)
+func (p *projector) showWaits(s *Status, trusted trust.Answer, stale sink.Stale) {
+	s.Warnings = append(slices.Clip(s.Warnings), stale.Warnings()...)
 	if doubt, ok := trusted.Reason(trust.InDoubt); ok {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("reads with a token wait until %s is compared with the source: %s",
 			doubt.Table.QualifiedName(), doubt.Why))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -21,7 +22,7 @@ func (s *source) Mirror() *mirror.Mirror { return s.mirror }
 
 func (s *source) Run(r *Runner) (stop func() error) { return s.run(r) }
 
-func (s *source) Runner(v *views.View, store Store, adjust ...func(*Config)) *Runner {
+func (s *source) Runner(v *views.View, store sink.Store, adjust ...func(*Config)) *Runner {
 	return s.runner(v, store, adjust...)
 }
 

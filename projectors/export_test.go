@@ -6,13 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // RebuildTampered is for tests with real sinks. It writes 300 orders to a store and rebuilds them. tamper may change
 // the new generation once it is filled. Rows change meanwhile. It returns the store's generations and the error of
 // Rebuild.
-func RebuildTampered(t *testing.T, section string, home func(*views.View) Store, tamper func(generation int)) ([]Info, error) {
+func RebuildTampered(t *testing.T, section string, home func(*views.View) sink.Store, tamper func(generation int)) ([]sink.Info, error) {
 	view := compile(t, "\nview: order\nfrom: public.orders\nfields: {id: , status: , customer: {one: public.customers, on: {id: customer_id}, fields: {name: }}}\n"+section)
 	s := newSource(t, view)
 	store := home(view)

@@ -12,11 +12,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 )
 
-var errCrashed = Fatalf("", "the process was killed")
+var errCrashed = sink.Fatalf("", "the process was killed")
 
 // crash simulates that the process is killed at the runner's i-th operation on the sink: before the operation or, if
 // after is set, after it, so that its result is unknown.
@@ -206,26 +207,26 @@ func TestLagOfPausedRunnerCountsFromTheFirstChange(t *testing.T) {
 
 func TestRefusedDocumentIsParkedAndLaterResolved(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
 	var mu sync.Mutex
 	offers := 0
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if d.ID != "1" || !strings.Contains(string(d.Body), "poison") {
 			return nil
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		offers++
-		return Permanentf("mapping conflict")
+		return sink.Permanentf("mapping conflict")
 	})
 	s.reach(r, s.commit(update(orders, "1", "1", "poison"), update(orders, "2", "1", "fine")))
 	if offers != 3 {
 		t.Errorf("offered %d times, want 3", offers)
 	}
-	if got := sink.document("2"); !strings.Contains(got, "fine") {
+	if got := store.document("2"); !strings.Contains(got, "fine") {
 		t.Errorf("the other document is %s", got)
 	}
 	letter := onlyLetter(t, s, r)
@@ -242,7 +243,7 @@ func TestRefusedDocumentIsParkedAndLaterResolved(t *testing.T) {
 	if got := r.Status().Parked; got != 0 {
 		t.Errorf("%d letters, want none", got)
 	}
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 }
 
 func onlyLetter(t *testing.T, s *source, r *Runner) (letter deadletter.Letter) {
@@ -284,17 +285,17 @@ func TestRefusedCallIsDivided(t *testing.T) {
 // refusingStore refuses whole calls that contain poison.
 type refusingStore struct{ *memory }
 
-type refusingGeneration struct{ Generation }
+type refusingGeneration struct{ sink.Generation }
 
-func (s *refusingStore) Create(ctx context.Context, info Info) (Generation, error) {
+func (s *refusingStore) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	g, err := s.memory.Create(ctx, info)
 	return refusingGeneration{g}, err
 }
 
-func (g refusingGeneration) Write(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
+func (g refusingGeneration) Write(ctx context.Context, version event.Offset, documents []views.Document) ([]sink.Failure, error) {
 	for _, d := range documents {
 		if strings.Contains(string(d.Body), "poison") {
-			return nil, Permanentf("request refused")
+			return nil, sink.Permanentf("request refused")
 		}
 	}
 	return g.Generation.Write(ctx, version, documents)
@@ -302,22 +303,22 @@ func (g refusingGeneration) Write(ctx context.Context, version event.Offset, doc
 
 func TestFatalErrorStopsOnlyItsRunner(t *testing.T) {
 	view, other := compile(t, orderView), compile(t, customerView)
-	s, sink, otherSink := newSource(t, view, other), newMemory(), newMemory()
-	r, o := s.runner(view, sink), s.runner(other, otherSink)
+	s, store, otherSink := newSource(t, view, other), newMemory(), newMemory()
+	r, o := s.runner(view, store), s.runner(other, otherSink)
 	ctx := t.Context()
 	s.run(o)
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(ctx) }()
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "write" {
-			return Fatalf("check the password", "status 401")
+			return sink.Fatalf("check the password", "status 401")
 		}
 		return nil
 	}, nil)
 	token := s.commit(insert(orders, "2", "1", "new"), insert(customers, "1", "Ada"))
 	err := <-ended
-	if Class(err) != Fatal || Hint(err) != "check the password" {
+	if sink.Class(err) != sink.Fatal || sink.Hint(err) != "check the password" {
 		t.Errorf("Run: %v", err)
 	}
 	status := r.Status()
@@ -327,17 +328,17 @@ func TestFatalErrorStopsOnlyItsRunner(t *testing.T) {
 	s.reach(o, token)
 	wantDocuments(t, otherSink, s.documents(other))
 	// After the cause is removed, the runner can run again.
-	sink.script(nil, nil)
+	store.script(nil, nil)
 	s.run(r)
 	s.reach(r, token)
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 }
 
 // After a fatal error, a rebuild makes Serve run the runner again. The rebuild does not need the damaged generation.
 func TestRebuildRevivesAStoppedRunner(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- r.Serve(ctx) }()
@@ -349,9 +350,9 @@ func TestRebuildRevivesAStoppedRunner(t *testing.T) {
 	}()
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	broken := func(what ...string) {
-		sink.script(func(operation string) error {
+		store.script(func(operation string) error {
 			if slices.Contains(what, operation) {
-				return Fatalf("rebuild the view", "index is gone")
+				return sink.Fatalf("rebuild the view", "index is gone")
 			}
 			return nil
 		}, nil)
@@ -361,7 +362,7 @@ func TestRebuildRevivesAStoppedRunner(t *testing.T) {
 	eventually(t, "stopped", func() bool { return r.Status().State == StateStopped })
 	eventually(t, "a rebuild that is refused", func() bool {
 		err := r.Rebuild(context.Background(), nil)
-		return Class(err) == Fatal
+		return sink.Class(err) == sink.Fatal
 	})
 	eventually(t, "stopped again", func() bool { return r.Status().State == StateStopped })
 	broken("open") // of the old generation
@@ -370,7 +371,7 @@ func TestRebuildRevivesAStoppedRunner(t *testing.T) {
 		return r.Rebuild(context.Background(), func(done, _ int64) { rows = done }) == nil
 	})
 	s.reach(r, token)
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 	if rows != 2 || r.Status().Generation != 2 {
 		t.Errorf("%d rows, status %+v", rows, r.Status())
 	}
@@ -379,30 +380,30 @@ func TestRebuildRevivesAStoppedRunner(t *testing.T) {
 // A sink that is emptied while a runner writes to it is filled again.
 func TestLostDocumentsAreBuiltAgain(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	empty := func() {
-		sink.mu.Lock()
-		sink.generations, sink.live = map[int]*memoryGeneration{}, 0
-		sink.before = func(operation string) error {
+		store.mu.Lock()
+		store.generations, store.live = map[int]*memoryGeneration{}, 0
+		store.before = func(operation string) error {
 			if operation == "write" || operation == "checkpoint" || operation == "save" {
-				sink.mu.Lock()
-				defer sink.mu.Unlock()
-				if len(sink.generations) == 0 {
-					return fmt.Errorf("run id changed: %w", ErrLost)
+				store.mu.Lock()
+				defer store.mu.Unlock()
+				if len(store.generations) == 0 {
+					return fmt.Errorf("run id changed: %w", sink.ErrLost)
 				}
 			}
 			return nil
 		}
-		sink.mu.Unlock()
+		store.mu.Unlock()
 	}
 	empty()
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
-	eventually(t, "built again", func() bool { return len(sink.documents()) == 2 })
-	wantDocuments(t, sink, s.documents(view))
+	eventually(t, "built again", func() bool { return len(store.documents()) == 2 })
+	wantDocuments(t, store, s.documents(view))
 	empty()
 	r.Recheck()
-	eventually(t, "built again, without a change", func() bool { return len(sink.documents()) == 2 })
+	eventually(t, "built again, without a change", func() bool { return len(store.documents()) == 2 })
 }

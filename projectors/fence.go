@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -14,7 +15,7 @@ import (
 var errLeaseLost = errors.New("the view has another holder")
 
 // useTerm gives a store the term of the lease, so that even the store's readers never write without a term.
-func (p *projector) useTerm(store Store) {
+func (p *projector) useTerm(store sink.Store) {
 	if p.cfg.Lease != nil {
 		store.UseTerm(p.cfg.Lease.Term())
 	}
@@ -29,7 +30,7 @@ func (p *projector) confirm(ctx context.Context) error {
 }
 
 // confirmWrite is confirm for a write of documents. Without a lease, it rarely asks the journal.
-func (p *projector) confirmWrite(ctx context.Context, store Store) error {
+func (p *projector) confirmWrite(ctx context.Context, store sink.Store) error {
 	if p.cfg.Lease != nil {
 		return p.cfg.Lease.Confirm(ctx)
 	}
@@ -43,7 +44,7 @@ func (p *projector) isFenced(err error) bool {
 
 // fencedInfos fences the sink, and then lists the generations. It does not fence a view whose live generation belongs
 // to another deployment, because the two deployments would keep raising their terms against each other.
-func (gs *generationSet) fencedInfos(ctx context.Context) ([]Info, error) {
+func (gs *generationSet) fencedInfos(ctx context.Context) ([]sink.Info, error) {
 	infos, err := gs.infos(ctx)
 	if err == nil {
 		gs.preview(ctx, liveOf(infos))
@@ -65,7 +66,7 @@ func (gs *generationSet) fence(ctx context.Context) error {
 	}
 	def := gs.wanted.Load()
 	faultpoint.Hit(gs.cfg.Name, "fence", "fencing")
-	err := gs.ask(ctx, "fence", func() error { return Fence(ctx, def.Store, gs.cfg.Lease) })
+	err := gs.ask(ctx, "fence", func() error { return sink.Fence(ctx, def.Store, gs.cfg.Lease) })
 	if gs.isFenced(err) {
 		return fmt.Errorf("%w: %w", errLeaseLost, err)
 	}

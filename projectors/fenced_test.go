@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -46,26 +47,26 @@ func TestReplacedProcessChangesNoGeneration(t *testing.T) {
 	}{
 		{"no live one", func(_ *testing.T, sink *memory) { sink.live = 0 }},
 		{"nothing", func(_ *testing.T, sink *memory) { sink.live, sink.generations = 0, map[int]*memoryGeneration{} }},
-		{"one that is being built", func(t *testing.T, sink *memory) {
-			_, err := sink.Create(t.Context(), Info{Number: 2, Hash: "of the successor", Epoch: "1", Created: time.Now()})
+		{"one that is being built", func(t *testing.T, store *memory) {
+			_, err := store.Create(t.Context(), sink.Info{Number: 2, Hash: "of the successor", Epoch: "1", Created: time.Now()})
 			check(t, err)
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			view := compile(t, orderView)
-			s, sink := newSource(t, view), newMemory()
-			r := s.runner(view, sink)
+			s, store := newSource(t, view), newMemory()
+			r := s.runner(view, store)
 			stop := s.run(r)
 			s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 			_ = stop()
-			c.found(t, sink)
-			made := watched(sink)
+			c.found(t, store)
+			made := watched(store)
 			s.replace()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // ends a runner that does not notice that it was replaced
 			defer cancel()
-			err := s.runner(view, sink).Run(ctx)
-			if !errors.Is(err, journal.ErrFenced) || Class(err) != Fatal {
+			err := s.runner(view, store).Run(ctx)
+			if !errors.Is(err, journal.ErrFenced) || sink.Class(err) != sink.Fatal {
 				t.Errorf("Run: %v", err)
 			}
 			if got := made(); len(got) > 0 {
@@ -85,25 +86,25 @@ func TestFillOfAReplacedProcess(t *testing.T) {
 	for name, when := range map[string]string{"in time": "never", "before it begins": "create", "before it promotes": "promote"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, sink := newSource(t, view), newMemory()
+			s, store := newSource(t, view), newMemory()
 			s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new"))
 			snapshot, err := s.mirror.Snapshot(t.Context())
 			check(t, err)
 			defer func() { check(t, snapshot.Close()) }()
-			made := watched(sink)
+			made := watched(store)
 			if when == "create" {
 				s.replace()
 			}
-			sink.mu.Lock()
-			sink.after = func(operation string) error {
+			store.mu.Lock()
+			store.after = func(operation string) error {
 				if when == "promote" && operation == "save" {
 					s.replace()
 				}
 				return nil
 			}
-			sink.mu.Unlock()
-			filled, err := Fill(t.Context(), Config{Name: "order.memory", Sink: "memory", Epoch: "1"}, view, forgetfulMemory{sink}, snapshot,
-				Checkpoint{JournalID: s.journal.Identity()}, s.journal, s.letters, slog.New(slog.DiscardHandler), nil)
+			store.mu.Unlock()
+			filled, err := Fill(t.Context(), Config{Name: "order.memory", Sink: "memory", Epoch: "1"}, view, forgetfulMemory{store}, snapshot,
+				sink.Checkpoint{JournalID: s.journal.Identity()}, s.journal, s.letters, slog.New(slog.DiscardHandler), nil)
 			want := map[string][]string{"never": {"create", "promote"}, "create": nil, "promote": {"create"}}[when]
 			if got := made(); !slices.Equal(got, want) {
 				t.Errorf("it did %v, want %v", got, want)
@@ -112,11 +113,11 @@ func TestFillOfAReplacedProcess(t *testing.T) {
 				if err != nil || filled.Documents != 2 {
 					t.Errorf("filled %+v, %v", filled, err)
 				}
-				wantDocuments(t, sink, s.documents(view))
+				wantDocuments(t, store, s.documents(view))
 				return
 			}
-			if !errors.Is(err, journal.ErrFenced) || Class(err) != Fatal || sink.live != 0 {
-				t.Errorf("Fill: %v; live is %d", err, sink.live)
+			if !errors.Is(err, journal.ErrFenced) || sink.Class(err) != sink.Fatal || store.live != 0 {
+				t.Errorf("Fill: %v; live is %d", err, store.live)
 			}
 		})
 	}

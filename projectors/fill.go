@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -29,12 +30,12 @@ type Filled struct {
 // It creates and promotes nothing if another process has replaced this one as j's writer.
 //
 // After an error, a part of the view may remain in the store, live or not; Store.Drop removes it. progress may be nil.
-func Fill(ctx context.Context, cfg Config, view *views.View, store Store, snapshot *mirror.Snapshot, cp Checkpoint,
+func Fill(ctx context.Context, cfg Config, view *views.View, store sink.Store, snapshot *mirror.Snapshot, cp sink.Checkpoint,
 	j *journal.Journal, letters *deadletter.Store, log *slog.Logger, progress Progress,
 ) (Filled, error) {
 	def := Definition{View: view, Store: store}
 	gs := newGenerationSet(newProjector(cfg, nil, j, letters, log), def)
-	defer gs.cfg.Circuit.join(cfg.Name)()
+	defer gs.cfg.Circuit.Join(cfg.Name)()
 	filled, err := gs.fillOnce(ctx, gs.wanted.Load(), snapshot, cp, progress)
 	if err != nil {
 		return filled, fmt.Errorf("fill %s: %w", cfg.Name, err)
@@ -42,13 +43,13 @@ func Fill(ctx context.Context, cfg Config, view *views.View, store Store, snapsh
 	return filled, nil
 }
 
-func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot *mirror.Snapshot, cp Checkpoint, progress Progress) (filled Filled, err error) {
+func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot *mirror.Snapshot, cp sink.Checkpoint, progress Progress) (filled Filled, err error) {
 	infos, err := gs.infos(ctx)
 	if err != nil {
 		return filled, err
 	}
 	if len(infos) > 0 {
-		return filled, Fatalf("choose another name", "the sink holds a view of this name")
+		return filled, sink.Fatalf("choose another name", "the sink holds a view of this name")
 	}
 	if err := gs.fence(ctx); err != nil {
 		return filled, err
@@ -118,7 +119,7 @@ func (u *updater) writeAll(ctx context.Context, snapshot *mirror.Snapshot, progr
 
 // Erase removes a view from a store, and the letters of its projector. The projector must not run. In a cluster, the
 // caller first calls Fence.
-func Erase(ctx context.Context, projector string, store Store, letters *deadletter.Store) error {
+func Erase(ctx context.Context, projector string, store sink.Store, letters *deadletter.Store) error {
 	if err := store.Drop(ctx); err != nil {
 		return fmt.Errorf("erase %s: %w", projector, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -17,8 +18,8 @@ const copyBatch = 100
 // generation is current. Their rows may no longer exist, so nothing is composed. The old generation is removed only
 // after the new one has all documents. After an error the call can be repeated. The error is Permanent if the sink
 // refuses a document.
-func UpgradeFilled(ctx context.Context, cfg Config, view *views.View, store Store) error {
-	if err := Fence(ctx, store, cfg.Lease); err != nil {
+func UpgradeFilled(ctx context.Context, cfg Config, view *views.View, store sink.Store) error {
+	if err := sink.Fence(ctx, store, cfg.Lease); err != nil {
 		return err
 	}
 	infos, err := store.Generations(ctx)
@@ -47,7 +48,7 @@ func UpgradeFilled(ctx context.Context, cfg Config, view *views.View, store Stor
 }
 
 // copyGeneration creates a generation with the documents and the checkpoint of another, and promotes it.
-func copyGeneration(ctx context.Context, view *views.View, store Store, live, next Info) error {
+func copyGeneration(ctx context.Context, view *views.View, store sink.Store, live, next sink.Info) error {
 	from, err := store.Open(ctx, live.Number)
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func copyGeneration(ctx context.Context, view *views.View, store Store, live, ne
 	return store.Promote(ctx, next.Number)
 }
 
-func copyDocuments(ctx context.Context, view *views.View, from, to Generation, version event.Offset, ids []string) error {
+func copyDocuments(ctx context.Context, view *views.View, from, to sink.Generation, version event.Offset, ids []string) error {
 	held, err := from.Documents(ctx, ids)
 	if err != nil {
 		return err

@@ -3,6 +3,8 @@ package projectors
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // generationSet has the generations of a view in one sink. It creates, fills, opens, promotes and retires them. Only
@@ -24,11 +26,11 @@ type generationSet struct {
 	requested   atomic.Bool           // a Rebuild or Redefine is running
 	failure     atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
-	shown     atomic.Pointer[Generation]   // the live generation; nil, or a pointer to nil, if none could be opened
-	reachable atomic.Pointer[[]Reachable]  // nil until the live generation is known
-	refused   atomic.Pointer[MissingError] // of the last change; may be nil
-	waiting   atomic.Pointer[Waiting]      // nil except in StepWaiting
-	leftovers chan struct{}                // has a value if the removal of a generation was blocked
+	shown     atomic.Pointer[sink.Generation] // the live generation; nil, or a pointer to nil, if none could be opened
+	reachable atomic.Pointer[[]Reachable]     // nil until the live generation is known
+	refused   atomic.Pointer[MissingError]    // of the last change; may be nil
+	waiting   atomic.Pointer[Waiting]         // nil except in StepWaiting
+	leftovers chan struct{}                   // has a value if the removal of a generation was blocked
 }
 
 // newGenerationSet returns the set of a view whose sink was not asked yet.

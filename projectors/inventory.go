@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // GenerationStatus describes one generation that the sink has.
@@ -27,8 +28,8 @@ type GenerationStatus struct {
 
 // heldGeneration is a generation as the runner last saw it.
 type heldGeneration struct {
-	info Info
-	cp   Checkpoint // the zero value if the generation has no checkpoint
+	info sink.Info
+	cp   sink.Checkpoint // the zero value if the generation has no checkpoint
 	// known reports whether the generation was examined. If so, a zero cp means that it has no checkpoint.
 	known bool
 }
@@ -40,7 +41,7 @@ type inventory struct {
 }
 
 // reset replaces the inventory by the generations that the sink has listed.
-func (s *inventory) reset(infos []Info) {
+func (s *inventory) reset(infos []sink.Info) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.held = map[int]heldGeneration{}
@@ -49,7 +50,7 @@ func (s *inventory) reset(infos []Info) {
 	}
 }
 
-func (s *inventory) put(info Info) {
+func (s *inventory) put(info sink.Info) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held == nil {
@@ -60,7 +61,7 @@ func (s *inventory) put(info Info) {
 
 // addUnknown adds a generation that the sink has created since it was last asked, at the request of a process that no
 // longer runs.
-func (s *inventory) addUnknown(info Info) {
+func (s *inventory) addUnknown(info sink.Info) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, held := s.held[info.Number]; !held {
@@ -75,7 +76,7 @@ func (s *inventory) remove(number int) {
 }
 
 // saved records the checkpoint that the sink has.
-func (s *inventory) saved(number int, cp Checkpoint) {
+func (s *inventory) saved(number int, cp sink.Checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if g, ok := s.held[number]; ok {
@@ -86,7 +87,7 @@ func (s *inventory) saved(number int, cp Checkpoint) {
 }
 
 // relabel records another definition of a generation.
-func (s *inventory) relabel(info Info) {
+func (s *inventory) relabel(info sink.Info) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	g := s.held[info.Number]
@@ -142,7 +143,7 @@ func (s *inventory) list() []heldGeneration {
 
 // refusal returns, as an errBuild, why readers cannot be sent back to a generation, as far as that is known without
 // I/O.
-func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
+func (gs *generationSet) refusal(info sink.Info, cp sink.Checkpoint) error {
 	switch w := gs.waiting.Load(); {
 	case w != nil && w.Number == info.Number:
 		return errBuild{"waits for its switch"}

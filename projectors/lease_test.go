@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -79,7 +80,7 @@ func (s *termStore) Fence(context.Context) error {
 	s.fencing.Lock()
 	defer s.fencing.Unlock()
 	if term := s.term.Load(); term < s.stored {
-		return &TermError{Term: term, Stored: s.stored}
+		return &sink.TermError{Term: term, Stored: s.stored}
 	}
 	s.stored = s.term.Load()
 	return nil
@@ -89,12 +90,12 @@ func (s *termStore) under(term uint64, change func() error) error {
 	s.fencing.RLock()
 	defer s.fencing.RUnlock()
 	if term < s.stored {
-		return &TermError{Term: term, Stored: s.stored}
+		return &sink.TermError{Term: term, Stored: s.stored}
 	}
 	return change()
 }
 
-func (s *termStore) Create(ctx context.Context, info Info) (g Generation, err error) {
+func (s *termStore) Create(ctx context.Context, info sink.Info) (g sink.Generation, err error) {
 	err = s.under(s.term.Load(), func() (err error) {
 		g, err = s.memory.Create(ctx, info)
 		return err
@@ -102,7 +103,7 @@ func (s *termStore) Create(ctx context.Context, info Info) (g Generation, err er
 	return termGeneration{g, s, s.term.Load()}, err
 }
 
-func (s *termStore) Open(ctx context.Context, number int) (Generation, error) {
+func (s *termStore) Open(ctx context.Context, number int) (sink.Generation, error) {
 	g, err := s.memory.Open(ctx, number)
 	return termGeneration{g, s, s.term.Load()}, err
 }
@@ -116,12 +117,12 @@ func (s *termStore) Retire(ctx context.Context, number int) error {
 }
 
 type termGeneration struct {
-	Generation
+	sink.Generation
 	store *termStore
 	term  uint64
 }
 
-func (g termGeneration) Write(ctx context.Context, version event.Offset, docs []views.Document) (failures []Failure, err error) {
+func (g termGeneration) Write(ctx context.Context, version event.Offset, docs []views.Document) (failures []sink.Failure, err error) {
 	err = g.store.under(g.term, func() (err error) {
 		failures, err = g.Generation.Write(ctx, version, docs)
 		return err
@@ -129,7 +130,7 @@ func (g termGeneration) Write(ctx context.Context, version event.Offset, docs []
 	return failures, err
 }
 
-func (g termGeneration) SaveCheckpoint(ctx context.Context, cp Checkpoint) error {
+func (g termGeneration) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	return g.store.under(g.term, func() error { return g.Generation.SaveCheckpoint(ctx, cp) })
 }
 
@@ -164,33 +165,33 @@ func TestReplacedHolderEndsQuietly(t *testing.T) {
 	for name, unaware := range map[string]bool{"refused by the lease": false, "refused by the sink": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, sink, d := newSource(t, view), &termSink{memory: newMemory()}, &duty{}
+			s, store, d := newSource(t, view), &termSink{memory: newMemory()}, &duty{}
 			var logged atomic.Int32
 			s.log = slog.New(alarms{slog.DiscardHandler, &logged})
 			lease := d.take()
 			lease.unaware = unaware
-			old := s.runner(view, &termStore{termSink: sink}, lease.configure, func(c *Config) { c.RetryFatal = true })
+			old := s.runner(view, &termStore{termSink: store}, lease.configure, func(c *Config) { c.RetryFatal = true })
 			ended := serveUntilFenced(t, old)
 			s.reach(old, s.commit(insert(orders, "1", "1", "new")))
 
-			check(t, Fence(t.Context(), &termStore{termSink: sink}, d.take()))
+			check(t, sink.Fence(t.Context(), &termStore{termSink: store}, d.take()))
 			lsn := s.commit(insert(orders, "2", "1", "new"))
 			if err := ended(); !errors.Is(err, journal.ErrFenced) {
 				t.Fatalf("Serve: %v", err)
 			}
 			status, circuit := old.Status(), old.projector.cfg.Circuit.Status()
-			if status.Parked > 0 || status.LSN >= lsn || circuit.Failures > 0 || logged.Load() > 0 || sink.document("2") != "" {
-				t.Errorf("status %+v, circuit %+v, %d warnings, document %q", status, circuit, logged.Load(), sink.document("2"))
+			if status.Parked > 0 || status.LSN >= lsn || circuit.Failures > 0 || logged.Load() > 0 || store.document("2") != "" {
+				t.Errorf("status %+v, circuit %+v, %d warnings, document %q", status, circuit, logged.Load(), store.document("2"))
 			}
-			if d.term.Load() != 2 || sink.storedTerm() != 2 {
-				t.Errorf("the replaced holder has raised the term to %d, the sink has %d", d.term.Load(), sink.storedTerm())
+			if d.term.Load() != 2 || store.storedTerm() != 2 {
+				t.Errorf("the replaced holder has raised the term to %d, the sink has %d", d.term.Load(), store.storedTerm())
 			}
 
 			lease.term.Store(d.term.Add(1)) // the view returns to the same runner
 			serveUntilFenced(t, old)
 			s.reach(old, lsn)
-			wantDocuments(t, sink.memory, s.documents(view))
-			if _, numbers := sink.held(); len(numbers) != 1 || numbers[0] != 1 {
+			wantDocuments(t, store.memory, s.documents(view))
+			if _, numbers := store.held(); len(numbers) != 1 || numbers[0] != 1 {
 				t.Errorf("generations %v", numbers)
 			}
 		})
@@ -242,17 +243,17 @@ func TestTermIsRaisedAboveTheSink(t *testing.T) {
 
 func TestViewOfAnotherDeploymentIsNotFenced(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink, d := newSource(t, view), &termSink{memory: newMemory(), stored: 5}, &duty{}
-	_, err := sink.Create(t.Context(), Info{Number: 1, Deployment: "other"})
-	check(t, errors.Join(err, sink.Promote(t.Context(), 1)))
-	r := s.runner(view, &termStore{termSink: sink}, d.take().configure, func(c *Config) { c.Deployments = []string{"own"} })
-	if err := r.Run(t.Context()); !errors.Is(err, ErrForeign) || sink.storedTerm() != 5 {
-		t.Fatalf("Run: %v; the sink has term %d", err, sink.storedTerm())
+	s, store, d := newSource(t, view), &termSink{memory: newMemory(), stored: 5}, &duty{}
+	_, err := store.Create(t.Context(), sink.Info{Number: 1, Deployment: "other"})
+	check(t, errors.Join(err, store.Promote(t.Context(), 1)))
+	r := s.runner(view, &termStore{termSink: store}, d.take().configure, func(c *Config) { c.Deployments = []string{"own"} })
+	if err := r.Run(t.Context()); !errors.Is(err, ErrForeign) || store.storedTerm() != 5 {
+		t.Fatalf("Run: %v; the sink has term %d", err, store.storedTerm())
 	}
 	serveUntilFenced(t, r)
 	eventually(t, "a rebuild takes the view", func() bool { return r.Rebuild(t.Context(), nil) == nil })
-	if sink.storedTerm() != 6 {
-		t.Errorf("the sink has term %d", sink.storedTerm())
+	if store.storedTerm() != 6 {
+		t.Errorf("the sink has term %d", store.storedTerm())
 	}
 }
 

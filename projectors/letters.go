@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 )
@@ -32,7 +33,7 @@ func (gs *generationSet) letterbox(generation int, building bool) letterbox {
 func (b letterbox) park(ctx context.Context, from *views.View, d views.Document, version event.Offset, reason error, attempts int) error {
 	letter := deadletter.Letter{
 		Projector: b.name, View: b.set.wanted.Load().View.Name(), Generation: b.generation, DocumentID: d.ID,
-		Offset: version, Payload: d.Body, Reason: reason.Error(), Class: Class(reason).String(), Attempts: attempts,
+		Offset: version, Payload: d.Body, Reason: reason.Error(), Class: sink.Class(reason).String(), Attempts: attempts,
 	}
 	if _, ok := errors.AsType[textError](reason); ok {
 		letter.Class = deadletter.Unembedded

@@ -5,19 +5,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // An erasure relies on the tables of a letter, so they must include the joined ones.
 func TestLetterHasTheTablesOfItsView(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if strings.Contains(string(d.Body), "poison") {
-			return Permanentf("mapping conflict")
+			return sink.Permanentf("mapping conflict")
 		}
 		return nil
 	})

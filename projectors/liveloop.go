@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -34,7 +35,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 		err = l.turn()
 	}
 	gs.observers.close(err)
-	if errors.Is(err, ErrLost) || errors.Is(err, errNotLive) {
+	if errors.Is(err, sink.ErrLost) || errors.Is(err, errNotLive) {
 		gs.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
 	}
 	l.u.stop(ctx, ctx.Err() != nil)

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // maintained is implemented by a Store that offers its documents in a second form, which users can damage.
 type maintained interface {
 	// Maintain repairs that form, unless owned returns an error for the live generation.
-	Maintain(ctx context.Context, owned func(live Info) error) error
+	Maintain(ctx context.Context, owned func(live sink.Info) error) error
 	// Warnings returns what could not be repaired. It does no I/O.
 	Warnings() []string
 }
@@ -39,7 +40,7 @@ func (gs *generationSet) maintain(ctx context.Context) {
 
 // indexer is implemented by a Store that changes the indexes of the live generation after Store.Relabel.
 type indexer interface {
-	KeepIndexes(ctx context.Context, owned func(live Info) error) error
+	KeepIndexes(ctx context.Context, owned func(live sink.Info) error) error
 }
 
 // keepIndexes repeats the store's KeepIndexes until it succeeds. It starts again whenever a generation begins to be

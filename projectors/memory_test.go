@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
 )
@@ -40,9 +41,9 @@ type underway struct {
 
 type memoryGeneration struct {
 	store      *memory
-	info       Info
+	info       sink.Info
 	documents  map[string]memoryDocument
-	checkpoint *Checkpoint
+	checkpoint *sink.Checkpoint
 	saves      int
 	largest    int                 // documents of one Write
 	under      map[string]underway // documents that are being written
@@ -83,7 +84,7 @@ func (m *memory) script(before func(string) error, refuse func(views.Document) e
 	m.before, m.refuse = before, refuse
 }
 
-func (m *memory) Generations(context.Context) (infos []Info, err error) {
+func (m *memory) Generations(context.Context) (infos []sink.Info, err error) {
 	err = m.do("generations", func() error {
 		for _, number := range slices.Sorted(maps.Keys(m.generations)) {
 			info := m.generations[number].info
@@ -95,7 +96,7 @@ func (m *memory) Generations(context.Context) (infos []Info, err error) {
 	return infos, err
 }
 
-func (m *memory) Create(_ context.Context, info Info) (g Generation, err error) {
+func (m *memory) Create(_ context.Context, info sink.Info) (g sink.Generation, err error) {
 	err = m.do("create", func() error {
 		created := &memoryGeneration{store: m, info: info, documents: map[string]memoryDocument{}}
 		m.generations[info.Number], g = created, created
@@ -104,11 +105,11 @@ func (m *memory) Create(_ context.Context, info Info) (g Generation, err error) 
 	return g, err
 }
 
-func (m *memory) Open(_ context.Context, number int) (g Generation, err error) {
+func (m *memory) Open(_ context.Context, number int) (g sink.Generation, err error) {
 	err = m.do("open", func() error {
 		found, ok := m.generations[number]
 		if !ok {
-			return fmt.Errorf("generation %d: %w", number, ErrNoGeneration)
+			return fmt.Errorf("generation %d: %w", number, sink.ErrNoGeneration)
 		}
 		g = found
 		return nil
@@ -119,7 +120,7 @@ func (m *memory) Open(_ context.Context, number int) (g Generation, err error) {
 func (m *memory) Promote(_ context.Context, number int) error {
 	return m.do("promote", func() error {
 		if m.generations[number] == nil {
-			return fmt.Errorf("generation %d: %w", number, ErrNoGeneration)
+			return fmt.Errorf("generation %d: %w", number, sink.ErrNoGeneration)
 		}
 		m.live = number
 		return nil
@@ -164,18 +165,18 @@ func (g *memoryGeneration) leave(documents []views.Document) {
 	}
 }
 
-func (g *memoryGeneration) Write(_ context.Context, version event.Offset, documents []views.Document) (failures []Failure, err error) {
+func (g *memoryGeneration) Write(_ context.Context, version event.Offset, documents []views.Document) (failures []sink.Failure, err error) {
 	g.enter(version, documents)
 	defer g.leave(documents)
 	err = g.store.do("write", func() error {
 		if g.store.generations[g.info.Number] != g {
-			return Fatalf("", "generation %d is gone: %w", g.info.Number, ErrLost)
+			return sink.Fatalf("", "generation %d is gone: %w", g.info.Number, sink.ErrLost)
 		}
 		g.largest = max(g.largest, len(documents))
 		for i, d := range documents {
 			if g.store.refuse != nil {
 				if err := g.store.refuse(d); err != nil {
-					failures = append(failures, Failure{Index: i, Err: err})
+					failures = append(failures, sink.Failure{Index: i, Err: err})
 					continue
 				}
 			}
@@ -189,7 +190,7 @@ func (g *memoryGeneration) Write(_ context.Context, version event.Offset, docume
 	return failures, err
 }
 
-func (g *memoryGeneration) Checkpoint(context.Context) (cp Checkpoint, found bool, err error) {
+func (g *memoryGeneration) Checkpoint(context.Context) (cp sink.Checkpoint, found bool, err error) {
 	err = g.store.do("checkpoint", func() error {
 		if g.checkpoint != nil {
 			cp, found = *g.checkpoint, true
@@ -199,7 +200,7 @@ func (g *memoryGeneration) Checkpoint(context.Context) (cp Checkpoint, found boo
 	return cp, found, err
 }
 
-func (g *memoryGeneration) SaveCheckpoint(_ context.Context, cp Checkpoint) error {
+func (g *memoryGeneration) SaveCheckpoint(_ context.Context, cp sink.Checkpoint) error {
 	return g.store.do("save", func() error {
 		g.checkpoint = &cp
 		g.saves++
@@ -285,22 +286,22 @@ func (m *memory) Drop(context.Context) error {
 	})
 }
 
-func (m *memory) PeekCheckpoint(ctx context.Context, number int) (Checkpoint, bool, error) {
+func (m *memory) PeekCheckpoint(ctx context.Context, number int) (sink.Checkpoint, bool, error) {
 	g, err := m.Open(ctx, number)
 	if err != nil {
-		return Checkpoint{}, false, err
+		return sink.Checkpoint{}, false, err
 	}
 	return g.Checkpoint(ctx)
 }
 
-func (m *memory) Relabel(_ context.Context, _ Store, info Info) error {
+func (m *memory) Relabel(_ context.Context, _ sink.Store, info sink.Info) error {
 	return m.do("relabel", func() error {
 		m.generations[info.Number].info = info
 		return nil
 	})
 }
 
-func (*memory) Fits(Store) bool             { return false }
+func (*memory) Fits(sink.Store) bool        { return false }
 func (*memory) UseTerm(uint64)              {}
 func (*memory) Fence(context.Context) error { return nil }
 func (*memory) Remembers() time.Duration    { return 0 }
@@ -308,10 +309,10 @@ func (*memory) Pushbacks() uint64           { return 0 }
 
 func (*memoryGeneration) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 
-func (g *memoryGeneration) Documents(_ context.Context, ids []string) (held []Held, err error) {
+func (g *memoryGeneration) Documents(_ context.Context, ids []string) (held []sink.Held, err error) {
 	err = g.store.do("documents", func() error {
 		for _, id := range ids {
-			held = append(held, Held{Body: g.documents[id].body})
+			held = append(held, sink.Held{Body: g.documents[id].body})
 		}
 		return nil
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -89,7 +90,7 @@ func (gs *generationSet) findMissing(ctx context.Context, u *updater, request sw
 		Projector: gs.cfg.Name, Generation: u.info.Number, Missing: c.missing, Document: c.first.DocumentID, Reason: reason,
 		Hint: "correct the view, the rows or the sink and try again, or continue without these documents: " + gs.allowingCommand(request),
 	}
-	return Fatalf(refusal.Hint, "%w", refusal)
+	return sink.Fatalf(refusal.Hint, "%w", refusal)
 }
 
 // allowingCommand returns the command that repeats a request and promotes its generation.
@@ -173,7 +174,7 @@ func (gs *generationSet) markShown(ctx context.Context, ids []string, seen []boo
 		_, _, err := (*live).Checkpoint(ctx)
 		return err
 	})
-	var held []Held
+	var held []sink.Held
 	if err == nil {
 		held, err = gs.readBack(ctx, *live, ids)
 	}
@@ -198,13 +199,13 @@ func (gs *generationSet) markShown(ctx context.Context, ids []string, seen []boo
 }
 
 // readBack returns what a generation has under the ids.
-func (p *projector) readBack(ctx context.Context, g Generation, ids []string) (held []Held, err error) {
+func (p *projector) readBack(ctx context.Context, g sink.Generation, ids []string) (held []sink.Held, err error) {
 	err = p.ask(ctx, "read documents back", func() (err error) {
 		held, err = g.Documents(ctx, ids)
 		return err
 	})
 	if err == nil && len(held) != len(ids) {
-		return nil, Fatalf("", "read documents back: %d for %d ids", len(held), len(ids))
+		return nil, sink.Fatalf("", "read documents back: %d for %d ids", len(held), len(ids))
 	}
 	return held, err
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -17,10 +18,10 @@ search: {}
 `
 
 // refuseIDs makes a sink refuse documents for good.
-func refuseIDs(sink *memory, ids string) {
-	sink.script(nil, func(d views.Document) error {
+func refuseIDs(store *memory, ids string) {
+	store.script(nil, func(d views.Document) error {
 		if strings.Contains(ids, d.ID) {
-			return Permanentf("mapping conflict")
+			return sink.Permanentf("mapping conflict")
 		}
 		return nil
 	})
@@ -29,8 +30,8 @@ func refuseIDs(sink *memory, ids string) {
 func wantMissing(t *testing.T, r *Runner, err error, missing int64, reason, command string) {
 	t.Helper()
 	refusal, ok := errors.AsType[*MissingError](err)
-	if !ok || refusal.Missing != missing || !strings.Contains(refusal.Reason, reason) || !strings.HasSuffix(Hint(err), command) {
-		t.Fatalf("%v, with the hint %q", err, Hint(err))
+	if !ok || refusal.Missing != missing || !strings.Contains(refusal.Reason, reason) || !strings.HasSuffix(sink.Hint(err), command) {
+		t.Fatalf("%v, with the hint %q", err, sink.Hint(err))
 	}
 	if got := r.Status().Refused; got != refusal {
 		t.Errorf("the status has %+v", got)

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -30,29 +31,29 @@ type death struct {
 func (d *death) do(operation func() error) error {
 	n := d.calls.Add(1)
 	if d.at != 0 && (n > d.at || n == d.at && !d.after) {
-		return projectors.Fatalf("", "the process was killed")
+		return sink.Fatalf("", "the process was killed")
 	}
 	err := operation()
 	if d.at != 0 && n >= d.at {
-		return projectors.Fatalf("", "the process was killed")
+		return sink.Fatalf("", "the process was killed")
 	}
 	return err
 }
 
 // mortal is the store of a process that will be killed.
 type mortal struct {
-	projectors.Store
+	sink.Store
 	death *atomic.Pointer[death]
 }
 
 type mortalGeneration struct {
-	projectors.Generation
+	sink.Generation
 	death *atomic.Pointer[death]
 }
 
 func (m mortal) do(operation func() error) error { return m.death.Load().do(operation) }
 
-func (m mortal) generation(open func() (projectors.Generation, error)) (g projectors.Generation, err error) {
+func (m mortal) generation(open func() (sink.Generation, error)) (g sink.Generation, err error) {
 	err = m.do(func() (err error) {
 		g, err = open()
 		return err
@@ -60,7 +61,7 @@ func (m mortal) generation(open func() (projectors.Generation, error)) (g projec
 	return mortalGeneration{g, m.death}, err
 }
 
-func (m mortal) Generations(ctx context.Context) (infos []projectors.Info, err error) {
+func (m mortal) Generations(ctx context.Context) (infos []sink.Info, err error) {
 	err = m.do(func() (err error) {
 		infos, err = m.Store.Generations(ctx)
 		return err
@@ -68,12 +69,12 @@ func (m mortal) Generations(ctx context.Context) (infos []projectors.Info, err e
 	return infos, err
 }
 
-func (m mortal) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
-	return m.generation(func() (projectors.Generation, error) { return m.Store.Create(ctx, info) })
+func (m mortal) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
+	return m.generation(func() (sink.Generation, error) { return m.Store.Create(ctx, info) })
 }
 
-func (m mortal) Open(ctx context.Context, number int) (projectors.Generation, error) {
-	return m.generation(func() (projectors.Generation, error) { return m.Store.Open(ctx, number) })
+func (m mortal) Open(ctx context.Context, number int) (sink.Generation, error) {
+	return m.generation(func() (sink.Generation, error) { return m.Store.Open(ctx, number) })
 }
 
 func (m mortal) Promote(ctx context.Context, number int) error {
@@ -86,7 +87,7 @@ func (m mortal) Retire(ctx context.Context, number int) error {
 
 func (g mortalGeneration) do(operation func() error) error { return g.death.Load().do(operation) }
 
-func (g mortalGeneration) Write(ctx context.Context, version event.Offset, docs []views.Document) (failures []projectors.Failure, err error) {
+func (g mortalGeneration) Write(ctx context.Context, version event.Offset, docs []views.Document) (failures []sink.Failure, err error) {
 	err = g.do(func() (err error) {
 		failures, err = g.Generation.Write(ctx, version, docs)
 		return err
@@ -94,7 +95,7 @@ func (g mortalGeneration) Write(ctx context.Context, version event.Offset, docs 
 	return failures, err
 }
 
-func (g mortalGeneration) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, found bool, err error) {
+func (g mortalGeneration) Checkpoint(ctx context.Context) (cp sink.Checkpoint, found bool, err error) {
 	err = g.do(func() (err error) {
 		cp, found, err = g.Generation.Checkpoint(ctx)
 		return err
@@ -102,12 +103,12 @@ func (g mortalGeneration) Checkpoint(ctx context.Context) (cp projectors.Checkpo
 	return cp, found, err
 }
 
-func (g mortalGeneration) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoint) error {
+func (g mortalGeneration) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	return g.do(func() error { return g.Generation.SaveCheckpoint(ctx, cp) })
 }
 
 // redefined returns a store of the same view with another definition.
-func redefined(s projectors.Store, v *views.View) projectors.Store {
+func redefined(s sink.Store, v *views.View) sink.Store {
 	switch s := s.(type) {
 	case *search.Store:
 		return s.Redefined(v)
@@ -121,8 +122,8 @@ func redefined(s projectors.Store, v *views.View) projectors.Store {
 type killed struct {
 	*swap
 	sink string
-	home func(*views.View) projectors.Store // returns the store that a new process would open
-	get  func(ctx context.Context, s projectors.Store, id string) (string, error)
+	home func(*views.View) sink.Store // returns the store that a new process would open
+	get  func(ctx context.Context, s sink.Store, id string) (string, error)
 	left map[bool]int // how often the live generation after a kill had the new definition, or not
 }
 
@@ -132,21 +133,21 @@ func TestKilledWhileAViewIsRedefined(t *testing.T) {
 		t.Skip("needs real services; run without -short")
 	}
 	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
-	for _, sink := range []string{"cache", "search"} {
-		t.Run(sink, func(t *testing.T) {
-			k := &killed{swap: newSwap(t), sink: sink, left: map[bool]int{}}
+	for _, store := range []string{"cache", "search"} {
+		t.Run(store, func(t *testing.T) {
+			k := &killed{swap: newSwap(t), sink: store, left: map[bool]int{}}
 			step := func() int64 { return 1 }
-			if sink == "cache" {
+			if store == "cache" {
 				client := k.cacheClient
-				k.home = func(v *views.View) projectors.Store { return client.Store(v) }
-				k.get = func(ctx context.Context, s projectors.Store, id string) (string, error) {
+				k.home = func(v *views.View) sink.Store { return client.Store(v) }
+				k.get = func(ctx context.Context, s sink.Store, id string) (string, error) {
 					doc, _, err := s.(*cache.Store).Get(ctx, id)
 					return string(doc.Body), err
 				}
 			} else {
 				client := k.searchClient
-				k.home = func(v *views.View) projectors.Store { return client.Store(v) }
-				k.get = func(ctx context.Context, s projectors.Store, id string) (string, error) {
+				k.home = func(v *views.View) sink.Store { return client.Store(v) }
+				k.get = func(ctx context.Context, s sink.Store, id string) (string, error) {
 					hit, _, err := s.(*search.Store).Get(ctx, id)
 					return string(hit.Source), err
 				}
@@ -172,10 +173,10 @@ func TestKilledWhileAViewIsRedefined(t *testing.T) {
 }
 
 // runner returns the runner of a new process.
-func (k *killed) runner(v *views.View, store projectors.Store, wrap func(projectors.Store) projectors.Store) *projectors.Runner {
+func (k *killed) runner(v *views.View, store sink.Store, wrap func(sink.Store) sink.Store) *projectors.Runner {
 	return k.source.Runner(v, wrap(store), func(c *projectors.Config) {
 		c.Name, c.Workers, c.PieceDocuments = "order."+k.sink, 1, 3
-		c.Compile = func(_ context.Context, built projectors.Info) (projectors.Definition, error) {
+		c.Compile = func(_ context.Context, built sink.Info) (projectors.Definition, error) {
 			old := projectors.Compile(k.t, built.Definition)
 			return projectors.Definition{View: old, Store: wrap(redefined(store, old))}, nil
 		}
@@ -190,7 +191,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	old, next := k.views[now], k.views[1-now]
 	dies := &atomic.Pointer[death]{}
 	dies.Store(&death{})
-	wrap := func(s projectors.Store) projectors.Store { return mortal{s, dies} }
+	wrap := func(s sink.Store) sink.Store { return mortal{s, dies} }
 	store := k.home(old)
 	r := k.runner(old, store, wrap)
 	stop := k.source.Run(r)
@@ -216,7 +217,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 		t.Errorf("killed at operation %d (after %t): readers see %s, promised was %s: %v", d.at, d.after, body, promised, err)
 	}
 	k.left[k.live(ctx, t, next, 3).Hash == next.Hash()]++
-	again := k.runner(next, k.home(next), func(s projectors.Store) projectors.Store { return s })
+	again := k.runner(next, k.home(next), func(s sink.Store) sink.Store { return s })
 	stop = k.source.Run(again)
 	projectors.RedefineIfOutdated(t, again)
 	_, err = again.Wait(ctx, k.source.PutOrder("2", "1", promised))
@@ -257,11 +258,11 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 }
 
 // live returns the live generation. It fails the test if there is not exactly one, or more than most generations.
-func (k *killed) live(ctx context.Context, t *testing.T, v *views.View, most int) projectors.Info {
+func (k *killed) live(ctx context.Context, t *testing.T, v *views.View, most int) sink.Info {
 	t.Helper()
 	infos, err := k.home(v).Generations(ctx)
 	k.must(err)
-	var live []projectors.Info
+	var live []sink.Info
 	for _, info := range infos {
 		if info.Live {
 			live = append(live, info)

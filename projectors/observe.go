@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -128,7 +129,7 @@ func (s *observers) close(reason error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.generation = ""
-	if errors.Is(reason, ErrLost) {
+	if errors.Is(reason, sink.ErrLost) {
 		s.losses = " " + rand.Text()
 	}
 	s.endLocked(reason)
@@ -158,7 +159,7 @@ func (s *observers) reached(w *Watermark) {
 }
 
 // wrote passes the documents that the sink has applied to all observers.
-func (s *observers) wrote(version, replaces event.Offset, documents []views.Document, failures []Failure) {
+func (s *observers) wrote(version, replaces event.Offset, documents []views.Document, failures []sink.Failure) {
 	list := s.load()
 	if len(list) == 0 {
 		return

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -300,12 +301,12 @@ func TestObservationEndsWhenTheSinkLosesData(t *testing.T) {
 	var lost atomic.Bool
 	s.sink.script(func(operation string) error {
 		if operation == "write" && !lost.Swap(true) {
-			return fmt.Errorf("an older copy: %w", ErrLost)
+			return fmt.Errorf("an older copy: %w", sink.ErrLost)
 		}
 		return nil
 	}, nil)
 	end := s.commit(remove(orders, "1"))
-	o.wantEnd(ErrLost)
+	o.wantEnd(sink.ErrLost)
 	s.live(s.r, end)
 	if again := observe(t, s.r, s.sink); again.Generation == o.Generation || s.r.Status().Generation != 1 {
 		t.Errorf("generation %d is %q before and after the loss", s.r.Status().Generation, o.Generation)
@@ -329,7 +330,7 @@ func TestObservationEndsAfterAnUncertainWrite(t *testing.T) {
 	park := func(s *refusingSource, losing *atomic.Bool) {
 		s.commit(update(orders, "1", "1", "paid"))
 		eventually(s.t, "the write", func() bool { return strings.Contains(s.sink.document("1"), "paid") })
-		s.sink.script(nil, func(views.Document) error { return Permanentf("read only") })
+		s.sink.script(nil, func(views.Document) error { return sink.Permanentf("read only") })
 		losing.Store(false)
 	}
 	for name, giveUp := range map[string]func(*refusingSource, *atomic.Bool){

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Results of phaseOpening.
@@ -102,7 +104,7 @@ func (s *supervisor) promote(ctx context.Context) error {
 		}
 		s.publish(stage{})
 		err := gs.promote(ctx, u, s.request)
-		if errors.Is(err, ErrBlocked) {
+		if errors.Is(err, sink.ErrBlocked) {
 			err = cmp.Or(s.apply(inBlocked, err), err)
 			s.publish(stage{building: s.request.definition(gs)})
 		}

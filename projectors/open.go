@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -59,7 +60,7 @@ func (gs *generationSet) open(ctx context.Context) (*updater, error) {
 }
 
 // openLive is the part of open that follows once the live generation is known.
-func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, error) {
+func (gs *generationSet) openLive(ctx context.Context, live sink.Info) (*updater, error) {
 	def, changed := gs.unsettled.def, error(nil)
 	if def == nil || !def.built(live) {
 		def, changed = gs.definitionOf(ctx, live)
@@ -139,7 +140,7 @@ func (gs *generationSet) openLive(ctx context.Context, live Info) (*updater, err
 // unlessTrimmed stops a new updater if its checkpoint is at the journal's beginning, and that was trimmed while the
 // claims were suspended. The updater would silently begin at a later batch. With any other checkpoint, the first round
 // detects the loss.
-func (u *updater) unlessTrimmed(ctx context.Context, cp Checkpoint) (*updater, error) {
+func (u *updater) unlessTrimmed(ctx context.Context, cp sink.Checkpoint) (*updater, error) {
 	if cp.Offset != 0 {
 		return u, nil
 	}
@@ -151,14 +152,14 @@ func (u *updater) unlessTrimmed(ctx context.Context, cp Checkpoint) (*updater, e
 }
 
 // inherited returns the watermark of a checkpoint, or zero if the checkpoint belongs to another journal or history.
-func (p *projector) inherited(live Info, cp Checkpoint) mirror.Progress {
+func (p *projector) inherited(live sink.Info, cp sink.Checkpoint) mirror.Progress {
 	if cp.JournalID != p.journalID || !p.sameHistory(live.Epoch) {
 		return mirror.Progress{}
 	}
 	return p.promised(live, cp)
 }
 
-func (gs *generationSet) infos(ctx context.Context) (infos []Info, err error) {
+func (gs *generationSet) infos(ctx context.Context) (infos []sink.Info, err error) {
 	err = gs.ask(ctx, "list generations", func() (err error) {
 		infos, err = gs.wanted.Load().Store.Generations(ctx)
 		return err
@@ -167,19 +168,19 @@ func (gs *generationSet) infos(ctx context.Context) (infos []Info, err error) {
 }
 
 // liveOf returns the generation that readers see. Its number is 0 if no generation is live.
-func liveOf(infos []Info) Info {
+func liveOf(infos []sink.Info) sink.Info {
 	for _, info := range infos {
 		if info.Live {
 			return info
 		}
 	}
-	return Info{}
+	return sink.Info{}
 }
 
 // survey records which generations the sink has besides the live one. It removes those that a crash left half built:
 // they are newer than the live one, and readers have never seen them. It also removes the dead letters of missing
 // generations.
-func (gs *generationSet) survey(ctx context.Context, infos []Info, live int) error {
+func (gs *generationSet) survey(ctx context.Context, infos []sink.Info, live int) error {
 	gs.inventory.reset(infos)
 	for _, info := range infos {
 		if info.Live {
@@ -201,7 +202,7 @@ func (gs *generationSet) survey(ctx context.Context, infos []Info, live int) err
 		default:
 			gs.log.Info("half-built generation found", "generation", info.Number, "created", info.Created)
 			if err := gs.retire(ctx, info.Number); gs.postponeIfBlocked(err) {
-				gs.inventory.saved(info.Number, Checkpoint{})
+				gs.inventory.saved(info.Number, sink.Checkpoint{})
 			} else if err != nil {
 				return err
 			}
@@ -211,10 +212,12 @@ func (gs *generationSet) survey(ctx context.Context, infos []Info, live int) err
 }
 
 // isMissing reports whether an error means that a generation, or a part of it, is missing.
-func isMissing(err error) bool { return errors.Is(err, ErrNoGeneration) || errors.Is(err, ErrLost) }
+func isMissing(err error) bool {
+	return errors.Is(err, sink.ErrNoGeneration) || errors.Is(err, sink.ErrLost)
+}
 
 // discardStrayLetters removes the dead letters of generations that no longer exist.
-func (gs *generationSet) discardStrayLetters(ctx context.Context, infos []Info) error {
+func (gs *generationSet) discardStrayLetters(ctx context.Context, infos []sink.Info) error {
 	if len(infos) == 0 {
 		return nil
 	}
@@ -251,7 +254,7 @@ func (gs *generationSet) retire(ctx context.Context, number int) error {
 }
 
 // look opens a generation and reads its checkpoint, without retries.
-func (gs *generationSet) look(ctx context.Context, def *definition, number int) (generation Generation, cp Checkpoint, found bool, err error) {
+func (gs *generationSet) look(ctx context.Context, def *definition, number int) (generation sink.Generation, cp sink.Checkpoint, found bool, err error) {
 	if generation, err = def.Store.Open(ctx, number); err != nil {
 		return nil, cp, false, err
 	}
@@ -260,7 +263,7 @@ func (gs *generationSet) look(ctx context.Context, def *definition, number int) 
 }
 
 // resume opens a generation and reads its checkpoint.
-func (gs *generationSet) resume(ctx context.Context, def *definition, info Info) (generation Generation, cp Checkpoint, err error) {
+func (gs *generationSet) resume(ctx context.Context, def *definition, info sink.Info) (generation sink.Generation, cp sink.Checkpoint, err error) {
 	found := false
 	err = gs.ask(ctx, fmt.Sprintf("open generation %d", info.Number), func() (err error) {
 		generation, cp, found, err = gs.look(ctx, def, info.Number)
@@ -279,7 +282,7 @@ func (gs *generationSet) resume(ctx context.Context, def *definition, info Info)
 
 // follows returns nil if the journal has everything after a checkpoint. Otherwise it returns the reason why a
 // generation must be built.
-func (p *projector) follows(ctx context.Context, cp Checkpoint) error {
+func (p *projector) follows(ctx context.Context, cp sink.Checkpoint) error {
 	if err := p.holds(cp); err != nil || cp.Offset != 0 {
 		return err
 	}
@@ -290,7 +293,7 @@ func (p *projector) follows(ctx context.Context, cp Checkpoint) error {
 }
 
 // holds does the checks of follows that need no I/O. It cannot check whether the journal still has its beginning.
-func (p *projector) holds(cp Checkpoint) error {
+func (p *projector) holds(cp sink.Checkpoint) error {
 	if cp.JournalID != p.journalID {
 		return errBuild{fmt.Sprintf("has a checkpoint of journal %s, this is journal %s", cp.JournalID, p.journalID)}
 	}
@@ -305,7 +308,7 @@ func (p *projector) holds(cp Checkpoint) error {
 }
 
 // beyondEnd returns an errBuild if the journal ends before a checkpoint.
-func (p *projector) beyondEnd(cp Checkpoint) error {
+func (p *projector) beyondEnd(cp sink.Checkpoint) error {
 	if at, head := max(cp.Offset, cp.Round), p.journal.Head().Offset; at > head {
 		return errBuild{fmt.Sprintf("has its checkpoint %s beyond the journal's end %s: the journal is an older copy", at, head)}
 	}

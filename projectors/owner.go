@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -20,30 +21,26 @@ const watchEvery = 10 * time.Second
 // ErrForeign in the chain of an error means that the live generation belongs to another deployment.
 var ErrForeign = errors.New("another deployment writes this view in the same place")
 
-// ErrNameTaken in the chain of an error means that another program has an index, a table or a key with a name that the
-// view needs.
-var ErrNameTaken = errors.New("the name is taken")
-
 // separatingSettings has, by sink, the setting that keeps two deployments apart.
 var separatingSettings = map[string]string{"search": "elasticsearch.prefix", "cache": "redis.prefix", "postgres": "postgres.schema"}
 
 // Owned returns a fatal error with ErrForeign if the live generation of a view belongs to another deployment. Two
 // deployments that write under the same names would replace each other's documents for ever. deployments is
 // Config.Deployments.
-func Owned(live Info, view, sink string, deployments []string) error {
+func Owned(live sink.Info, view, sinkName string, deployments []string) error {
 	if live.Deployment == "" || len(deployments) == 0 || slices.Contains(deployments, live.Deployment) {
 		return nil
 	}
 	hint := fmt.Sprintf("give one of the two another %s and start it again, or, when the other is gone for good: lanternist rebuild %s",
-		cmp.Or(separatingSettings[sink], "prefix"), view)
-	if sink == "postgres" {
+		cmp.Or(separatingSettings[sinkName], "prefix"), view)
+	if sinkName == "postgres" {
 		hint = "if a dump has brought the view here, stop the daemon and run: lanternist remove --copies; otherwise " + hint
 	}
-	return Fatalf(hint, "generation %d, made %s, belongs to deployment %s, this is %s: %w",
+	return sink.Fatalf(hint, "generation %d, made %s, belongs to deployment %s, this is %s: %w",
 		live.Number, live.Created.Format(time.RFC3339), live.Deployment, deployments[0], ErrForeign)
 }
 
-func (gs *generationSet) owned(live Info) error {
+func (gs *generationSet) owned(live sink.Info) error {
 	return Owned(live, gs.wanted.Load().View.Name(), gs.cfg.Sink, gs.cfg.Deployments)
 }
 
@@ -55,8 +52,8 @@ func (p *projector) sameHistory(epoch string) bool {
 
 // promised returns the watermark of a checkpoint as a position of the present epoch. For a checkpoint of an earlier
 // epoch, it is capped at the position where the source left that epoch.
-func (p *projector) promised(live Info, cp Checkpoint) mirror.Progress {
-	promise := cp.promise()
+func (p *projector) promised(live sink.Info, cp sink.Checkpoint) mirror.Progress {
+	promise := promiseOf(cp)
 	if left, earlier := p.cfg.Epochs[live.Epoch]; earlier && live.Epoch != p.cfg.Epoch {
 		promise.LSN = min(promise.LSN, left)
 	}
@@ -64,7 +61,7 @@ func (p *projector) promised(live Info, cp Checkpoint) mirror.Progress {
 }
 
 // beforeGap returns an error if changes are missing in the journal after a checkpoint.
-func (p *projector) beforeGap(cp Checkpoint) error {
+func (p *projector) beforeGap(cp sink.Checkpoint) error {
 	if cp.Offset < p.cfg.Gap {
 		return errBuild{fmt.Sprintf("has its checkpoint at %s, before the gap in the journal at %s", cp.Offset, p.cfg.Gap)}
 	}
@@ -74,7 +71,7 @@ func (p *projector) beforeGap(cp Checkpoint) error {
 // beforeRestore returns an errBuild if the journal was restored from a backup that is older than a checkpoint. At first
 // such a checkpoint is beyond the journal's end. Once the journal has grown past it, the checkpoint's LSN is before the
 // last gap while its offset is not. A gap that only the archive has is ignored.
-func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
+func (p *projector) beforeRestore(ctx context.Context, cp sink.Checkpoint) error {
 	if cp.JournalID != p.journalID {
 		return nil
 	}
@@ -107,16 +104,16 @@ func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
 
 // reinstate promotes the last live generation again if its alias or pointer was removed but not its documents. It
 // returns the live generation; its number is 0 if none can be promoted.
-func (gs *generationSet) reinstate(ctx context.Context, infos []Info) (Info, error) {
-	var found Info
-	var at Checkpoint
+func (gs *generationSet) reinstate(ctx context.Context, infos []sink.Info) (sink.Info, error) {
+	var found sink.Info
+	var at sink.Checkpoint
 	for _, info := range infos {
 		if gs.owned(info) != nil || !gs.sameHistory(info.Epoch) {
 			continue
 		}
 		_, cp, has, err := gs.look(ctx, gs.wanted.Load(), info.Number)
 		if ctx.Err() != nil {
-			return Info{}, context.Cause(ctx)
+			return sink.Info{}, context.Cause(ctx)
 		}
 		if err != nil || !has || !cp.Served || gs.holds(cp) != nil || gs.beforeGap(cp) != nil {
 			continue // it is examined again later, and then removed or kept
@@ -148,7 +145,7 @@ var errNotLive = errors.New("generation is not the live one any more")
 func (u *updater) stillLive(ctx context.Context) error {
 	infos, err := u.set.wanted.Load().Store.Generations(ctx)
 	if err != nil {
-		if Class(err) == Fatal {
+		if sink.Class(err) == sink.Fatal {
 			return err
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -27,7 +28,7 @@ type projector struct {
 	repetitions repetitions
 	status      state
 	watermark   Watermark
-	stale       atomic.Pointer[Stale] // of the live generation; may be nil
+	stale       atomic.Pointer[sink.Stale] // of the live generation; may be nil
 	vectors     vectorState
 	observers   observers
 	counters    counters

@@ -5,11 +5,12 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // put writes documents to the sink, and passes those of the live generation to its observers.
-func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
+func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]sink.Failure, error) {
 	u := w.updater
 	if err := w.projector.confirmWrite(ctx, u.def.Store); err != nil {
 		return nil, err
@@ -19,7 +20,7 @@ func (w *worker) put(ctx context.Context, version event.Offset, documents []view
 	case !u.live:
 	case err == nil:
 		w.projector.observers.wrote(version, replaces, documents, failures)
-	case Class(err) != Permanent:
+	case sink.Class(err) != sink.Permanent:
 		u.uncertain.Store(true)
 	}
 	return failures, err
@@ -27,9 +28,9 @@ func (w *worker) put(ctx context.Context, version event.Offset, documents []view
 
 // send calls the sink, and returns the highest version that the documents replace. If the round has requested it, they
 // also overwrite changes by other programs; see Overwriter.
-func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []Failure, error) {
+func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []sink.Failure, error) {
 	u := w.updater
-	if o, ok := u.generation.(Overwriter); ok && u.pool.last > version && !w.withdrawing {
+	if o, ok := u.generation.(sink.Overwriter); ok && u.pool.last > version && !w.withdrawing {
 		failures, err := o.Overwrite(ctx, version, u.pool.last, documents)
 		return u.pool.last, failures, err
 	}
@@ -38,7 +39,7 @@ func (w *worker) send(ctx context.Context, version event.Offset, documents []vie
 		defer faultpoint.Hit(w.projector.cfg.Name, "wrote")
 	}
 	write := u.generation.Write
-	if g, ok := u.generation.(Withdrawer); ok && w.withdrawing {
+	if g, ok := u.generation.(sink.Withdrawer); ok && w.withdrawing {
 		write = g.Withdraw
 	}
 	failures, err := write(ctx, version, documents)

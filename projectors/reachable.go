@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -25,7 +26,7 @@ func (r *Runner) Reachable() ([]Reachable, bool) {
 }
 
 // setReachable records the live generation. built is true if def matches its definition and its tables.
-func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
+func (gs *generationSet) setReachable(live sink.Info, def *definition, built bool) {
 	var one Reachable
 	if built {
 		one = Reachable{Declared: def.View.Declared(), View: def.View}
@@ -41,7 +42,7 @@ func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 
 // preview lets readers use a live generation of the wanted definition before it is opened. In Postgres, opening needs
 // writes, which the database may refuse for long.
-func (gs *generationSet) preview(ctx context.Context, live Info) {
+func (gs *generationSet) preview(ctx context.Context, live sink.Info) {
 	def := gs.wanted.Load()
 	// Only for Postgres: the Redis store treats a peek as a sign that another process writes the view.
 	if gs.cfg.Sink != "postgres" || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 var (
@@ -56,7 +58,7 @@ func (r *Runner) change(ctx context.Context, request switchRequest) error {
 	gs.requested.Store(!request.back)
 	defer gs.requested.Store(false)
 	err := r.deliver(ctx, request)
-	if Class(err) == Fatal && !r.projector.isFenced(err) && !request.back && request.definition(gs).is(gs.wanted.Load()) {
+	if sink.Class(err) == sink.Fatal && !r.projector.isFenced(err) && !request.back && request.definition(gs).is(gs.wanted.Load()) {
 		gs.failure.Store(&err)
 	}
 	return err
@@ -143,7 +145,7 @@ func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 			return err
 		}
 		err := <-h.done
-		blocked = errors.Is(err, ErrBlocked)
+		blocked = errors.Is(err, sink.ErrBlocked)
 		taken = !blocked
 		return err
 	})
@@ -192,7 +194,7 @@ func (h handover) takeOver(l *liveLoop) error {
 	if err == nil {
 		err = gs.promote(nextAt, next, h.request)
 	}
-	if errors.Is(err, ErrBlocked) {
+	if errors.Is(err, sink.ErrBlocked) {
 		next.stopSaving()
 		h.done <- err
 		l.at = live.start(ctx)

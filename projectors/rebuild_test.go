@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -71,8 +72,8 @@ func TestRebuildUnderWrites(t *testing.T) {
 
 func TestRebuildThatEndsEarlyLeavesNothing(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	ctx, cancel := context.WithCancel(context.Background())
@@ -81,24 +82,24 @@ func TestRebuildThatEndsEarlyLeavesNothing(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("Rebuild: %v", err)
 	}
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{1}) {
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{1}) {
 		t.Errorf("generations %v", numbers)
 	}
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "promote" {
-			return Fatalf("", "not allowed")
+			return sink.Fatalf("", "not allowed")
 		}
 		return nil
 	}, nil)
-	if err := r.Rebuild(context.Background(), nil); Class(err) != Fatal {
+	if err := r.Rebuild(context.Background(), nil); sink.Class(err) != sink.Fatal {
 		t.Errorf("Rebuild: %v", err)
 	}
 	s.reach(r, s.commit(insert(orders, "3", "1", "new")))
-	wantDocuments(t, sink, s.documents(view))
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{1}) {
+	wantDocuments(t, store, s.documents(view))
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{1}) {
 		t.Errorf("generations %v", numbers)
 	}
 }
@@ -140,14 +141,14 @@ func TestRequestsWaitForTheFirstPromotion(t *testing.T) {
 // again.
 func TestRebuildSettlesLetters(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	refuse := func(words ...string) {
-		sink.script(nil, func(d views.Document) error {
+		store.script(nil, func(d views.Document) error {
 			for _, w := range words {
 				if strings.Contains(string(d.Body), w) {
-					return Permanentf("refused")
+					return sink.Permanentf("refused")
 				}
 			}
 			return nil
@@ -239,16 +240,16 @@ func TestTrimmedJournalMeansRepair(t *testing.T) {
 
 func TestHalfBuiltGenerationIsRetired(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	_ = stop()
-	_, err := sink.Create(context.Background(), Info{Number: 2, Hash: view.Hash(), Epoch: "1"})
+	_, err := store.Create(context.Background(), sink.Info{Number: 2, Hash: view.Hash(), Epoch: "1"})
 	check(t, err)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{1}) {
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{1}) {
 		t.Errorf("generations %v", numbers)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Recheck makes the runner ask its sink whether it still has what was written. It does not wait for the answer. Call it
@@ -59,7 +61,7 @@ func (l *liveLoop) stillLive() error {
 // recheck returns ErrLost if the sink's checkpoint is missing, or older than the one that was saved last.
 func (u *updater) recheck(ctx context.Context) error {
 	held := u.saver.held()
-	var cp Checkpoint
+	var cp sink.Checkpoint
 	var found bool
 	err := u.set.ask(ctx, "read checkpoint", func() (err error) {
 		cp, found, err = u.generation.Checkpoint(ctx)
@@ -69,9 +71,9 @@ func (u *updater) recheck(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !found:
-		return fmt.Errorf("generation %d has no checkpoint: %w", u.info.Number, ErrLost)
+		return fmt.Errorf("generation %d has no checkpoint: %w", u.info.Number, sink.ErrLost)
 	case cp.Offset < held:
-		return fmt.Errorf("generation %d has checkpoint %s, not %s: %w", u.info.Number, cp.Offset, held, ErrLost)
+		return fmt.Errorf("generation %d has checkpoint %s, not %s: %w", u.info.Number, cp.Offset, held, sink.ErrLost)
 	}
 	return nil
 }

@@ -9,13 +9,14 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // compiling configures a runner that can compile the stored definitions of generations.
-func compiling(sink Store) func(*Config) {
+func compiling(store sink.Store) func(*Config) {
 	return func(cfg *Config) {
-		cfg.Compile = func(_ context.Context, built Info) (Definition, error) {
+		cfg.Compile = func(_ context.Context, built sink.Info) (Definition, error) {
 			defs, err := views.Parse("stored", []byte(built.Definition))
 			if err != nil {
 				return Definition{}, err
@@ -24,7 +25,7 @@ func compiling(sink Store) func(*Config) {
 			if err != nil {
 				return Definition{}, err
 			}
-			return Definition{View: list[0], Store: sink}, nil
+			return Definition{View: list[0], Store: store}, nil
 		}
 	}
 }
@@ -120,31 +121,31 @@ func TestRedefine(t *testing.T) {
 
 func TestRedefineThatFailsChangesNothing(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
-	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink, func(cfg *Config) { cfg.Serving = func(Definition) { t.Error("promoted") } })
+	s, store := newSource(t, old, changed), newMemory()
+	r := s.runner(old, store, func(cfg *Config) { cfg.Serving = func(Definition) { t.Error("promoted") } })
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "create" {
-			return Fatalf("mend the mapping", "no such type")
+			return sink.Fatalf("mend the mapping", "no such type")
 		}
 		return nil
 	}, nil)
-	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil)
-	if Class(err) != Fatal {
+	err := r.Redefine(context.Background(), Definition{View: changed, Store: store}, nil)
+	if sink.Class(err) != sink.Fatal {
 		t.Fatalf("Redefine: %v", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	sink.script(nil, nil)
-	if err := r.Redefine(ctx, Definition{View: changed, Store: sink}, nil); !errors.Is(err, context.Canceled) {
+	store.script(nil, nil)
+	if err := r.Redefine(ctx, Definition{View: changed, Store: store}, nil); !errors.Is(err, context.Canceled) {
 		t.Fatalf("Redefine: %v", err)
 	}
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
-	wantDocuments(t, sink, s.documents(old))
+	wantDocuments(t, store, s.documents(old))
 	check(t, r.Rebuild(context.Background(), nil))
-	wantDocuments(t, sink, s.documents(old))
+	wantDocuments(t, store, s.documents(old))
 	if got := r.Status(); got.Pending != "" || got.Generation == 1 {
 		t.Errorf("status: %+v", got)
 	}
@@ -154,30 +155,30 @@ func TestRedefineThatFailsChangesNothing(t *testing.T) {
 // readers see.
 func TestRedefinitionWhoseAnswerIsLost(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
-	s, sink := newSource(t, old, changed), newMemory()
+	s, store := newSource(t, old, changed), newMemory()
 	promoted := make(chan struct{}, 2)
-	r := s.runner(old, sink, func(cfg *Config) { cfg.Serving = func(Definition) { promoted <- struct{}{} } })
+	r := s.runner(old, store, func(cfg *Config) { cfg.Serving = func(Definition) { promoted <- struct{}{} } })
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
-	sink.mu.Lock()
-	sink.after = func(operation string) error {
+	store.mu.Lock()
+	store.after = func(operation string) error {
 		if operation == "promote" {
-			return Fatalf("", "the answer was no JSON")
+			return sink.Fatalf("", "the answer was no JSON")
 		}
 		return nil
 	}
-	sink.mu.Unlock()
-	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil)
-	if Class(err) != Fatal {
+	store.mu.Unlock()
+	err := r.Redefine(context.Background(), Definition{View: changed, Store: store}, nil)
+	if sink.Class(err) != sink.Fatal {
 		t.Errorf("no error of the promotion: %v", err)
 	}
-	sink.mu.Lock()
-	sink.after = nil
-	sink.mu.Unlock()
+	store.mu.Lock()
+	store.after = nil
+	store.mu.Unlock()
 	<-promoted
 	s.reach(r, s.commit(insert(orders, "2", "1", "draft")))
-	wantDocuments(t, sink, s.documents(changed))
+	wantDocuments(t, store, s.documents(changed))
 	if got := r.Status(); got.Pending != "" || got.Generation != 2 {
 		t.Errorf("status: %+v", got)
 	}
@@ -276,22 +277,22 @@ func TestChangedDefinitionWaitsForARebuild(t *testing.T) {
 // After a fatal error the configured definition is not built again and again, and Status has the error.
 func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
-	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink)
+	s, store := newSource(t, old, changed), newMemory()
+	r := s.runner(old, store)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	_ = stop()
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "create" {
-			return Fatalf("mend the mapping", "no such type")
+			return sink.Fatalf("mend the mapping", "no such type")
 		}
 		return nil
 	}, nil)
-	r = s.runner(changed, sink, compiling(sink))
+	r = s.runner(changed, store, compiling(store))
 	redefined := make(chan error, 1)
 	go func() { redefined <- r.Redefine(t.Context(), r.Configured(), nil) }() // it waits for the runner
 	s.run(r)
-	if err := <-redefined; Class(err) != Fatal {
+	if err := <-redefined; sink.Class(err) != sink.Fatal {
 		t.Fatalf("Redefine: %v", err)
 	}
 	eventually(t, "running", func() bool { return r.Status().State == StateRunning })
@@ -305,13 +306,13 @@ func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
 func TestRedefineWithoutAnUpdaterEnds(t *testing.T) {
 	for _, want := range []error{context.Canceled, views.ErrMisfit} {
 		old, changed := compile(t, orderView), compile(t, changedOrderView)
-		s, sink := newSource(t, old, changed), newMemory()
-		r := s.runner(old, sink)
+		s, store := newSource(t, old, changed), newMemory()
+		r := s.runner(old, store)
 		stop := s.run(r)
 		s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 		_ = stop()
 		ctx, cancel := context.WithCancel(t.Context())
-		sink.script(func(operation string) error {
+		store.script(func(operation string) error {
 			switch {
 			case operation != "create":
 				return nil
@@ -319,70 +320,70 @@ func TestRedefineWithoutAnUpdaterEnds(t *testing.T) {
 				cancel()
 				return errDead // the runner would try again for ever
 			}
-			return Fatalf("", "%w", want)
+			return sink.Fatalf("", "%w", want)
 		}, nil)
-		r = s.runner(changed, sink)
+		r = s.runner(changed, store)
 		s.run(r)
 		if err := r.Redefine(ctx, r.Configured(), nil); !errors.Is(err, want) {
 			t.Errorf("Redefine: %v, want %v", err, want)
 		}
 		cancel()
 		eventually(t, "pending again", func() bool { return r.Status().State == StatePending })
-		wantDocuments(t, sink, s.documents(old))
-		sink.script(nil, nil)
+		wantDocuments(t, store, s.documents(old))
+		store.script(nil, nil)
 		check(t, r.Redefine(t.Context(), r.Configured(), nil))
-		wantDocuments(t, sink, s.documents(changed))
+		wantDocuments(t, store, s.documents(changed))
 	}
 }
 
 // An updater that cannot read the next change ends at once, and each build beside it ends with it.
 func TestRedefineReplacesADefinitionThatDoesNotFit(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
-	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink)
+	s, store := newSource(t, old, changed), newMemory()
+	r := s.runner(old, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if live, replaced := r.projector.mailbox.watch(); operation == "create" && live.ctx != nil {
 			<-replaced // a real build takes longer than the updater lasts
 		}
 		return nil
 	}, func(d views.Document) error {
 		if strings.Contains(string(d.Body), `"status"`) {
-			return Fatalf("", "%w", views.ErrMisfit)
+			return sink.Fatalf("", "%w", views.ErrMisfit)
 		}
 		return nil
 	})
 	paid := s.commit(update(orders, "1", "1", "paid"))
-	eventually(t, "the new definition", func() bool { return r.Redefine(t.Context(), Definition{View: changed, Store: sink}, nil) == nil })
+	eventually(t, "the new definition", func() bool { return r.Redefine(t.Context(), Definition{View: changed, Store: store}, nil) == nil })
 	s.reach(r, paid)
-	wantDocuments(t, sink, s.documents(changed))
+	wantDocuments(t, store, s.documents(changed))
 }
 
 // A rebuild that was repeated for ever would keep the next definition from being built.
 func TestRebuildOfAPausedViewEnds(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
-	s, sink := newSource(t, old, changed), newMemory()
+	s, store := newSource(t, old, changed), newMemory()
 	s.commit(insert(orders, "1", "1", "new"))
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "create" {
-			return Fatalf("", "%w", views.ErrMisfit)
+			return sink.Fatalf("", "%w", views.ErrMisfit)
 		}
 		return nil
 	}, nil)
-	r := s.runner(old, sink)
+	r := s.runner(old, store)
 	r.Pause([]string{"a column is gone"}, "")
 	s.run(r)
 	eventually(t, "a failed rebuild", func() bool { return errors.Is(r.Rebuild(t.Context(), nil), views.ErrMisfit) })
-	sink.script(nil, nil)
-	check(t, r.Redefine(t.Context(), Definition{View: changed, Store: sink}, nil))
-	wantDocuments(t, sink, s.documents(changed))
+	store.script(nil, nil)
+	check(t, r.Redefine(t.Context(), Definition{View: changed, Store: store}, nil))
+	wantDocuments(t, store, s.documents(changed))
 }
 
 // The live generation's definition can no longer be compiled: it is served, but not updated.
 func TestDefinitionThatIsGone(t *testing.T) {
 	gone := func(cfg *Config) {
-		cfg.Compile = func(context.Context, Info) (Definition, error) {
+		cfg.Compile = func(context.Context, sink.Info) (Definition, error) {
 			return Definition{}, errors.New(`column "status" is gone`)
 		}
 	}
@@ -393,7 +394,7 @@ func TestDefinitionThatIsGone(t *testing.T) {
 	}{
 		{"a column is gone", "is gone", gone, true},
 		{"a table has changed", "has changed", func(cfg *Config) {
-			cfg.Compile = func(context.Context, Info) (Definition, error) {
+			cfg.Compile = func(context.Context, sink.Info) (Definition, error) {
 				return Definition{View: compile(t, customerView), Store: newMemory()}, nil
 			}
 		}, true},

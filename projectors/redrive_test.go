@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/views"
@@ -27,12 +28,12 @@ func lettersOf(t *testing.T, s *source, r *Runner) (all []deadletter.Letter) {
 }
 
 // poisonous makes the sink refuse documents that contain "poison" while refusing is true.
-func poisonous(sink *memory) (refusing *atomic.Bool, offers func() int) {
+func poisonous(store *memory) (refusing *atomic.Bool, offers func() int) {
 	refusing = &atomic.Bool{}
 	refusing.Store(true)
 	var mu sync.Mutex
 	n := 0
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if !strings.Contains(string(d.Body), "poison") {
 			return nil
 		}
@@ -40,7 +41,7 @@ func poisonous(sink *memory) (refusing *atomic.Bool, offers func() int) {
 		defer mu.Unlock()
 		n++
 		if refusing.Load() {
-			return Permanentf("mapper_parsing_exception")
+			return sink.Permanentf("mapper_parsing_exception")
 		}
 		return nil
 	})
@@ -171,7 +172,7 @@ func TestFaultCrashBetweenParkAndCheckpoint(t *testing.T) {
 	}
 }
 
-func lastCheckpoint(sink *memory) (cp Checkpoint) {
+func lastCheckpoint(sink *memory) (cp sink.Checkpoint) {
 	sink.mu.Lock()
 	g := sink.generations[sink.live]
 	sink.mu.Unlock()

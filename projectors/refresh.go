@@ -7,17 +7,8 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
-
-// Overwriter is implemented by a Generation whose sink raises a document's version when another program changes or
-// deletes it. The version is then higher than the one that was written. Write could not replace the document until the
-// next event supplies a newer version.
-type Overwriter interface {
-	// Overwrite is like Write, but also replaces what the sink holds in a version up to last. The document then has
-	// that version, or a higher one up to last.
-	Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]Failure, error)
-}
 
 // errReplaced ends a replay during which the view's definition changed. The new generation was filled from the mirror,
 // so it has what the replay would have written.
@@ -41,7 +32,7 @@ func (q writeRequest) size() int { return len(q.ids) + len(q.keys) }
 // writeResult is the answer to a writeRequest.
 type writeResult struct {
 	tallied
-	generation Generation // that was written to
+	generation sink.Generation // that was written to
 	err        error
 }
 
@@ -62,7 +53,7 @@ func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
 	}
 	defer cancel()
 	stale, view := r.Stale(), r.Definition().View
-	if i := slices.IndexFunc(ids, func(id string) bool { return stale.has(view.TenantOf(id)) }); i >= 0 {
+	if i := slices.IndexFunc(ids, func(id string) bool { return stale.Has(view.TenantOf(id)) }); i >= 0 {
 		return staleError(ids[i])
 	}
 	return r.projector.mailbox.write(ctx, writeRequest{ids: ids}).err
@@ -171,7 +162,7 @@ func (r *round) addRequested(ctx context.Context) (err error) {
 // overwrite makes the round's documents replace changes by other programs, if the generation is an Overwriter. They
 // replace versions up to the highest possible offset in the round's last batch. Every later event has a higher version.
 func (r *round) overwrite(ctx context.Context) error {
-	if _, ok := r.u.generation.(Overwriter); !ok {
+	if _, ok := r.u.generation.(sink.Overwriter); !ok {
 		return nil
 	}
 	end, last := r.end.Offset, r.u.set.journal.Head().Offset

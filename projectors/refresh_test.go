@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -15,7 +16,7 @@ import (
 type editedGeneration struct{ *memoryGeneration }
 
 // Overwrite implements Overwriter.
-func (g editedGeneration) Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]Failure, error) {
+func (g editedGeneration) Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	for _, d := range docs {
 		g.store.mu.Lock()
 		held := g.documents[d.ID].version
@@ -32,7 +33,7 @@ func (g editedGeneration) Overwrite(ctx context.Context, version, last event.Off
 
 type editedStore struct{ *memory }
 
-func (s editedStore) Create(ctx context.Context, info Info) (Generation, error) {
+func (s editedStore) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	g, err := s.memory.Create(ctx, info)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -61,7 +62,7 @@ func (u *updater) loadedAt() (lsn pglogrepl.LSN, err error) {
 // awaitMirror waits until the mirror of a node that follows the journal has reached the checkpoint of the live
 // generation. The view's former holder may have been ahead of this node, and may have had a newer load. It does not
 // wait for a checkpoint that the journal does not have.
-func (gs *generationSet) awaitMirror(ctx context.Context, cp Checkpoint) error {
+func (gs *generationSet) awaitMirror(ctx context.Context, cp sink.Checkpoint) error {
 	if !gs.journal.Follows() || cp.JournalID != gs.journalID {
 		return nil
 	}

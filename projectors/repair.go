@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -20,7 +21,7 @@ const JournalDistance = 1 << 24
 
 // mayRepair reports whether the journal's next offsets are above all versions of a generation.
 // It does not compare the checkpoint with the journal's end.
-func (p *projector) mayRepair(cp Checkpoint) bool {
+func (p *projector) mayRepair(cp sink.Checkpoint) bool {
 	distant := p.cfg.Gap.Sequence() > cp.Offset.Sequence()+JournalDistance
 	return cp.JournalID == p.journalID || distant
 }
@@ -28,14 +29,14 @@ func (p *projector) mayRepair(cp Checkpoint) bool {
 // rebinds reports whether a generation has the wanted definition, but is bound to tables from before a gap. Restoring a
 // dump gives all tables new OIDs. The rules must be the same: with another locale, the comparison would miss
 // differences in what a sink stores beside the documents.
-func (gs *generationSet) rebinds(live Info, cp Checkpoint) bool {
+func (gs *generationSet) rebinds(live sink.Info, cp sink.Checkpoint) bool {
 	def := gs.wanted.Load()
 	return def.hash == live.Hash && !def.built(live) && views.SameRules(def.binding, live.Binding) && gs.mayRepair(cp) &&
 		(cp.Offset < gs.cfg.Gap || !gs.sameHistory(live.Epoch))
 }
 
 // discontinuity returns an errBuild if the journal does not lead from a checkpoint to the present rows.
-func (gs *generationSet) discontinuity(ctx context.Context, live Info, cp Checkpoint) error {
+func (gs *generationSet) discontinuity(ctx context.Context, live sink.Info, cp sink.Checkpoint) error {
 	if !gs.sameHistory(live.Epoch) {
 		return errBuild{fmt.Sprintf("the generation is of epoch %q, the source is of %q", live.Epoch, gs.cfg.Epoch)}
 	}
@@ -53,9 +54,9 @@ func (gs *generationSet) discontinuity(ctx context.Context, live Info, cp Checkp
 type repair struct {
 	set        *generationSet
 	def        *definition
-	generation Generation
-	info       Info
-	cp         Checkpoint
+	generation sink.Generation
+	info       sink.Info
+	cp         sink.Checkpoint
 }
 
 // resolves reports whether cause is an errBuild that a repair can resolve without a build.
@@ -65,11 +66,11 @@ func (r *repair) resolves(cause error) bool {
 }
 
 // stale returns the stale tenants of the checkpoint, and all others of the view.
-func (r *repair) stale() *Stale {
-	was := cmp.Or(r.cp.Stale, &Stale{})
+func (r *repair) stale() *sink.Stale {
+	was := cmp.Or(r.cp.Stale, &sink.Stale{})
 	names := slices.Concat(was.Branches, r.def.View.Tenants())
 	slices.Sort(names)
-	all := &Stale{Branches: slices.Compact(names), Foreign: was.Foreign, Since: map[string]time.Time{}}
+	all := &sink.Stale{Branches: slices.Compact(names), Foreign: was.Foreign, Since: map[string]time.Time{}}
 	for _, name := range all.Branches {
 		all.Since[name] = cmp.Or(was.Since[name], r.cp.Time, r.info.Created)
 	}
@@ -89,7 +90,7 @@ func (r *repair) begin(ctx context.Context) error {
 	}
 	at, _ := gs.mirror.Progress()
 	mark, _ := gs.watermark.Progress()
-	r.cp = Checkpoint{
+	r.cp = sink.Checkpoint{
 		Offset: at.Offset, Round: at.Offset, Repaired: at.Offset, LSN: min(mark.LSN, at.LSN), JournalID: gs.journalID,
 		Served: true, Time: time.Now().UTC(), Stale: r.stale(),
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -48,7 +49,7 @@ func TestRepairAfterARestoredDump(t *testing.T) {
 			var made atomic.Int64
 			w.sink.script(func(string) error {
 				if made.Add(1) > calls {
-					return Fatalf("", "killed")
+					return sink.Fatalf("", "killed")
 				}
 				return nil
 			}, nil)
@@ -72,9 +73,9 @@ func TestRepairAfterARestoredDump(t *testing.T) {
 
 // Documents with later versions than the journal's would refuse the writes of a repair.
 func TestRepairNeedsLaterOffsets(t *testing.T) {
-	for name, change := range map[string]func(*Checkpoint){
-		"beyond the end":  func(cp *Checkpoint) { cp.Offset += 1 << 24 },
-		"another journal": func(cp *Checkpoint) { cp.JournalID = "other" },
+	for name, change := range map[string]func(*sink.Checkpoint){
+		"beyond the end":  func(cp *sink.Checkpoint) { cp.Offset += 1 << 24 },
+		"another journal": func(cp *sink.Checkpoint) { cp.JournalID = "other" },
 	} {
 		view := compileWith(t, notesView, notesB)
 		w := newInPlace(t, view)

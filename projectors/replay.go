@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -220,7 +221,7 @@ func (p *replay) batch(ctx context.Context, sequence uint64) (batch *journal.Bat
 		batch, err = p.set.journal.Read(ctx, sequence)
 		for _, lasting := range []error{journal.ErrTrimmed, journal.ErrCorrupt, journal.ErrNewer, journal.ErrClosed, journal.ErrNotFound} {
 			if errors.Is(err, lasting) {
-				return Permanentf("%w", err)
+				return sink.Permanentf("%w", err)
 			}
 		}
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -413,13 +414,13 @@ func TestReplayGoesOnAfterAStall(t *testing.T) {
 
 func TestReplayParksAndResolves(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.live(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if d.ID == "2" {
-			return Permanentf("refused")
+			return sink.Permanentf("refused")
 		}
 		return nil
 	})
@@ -428,7 +429,7 @@ func TestReplayParksAndResolves(t *testing.T) {
 	if result.Documents != 1 || result.Parked != 1 || onlyLetter(t, s, r).DocumentID != "2" {
 		t.Errorf("result: %+v", result)
 	}
-	sink.script(nil, nil)
+	store.script(nil, nil)
 	if result, err = r.Replay(t.Context(), ReplayRange{}, nil); err != nil || result.Documents != 2 || r.Status().Parked != 0 {
 		t.Errorf("result: %+v, %v; %d letters", result, err, r.Status().Parked)
 	}
@@ -437,21 +438,21 @@ func TestReplayParksAndResolves(t *testing.T) {
 // A fatal error of the sink during a replay also stops the projector, because the updater could not write either.
 func TestReplayMeetsAFatalError(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	stop := s.run(r)
 	s.live(r, s.commit(insert(orders, "1", "1", "new")))
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "write" {
-			return Fatalf("look", "denied")
+			return sink.Fatalf("look", "denied")
 		}
 		return nil
 	}, nil)
-	if _, err := r.Replay(t.Context(), ReplayRange{}, nil); Class(err) != Fatal {
+	if _, err := r.Replay(t.Context(), ReplayRange{}, nil); sink.Class(err) != sink.Fatal {
 		t.Errorf("Replay: %v", err)
 	}
 	eventually(t, "the projector stops", func() bool { return r.Status().State == StateStopped })
-	if err := stop(); Class(err) != Fatal || !strings.Contains(err.Error(), "replay") {
+	if err := stop(); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "replay") {
 		t.Errorf("Run: %v", err)
 	}
 }

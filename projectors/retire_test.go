@@ -8,20 +8,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 func TestRetireLeavesTheLiveGeneration(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink, func(c *Config) { c.KeepGenerations = 3 })
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store, func(c *Config) { c.KeepGenerations = 3 })
 	if err := r.Retire(context.Background(), nil); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("Retire of a runner that does not run: %v", err)
 	}
 	s.run(r)
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if strings.Contains(string(d.Body), "poison") {
-			return Permanentf("refused")
+			return sink.Permanentf("refused")
 		}
 		return nil
 	})
@@ -30,12 +31,12 @@ func TestRetireLeavesTheLiveGeneration(t *testing.T) {
 	for range 2 {
 		check(t, r.Rebuild(context.Background(), nil))
 	}
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{1, 2, 3}) || s.letters.Count("order.memory-g1") != 1 {
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{1, 2, 3}) || s.letters.Count("order.memory-g1") != 1 {
 		t.Fatalf("generations %v, %d letters of the first", numbers, s.letters.Count("order.memory-g1"))
 	}
 	var progress [][2]int64
 	check(t, r.Retire(context.Background(), func(d, total int64) { progress = append(progress, [2]int64{d, total}) }))
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{3}) || len(r.Status().Generations) != 1 {
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{3}) || len(r.Status().Generations) != 1 {
 		t.Errorf("generations %v, %+v", numbers, r.Status().Generations)
 	}
 	if n := s.letters.Count("order.memory-g1") + s.letters.Count("order.memory-g2"); n != 0 || s.letters.Count("order.memory") != 1 {
@@ -54,15 +55,15 @@ func TestRetireLeavesTheLiveGeneration(t *testing.T) {
 // removes it.
 func TestHalfBuiltGenerationThatCouldNotBeLookedAt(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	_ = stop()
-	_, err := sink.Create(t.Context(), Info{Number: 2, Hash: view.Hash(), Definition: view.Source(), Epoch: "1", Created: time.Now()})
+	_, err := store.Create(t.Context(), sink.Info{Number: 2, Hash: view.Hash(), Definition: view.Source(), Epoch: "1", Created: time.Now()})
 	check(t, err)
 	looks := 0
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "open" {
 			if looks++; looks == 1 || looks == 3 { // opens of the second generation; the open between them is of the first
 				return errors.New("no shard of it is there yet")
@@ -70,36 +71,36 @@ func TestHalfBuiltGenerationThatCouldNotBeLookedAt(t *testing.T) {
 		}
 		return nil
 	}, nil)
-	r = s.runner(view, sink)
+	r = s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
 	following(t, r)
-	if _, numbers := sink.held(); !slices.Equal(numbers, []int{1, 2}) {
+	if _, numbers := store.held(); !slices.Equal(numbers, []int{1, 2}) {
 		t.Errorf("generations %v: of the second it is not known whether it was live", numbers)
 	}
 	check(t, r.Rebuild(context.Background(), nil))
-	if live, numbers := sink.held(); !slices.Equal(numbers, []int{1, 3}) || live.info.Number != 3 {
+	if live, numbers := store.held(); !slices.Equal(numbers, []int{1, 3}) || live.info.Number != 3 {
 		t.Errorf("generations %v, live is %d", numbers, live.info.Number)
 	}
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 }
 
 // A sink creates a generation only after the process that requested it has died and the next one has listed the
 // generations.
 func TestHalfBuiltGenerationThatComesUpLate(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink, func(c *Config) { c.Deployments = []string{"this"} })
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store, func(c *Config) { c.Deployments = []string{"this"} })
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
 	for _, deployment := range []string{"this", "another"} {
-		_, numbers := sink.held()
-		_, err := sink.Create(t.Context(), Info{Number: slices.Max(numbers) + 1, Hash: view.Hash(), Epoch: "1", Deployment: deployment, Created: time.Now()})
+		_, numbers := store.held()
+		_, err := store.Create(t.Context(), sink.Info{Number: slices.Max(numbers) + 1, Hash: view.Hash(), Epoch: "1", Deployment: deployment, Created: time.Now()})
 		check(t, err)
 	}
 	check(t, r.Rebuild(context.Background(), nil))
-	if live, numbers := sink.held(); !slices.Equal(numbers, []int{1, 3, 4}) || live.info.Number != 4 {
+	if live, numbers := store.held(); !slices.Equal(numbers, []int{1, 3, 4}) || live.info.Number != 4 {
 		t.Errorf("generations %v, want that of the other deployment left alone; live is %d", numbers, live.info.Number)
 	}
 }

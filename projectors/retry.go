@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // repeatable reports whether an operation that failed with err is repeated unchanged.
 func repeatable(err error) bool {
-	return Class(err) == Transient && !errors.Is(err, ErrLost)
+	return sink.Class(err) == sink.Transient && !errors.Is(err, sink.ErrLost)
 }
 
 // repetitions counts the operations that are being retried, and records since when and why, for Status. It logs the
@@ -136,27 +137,27 @@ func (p *projector) askUnlessBlocked(ctx context.Context, operation string, do f
 	attempts := p.repetition()
 	defer attempts.over()
 	for {
-		probe, err := p.cfg.Circuit.enter(ctx, p.cfg.Name, attempts.stuck)
+		probe, err := p.cfg.Circuit.Enter(ctx, p.cfg.Name, attempts.stuck)
 		if err != nil {
 			return err
 		}
 		err = do()
 		if ctx.Err() != nil {
-			p.cfg.Circuit.giveUp(probe)
+			p.cfg.Circuit.GiveUp(probe)
 			if err == nil {
 				return nil
 			}
 			return context.Cause(ctx)
 		}
-		if err == nil || !repeatable(err) || errors.Is(err, ErrBlocked) {
-			p.cfg.Circuit.leave(p.cfg.Name, probe, nil)
+		if err == nil || !repeatable(err) || errors.Is(err, sink.ErrBlocked) {
+			p.cfg.Circuit.Leave(p.cfg.Name, probe, nil)
 			if err != nil {
 				return fmt.Errorf("%s: %w", operation, err)
 			}
 			return nil
 		}
 		err = fmt.Errorf("%s: %w", operation, err)
-		p.cfg.Circuit.leave(p.cfg.Name, probe, err)
+		p.cfg.Circuit.Leave(p.cfg.Name, probe, err)
 		if err := attempts.again(ctx, err); err != nil {
 			return err
 		}
@@ -166,7 +167,7 @@ func (p *projector) askUnlessBlocked(ctx context.Context, operation string, do f
 // again records the failure of an attempt and waits before the next one. It does not wait if the sink's circuit holds
 // the projector's calls, because the circuit then sets the time.
 func (p *repetition) again(ctx context.Context, err error) error {
-	if !p.projector.cfg.Circuit.holds(p.projector.cfg.Name) {
+	if !p.projector.cfg.Circuit.Holds(p.projector.cfg.Name) {
 		return p.wait(ctx, err)
 	}
 	p.failed(err)

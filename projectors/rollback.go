@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // ErrNoRollback is returned by Rollback if it can use none of the older generations. The error's text gives the reason
@@ -58,7 +60,7 @@ func (gs *generationSet) reopen(ctx context.Context, progress Progress) (*update
 }
 
 // reopenOne opens a generation and continues from its checkpoint. It returns an errBuild if that is impossible.
-func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*updater, error) {
+func (gs *generationSet) reopenOne(ctx context.Context, info sink.Info) (*updater, error) {
 	def, err := gs.definitionOf(ctx, info)
 	if err != nil {
 		return nil, errBuild{refusedDefinition(err)}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -189,18 +190,18 @@ func TestRollbackIsRefused(t *testing.T) {
 // A rollback restores the dead letters of documents that the sink refused in the older generation.
 func TestRollbackBringsLettersBack(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "fine"), insert(orders, "2", "1", "fine")))
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if strings.Contains(string(d.Body), "poison") {
-			return Permanentf("refused")
+			return sink.Permanentf("refused")
 		}
 		return nil
 	})
 	s.reach(r, s.commit(update(orders, "1", "1", "poison"), update(orders, "2", "1", "poison")))
-	sink.script(nil, nil)
+	store.script(nil, nil)
 	following(t, r)
 	check(t, r.Rebuild(context.Background(), nil))
 	if got := r.Status().Parked; got != 0 {
@@ -208,7 +209,7 @@ func TestRollbackBringsLettersBack(t *testing.T) {
 	}
 	s.reach(r, s.commit(update(orders, "2", "1", "healed")))
 	_ = stop()
-	r = s.runner(view, sink)
+	r = s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(unrelated, "1")))
 	following(t, r)
@@ -219,14 +220,14 @@ func TestRollbackBringsLettersBack(t *testing.T) {
 	if letter := onlyLetter(t, s, r); letter.DocumentID != "1" || letter.Generation != 1 {
 		t.Errorf("letter: %+v", letter)
 	}
-	if got := sink.document("1"); got != "" {
+	if got := store.document("1"); got != "" {
 		t.Errorf("document: %s", got)
 	}
 	s.reach(r, s.commit(update(orders, "1", "1", "healed")))
 	if got := r.Status().Parked; got != 0 {
 		t.Errorf("%d letters", got)
 	}
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 	check(t, r.Rollback(context.Background(), nil))
 	following(t, r)
 	check(t, r.Rebuild(context.Background(), nil)) // removes the first generation
@@ -238,8 +239,8 @@ func TestRollbackBringsLettersBack(t *testing.T) {
 // A rollback starts a stopped runner again if only the live generation is broken.
 func TestRollbackRevivesAStoppedRunner(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- r.Serve(ctx) }()
@@ -250,18 +251,18 @@ func TestRollbackRevivesAStoppedRunner(t *testing.T) {
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
 	check(t, r.Rebuild(context.Background(), nil))
-	sink.script(func(operation string) error {
+	store.script(func(operation string) error {
 		if operation == "write" {
-			return Fatalf("rebuild the view", "index is read-only")
+			return sink.Fatalf("rebuild the view", "index is read-only")
 		}
 		return nil
 	}, nil)
 	token := s.commit(insert(orders, "2", "1", "new"))
 	eventually(t, "stopped", func() bool { return r.Status().State == StateStopped })
-	sink.script(nil, nil)
+	store.script(nil, nil)
 	eventually(t, "a rollback", func() bool { return r.Rollback(context.Background(), nil) == nil })
 	s.reach(r, token)
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 	if got := r.Status().Generation; got != 1 {
 		t.Errorf("live %d", got)
 	}
@@ -287,29 +288,29 @@ func TestPromotionWhoseAnswerIsLost(t *testing.T) {
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
 			view := compile(t, orderView)
-			s, sink := newSource(t, view), newMemory()
-			r := s.runner(view, sink)
+			s, store := newSource(t, view), newMemory()
+			r := s.runner(view, store)
 			s.run(r)
 			s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 			following(t, r)
 			check(t, r.Rebuild(context.Background(), nil))
-			sink.mu.Lock()
-			sink.after = func(operation string) error {
+			store.mu.Lock()
+			store.after = func(operation string) error {
 				if operation == "promote" {
-					return Fatalf("", "the answer was no JSON")
+					return sink.Fatalf("", "the answer was no JSON")
 				}
 				return nil
 			}
-			sink.mu.Unlock()
-			if err := change(r, context.Background()); Class(err) != Fatal {
+			store.mu.Unlock()
+			if err := change(r, context.Background()); sink.Class(err) != sink.Fatal {
 				t.Errorf("no error of the promotion: %v", err)
 			}
-			sink.mu.Lock()
-			sink.after = nil
-			live := sink.live
-			sink.mu.Unlock()
+			store.mu.Lock()
+			store.after = nil
+			live := store.live
+			store.mu.Unlock()
 			s.reach(r, s.commit(insert(orders, "2", "1", "new")))
-			wantDocuments(t, sink, s.documents(view))
+			wantDocuments(t, store, s.documents(view))
 			if r.Status().Generation != live || live == 2 {
 				t.Errorf("live is %d, followed is %d", live, r.Status().Generation)
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -194,11 +195,11 @@ func (u *updater) read(ctx context.Context, sequence uint64) (*journal.Batch, er
 		batch, err = u.set.journal.Read(ctx, sequence)
 		switch {
 		case errors.Is(err, journal.ErrTrimmed), errors.Is(err, journal.ErrCorrupt):
-			return Permanentf("%w: %w", errCannotFollow, err)
+			return sink.Permanentf("%w: %w", errCannotFollow, err)
 		case errors.Is(err, journal.ErrNewer):
-			return Fatalf("run the version of Lanternist that wrote the journal, or a later one", "%w", err)
+			return sink.Fatalf("run the version of Lanternist that wrote the journal, or a later one", "%w", err)
 		case errors.Is(err, journal.ErrClosed), errors.Is(err, journal.ErrNotFound):
-			return Fatalf("", "%w", err)
+			return sink.Fatalf("", "%w", err)
 		}
 		return err
 	})

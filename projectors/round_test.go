@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -236,13 +237,13 @@ func checkpointOf(m *memory, g *memoryGeneration) (offset event.Offset) {
 // The sink has no id of a document that it has never taken.
 func TestTruncateResolvesLettersOfUnwrittenDocuments(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
 	s.run(r)
 	s.reach(r, s.commit(insert(unrelated, "1")))
-	sink.script(nil, func(d views.Document) error {
+	store.script(nil, func(d views.Document) error {
 		if d.Body != nil {
-			return Permanentf("mapping conflict")
+			return sink.Permanentf("mapping conflict")
 		}
 		return nil
 	})

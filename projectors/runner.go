@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -35,7 +36,7 @@ type Runner struct {
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the
 // journal must be the one that the mirror follows.
-func NewRunner(cfg Config, view *views.View, store Store, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) *Runner {
+func NewRunner(cfg Config, view *views.View, store sink.Store, m *mirror.Mirror, j *journal.Journal, letters *deadletter.Store, log *slog.Logger) *Runner {
 	p := newProjector(cfg, m, j, letters, log)
 	return &Runner{projector: p, generations: newGenerationSet(p, Definition{View: view, Store: store})}
 }
@@ -113,7 +114,7 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 	defer r.generations.surveyed.Store(false)
 	p.cfg.Congestion.join(r)
 	defer p.cfg.Congestion.leave(r)
-	defer p.cfg.Circuit.join(p.cfg.Name)()
+	defer p.cfg.Circuit.Join(p.cfg.Name)()
 	err := supervise(ctx, r.generations, again)
 	if ctx.Err() != nil {
 		p.status.stop(nil)
@@ -126,6 +127,6 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 		return err
 	}
 	p.status.stop(err)
-	p.log.Error("projector stopped", "error", err, "hint", Hint(err))
+	p.log.Error("projector stopped", "error", err, "hint", sink.Hint(err))
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // saver saves a generation's checkpoints in a goroutine of its own, so that neither the watermark nor the next round
@@ -15,14 +16,14 @@ import (
 // journal waits for the generation, it saves at once.
 type saver struct {
 	projector  *projector
-	generation Generation
-	saved      func(Checkpoint) // called after each save
+	generation sink.Generation
+	saved      func(sink.Checkpoint) // called after each save
 	wake       chan struct{}
 	saving     sync.Mutex // held during a call of the sink
 
 	mu       sync.Mutex
 	kept     event.Offset // of the checkpoint that the sink has, as far as is known
-	wanted   Checkpoint
+	wanted   sink.Checkpoint
 	events   uint64    // the updater's count of events when wanted was offered
 	unsaved  bool      // wanted is not saved
 	moved    bool      // the LSN of wanted is not saved
@@ -32,7 +33,7 @@ type saver struct {
 }
 
 // newSaver begins with the checkpoint that the sink has.
-func newSaver(p *projector, g Generation, cp Checkpoint, saved func(Checkpoint)) *saver {
+func newSaver(p *projector, g sink.Generation, cp sink.Checkpoint, saved func(sink.Checkpoint)) *saver {
 	return &saver{projector: p, generation: g, saved: saved, wake: make(chan struct{}, 1), wanted: cp, kept: cp.Offset}
 }
 
@@ -45,7 +46,7 @@ func (s *saver) held() event.Offset {
 
 // offer sets the checkpoint to save next. events counts all events that the updater has read; wrote reports whether
 // documents were written for the checkpoint.
-func (s *saver) offer(cp Checkpoint, events uint64, wrote bool) {
+func (s *saver) offer(cp sink.Checkpoint, events uint64, wrote bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sooner := !s.unsaved || wrote && !s.wrote || events-s.atEvents >= uint64(s.projector.cfg.CheckpointEvents)
@@ -61,7 +62,7 @@ func (s *saver) offer(cp Checkpoint, events uint64, wrote bool) {
 
 // follow sets a checkpoint that differs from the previous one only in its LSN. It does not schedule a save, but last
 // saves it.
-func (s *saver) follow(cp Checkpoint) {
+func (s *saver) follow(cp sink.Checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.wanted, s.moved = cp, true

@@ -4,13 +4,15 @@ import (
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // SinkStatus has the state that the projectors of one sink share, at one moment.
 type SinkStatus struct {
-	Sink    string        `json:"sink"` // "search", "cache"
-	Circuit CircuitStatus `json:"circuit"`
-	Memory  MemoryStatus  `json:"memory"`
+	Sink    string             `json:"sink"` // "search", "cache"
+	Circuit sink.CircuitStatus `json:"circuit"`
+	Memory  MemoryStatus       `json:"memory"`
 	// WriteBytes is the present size limit of one request with documents. It shrinks when the sink is slow or refuses
 	// requests, and grows again later.
 	WriteBytes int `json:"write_bytes"`
@@ -57,7 +59,7 @@ func (c sinkCollector) Collect(out chan<- prometheus.Metric) {
 		count := func(d *prometheus.Desc, value uint64) {
 			out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), s.Sink)
 		}
-		for _, state := range circuitStates {
+		for _, state := range sink.CircuitStates {
 			gauge(circuitDesc, oneIf(state == s.Circuit.State), "writes", string(state))
 			gauge(circuitDesc, oneIf(state == s.Circuit.Reads), "reads", string(state))
 		}

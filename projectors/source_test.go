@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -278,7 +279,7 @@ func (s *source) documents(v *views.View) map[string]string {
 }
 
 // runner returns a runner with small limits and short waits.
-func (s *source) runner(v *views.View, store Store, adjust ...func(*Config)) *Runner {
+func (s *source) runner(v *views.View, store sink.Store, adjust ...func(*Config)) *Runner {
 	s.t.Helper()
 	cfg := Config{Name: v.Name() + ".memory", Sink: "memory", Epoch: "1", Workers: 2, PieceDocuments: 3}
 	cfg.Backoff.Min, cfg.Backoff.Max = time.Microsecond, time.Millisecond

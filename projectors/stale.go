@@ -5,57 +5,30 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
-// Stale names the tenants whose documents the watermark does not cover: they are paused, their tables are being loaded,
-// or they are being compared with the sink. A view without tenants counts as the tenant "", and its watermark does not
-// move while it is stale. The lists are sorted, and must not be changed.
-type Stale struct {
-	Branches []string `json:"branches"`
-	// Foreign has the tenants that may still have documents of another root table. Access rules must not grant these.
-	Foreign []string `json:"foreign,omitempty"`
-	// Since has, by tenant, when the watermark last covered it.
-	Since map[string]time.Time `json:"since"`
-	// Paused has the reasons of the last PauseBranches. A checkpoint does not store them.
-	Paused      map[string]string `json:"-"`
-	pausedSince time.Time
-}
-
-// has reports whether a tenant is stale. s may be nil.
-func (s *Stale) has(tenant string) bool { return s != nil && slices.Contains(s.Branches, tenant) }
-
 // Stale returns the stale tenants of the live generation, with those of PauseBranches. Call it after Watermark, whose
 // channel is also closed when the result changes. It does no I/O.
-func (r *Runner) Stale() Stale {
+func (r *Runner) Stale() sink.Stale {
 	p := r.projector
 	p.pauses.mu.Lock()
 	paused, since := p.pauses.branches, p.pauses.branchesSince
 	p.pauses.mu.Unlock()
-	stale := *cmp.Or(p.stale.Load(), &Stale{})
-	if stale.Paused, stale.pausedSince = paused, since; len(paused) > 0 {
+	stale := *cmp.Or(p.stale.Load(), &sink.Stale{})
+	if stale.Paused, stale.PausedSince = paused, since; len(paused) > 0 {
 		stale.Branches = slices.AppendSeq(slices.Clone(stale.Branches), maps.Keys(paused))
 		slices.Sort(stale.Branches)
 		stale.Branches = slices.Compact(stale.Branches)
 	}
 	return stale
-}
-
-// Earliest returns the earliest time since which one of some tenants is stale, or the zero time if none is.
-func (s Stale) Earliest(includes func(tenant string) bool) (since time.Time) {
-	for _, name := range s.Branches {
-		if own := cmp.Or(s.Since[name], s.pausedSince); includes(name) && (since.IsZero() || own.Before(since)) {
-			since = own
-		}
-	}
-	return since
 }
 
 // staleError refuses work on a document of a stale tenant.
@@ -78,7 +51,7 @@ type staleTenant struct {
 type staleTenants struct {
 	tenants   map[string]*staleTenant
 	suspended atomic.Pointer[map[string]bool]
-	saved     *Stale                   // for checkpoints; nil without stale tenants
+	saved     *sink.Stale              // for checkpoints; nil without stale tenants
 	loads     map[uint32]pglogrepl.LSN // by table, the last load that has suspended its tenants
 	covered   time.Time                // when the watermark last moved
 
@@ -88,11 +61,11 @@ type staleTenants struct {
 }
 
 // restore begins with the stale tenants of a checkpoint.
-func (s *staleTenants) restore(cp Checkpoint) {
+func (s *staleTenants) restore(cp sink.Checkpoint) {
 	saved := cp.Stale
 	s.covered = cmp.Or(cp.Time, time.Now())
 	s.tenants, s.loads, s.saved = map[string]*staleTenant{}, map[uint32]pglogrepl.LSN{}, saved
-	for _, name := range cmp.Or(saved, &Stale{}).Branches {
+	for _, name := range cmp.Or(saved, &sink.Stale{}).Branches {
 		s.tenants[name] = &staleTenant{since: saved.Since[name], foreign: slices.Contains(saved.Foreign, name)}
 	}
 }
@@ -159,7 +132,7 @@ func (u *updater) suspendUnready() {
 // publishStale passes the stale tenants on to rounds, readers and the next checkpoint.
 func (u *updater) publishStale() {
 	s, suspended := &u.stale, map[string]bool{}
-	s.saved = &Stale{Branches: slices.Sorted(maps.Keys(s.tenants)), Since: map[string]time.Time{}}
+	s.saved = &sink.Stale{Branches: slices.Sorted(maps.Keys(s.tenants)), Since: map[string]time.Time{}}
 	for _, name := range s.saved.Branches {
 		if s.saved.Since[name] = s.tenants[name].since; !s.tenants[name].resumed {
 			suspended[name] = true
@@ -178,25 +151,4 @@ func (u *updater) publishStale() {
 		u.set.watermark.wake()
 	}
 	u.saver.offer(u.checkpoint(u.mark.LSN), u.events, true)
-}
-
-// warnings returns a sentence for each paused tenant, and one for the other stale ones.
-func (s Stale) warnings() (warnings []string) {
-	const shown = 5
-	var others []string
-	for _, name := range s.Branches {
-		if why, ok := s.Paused[name]; ok {
-			warnings = append(warnings, fmt.Sprintf("tenant %s is paused: %s", name, why))
-		} else {
-			others = append(others, name)
-		}
-	}
-	if len(others) == 0 {
-		return warnings
-	}
-	if len(others) > shown {
-		others = append(others[:shown], fmt.Sprintf("%d more", len(others)-shown))
-	}
-	of := cmp.Or(strings.Join(others, ", "), "the view")
-	return append(warnings, "reads with a token wait until the documents of "+of+" are compared with their tables")
 }

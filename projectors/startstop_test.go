@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -19,16 +20,16 @@ func TestRunnerIsStartedAndStoppedAtRandomMoments(t *testing.T) {
 	seed := testplan.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	view := compile(t, customerView)
-	s, sink := newSource(t, view), newMemory()
+	s, store := newSource(t, view), newMemory()
 	var calls atomic.Uint64
-	sink.script(func(string) error {
+	store.script(func(string) error {
 		if rand.New(rand.NewPCG(seed, calls.Add(1))).IntN(20) == 0 {
-			return Unanswered(errDead)
+			return sink.Unanswered(errDead)
 		}
 		return nil
 	}, nil)
 	s.commit(insert(customers, "1", "Ada"), insert(customers, "2", "Bob"))
-	r := s.runner(view, sink, func(c *Config) {
+	r := s.runner(view, store, func(c *Config) {
 		c.PieceDocuments, c.Workers, c.RetryFatal = 2, 3, true
 		c.Backoff.Min, c.Backoff.Max = time.Microsecond, time.Millisecond
 	})
@@ -53,21 +54,21 @@ func TestRunnerIsStartedAndStoppedAtRandomMoments(t *testing.T) {
 			t.Fatalf("stopped, and holds %+v", m)
 		}
 	}
-	sink.script(nil, nil)
+	store.script(nil, nil)
 	s.run(r)
 	s.reach(r, s.commit(insert(unrelated, "1")))
-	wantDocuments(t, sink, s.documents(view))
+	wantDocuments(t, store, s.documents(view))
 }
 
 // Setting the wall clock back must not stop checkpoints, because their interval is measured by the monotonic clock.
 func TestClockSetBackHoldsNoCheckpointBack(t *testing.T) {
 	view := compile(t, orderView)
-	s, sink := newSource(t, view), newMemory()
-	r := s.runner(view, sink)
-	g, err := sink.Create(t.Context(), Info{Number: 1})
+	s, store := newSource(t, view), newMemory()
+	r := s.runner(view, store)
+	g, err := store.Create(t.Context(), sink.Info{Number: 1})
 	check(t, err)
-	saved := newSaver(r.projector, g, Checkpoint{}, func(Checkpoint) {})
-	saved.offer(Checkpoint{Offset: 1}, 1, true)
+	saved := newSaver(r.projector, g, sink.Checkpoint{}, func(sink.Checkpoint) {})
+	saved.offer(sink.Checkpoint{Offset: 1}, 1, true)
 	check(t, saved.save(t.Context()))
 	for name, at := range map[string]time.Time{"last checkpoint": saved.at} {
 		if !strings.Contains(at.String(), " m=") {

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // State is what a runner is doing.
@@ -119,7 +120,7 @@ func (r *Runner) Status() Status {
 		s.State, s.RetryingSince, err = StateRetrying, since, reason
 	}
 	if err != nil {
-		s.Error, s.Hint = err.Error(), Hint(err)
+		s.Error, s.Hint = err.Error(), sink.Hint(err)
 	}
 	if s.Paused = trusted.Pauses; len(s.Paused) > 0 && s.State != StateStopped {
 		s.Error, s.Hint = strings.Join(s.Paused, "; "), p.pauses.advice()

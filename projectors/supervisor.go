@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/broadcast"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -130,7 +131,7 @@ func (s *supervisor) classify(ctx context.Context, err error) input {
 		return inFenced
 	case isRefusal(err):
 		return inRefused
-	case errors.Is(err, ErrLost):
+	case errors.Is(err, sink.ErrLost):
 		return inUncertain
 	case errors.Is(err, errPaused):
 		return inPause
@@ -189,7 +190,7 @@ func (s *supervisor) noteRetry(in input, cause error) {
 		log.Info("term refused, checking the lease", "reason", cause)
 	case in == inMisfit:
 		log.Warn("tables are of another version than the view", "error", cause)
-	case errors.Is(cause, ErrLost):
+	case errors.Is(cause, sink.ErrLost):
 		log.Error("sink lost documents, opening it again", "error", cause)
 	case errors.Is(cause, errUnsettled), errors.Is(cause, errNotLive):
 		log.Warn("asking the sink which generation is live", "error", cause)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/tracing"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,15 +53,15 @@ func TestSpansNameTheDocumentsOfTheirTransaction(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			view := compile(t, c.view)
-			s, sink, spans := newSource(t, view), newMemory(), make(spanRecorder, 100)
-			sink.script(nil, func(d views.Document) error {
+			s, store, spans := newSource(t, view), newMemory(), make(spanRecorder, 100)
+			store.script(nil, func(d views.Document) error {
 				if d.ID == "13" {
-					return Permanentf("refused")
+					return sink.Permanentf("refused")
 				}
 				return nil
 			})
 			s.commit(traced(insert(customers, "1", "Ada"), insert(orders, "10", "1", "new"), insert(orders, "11", "1", "new"))...)
-			r := s.runner(view, sink, func(c *Config) { c.Tracer = spans })
+			r := s.runner(view, store, func(c *Config) { c.Tracer = spans })
 			s.run(r)
 			following(t, r)
 			s.reach(r, s.commitBatch(c.round...))

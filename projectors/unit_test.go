@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,26 +18,26 @@ import (
 func TestClass(t *testing.T) {
 	for _, c := range []struct {
 		err  error
-		want ErrorClass
+		want sink.ErrorClass
 	}{
-		{errors.New("connection refused"), Transient},
-		{context.DeadlineExceeded, Transient},
-		{Permanentf("bad"), Permanent},
-		{fmt.Errorf("write: %w", Permanentf("bad: %w", context.Canceled)), Permanent},
-		{fmt.Errorf("write: %w", Fatalf("", "denied")), Fatal},
-		{Fatalf("", "all refused: %w", Permanentf("one")), Fatal},
-		{fmt.Errorf("view: %w", views.ErrEvaluate), Permanent},
-		{fmt.Errorf("view: %w", views.ErrTooLarge), Permanent},
-		{ErrLost, Transient},
+		{errors.New("connection refused"), sink.Transient},
+		{context.DeadlineExceeded, sink.Transient},
+		{sink.Permanentf("bad"), sink.Permanent},
+		{fmt.Errorf("write: %w", sink.Permanentf("bad: %w", context.Canceled)), sink.Permanent},
+		{fmt.Errorf("write: %w", sink.Fatalf("", "denied")), sink.Fatal},
+		{sink.Fatalf("", "all refused: %w", sink.Permanentf("one")), sink.Fatal},
+		{fmt.Errorf("view: %w", views.ErrEvaluate), sink.Permanent},
+		{fmt.Errorf("view: %w", views.ErrTooLarge), sink.Permanent},
+		{sink.ErrLost, sink.Transient},
 	} {
-		if got := Class(c.err); got != c.want {
+		if got := sink.Class(c.err); got != c.want {
 			t.Errorf("%v is %s, want %s", c.err, got, c.want)
 		}
 	}
-	if got := worse(worse(nil, Permanentf("a")), Fatalf("hint", "b")); Class(got) != Fatal || Hint(got) != "hint" {
+	if got := worse(worse(nil, sink.Permanentf("a")), sink.Fatalf("hint", "b")); sink.Class(got) != sink.Fatal || sink.Hint(got) != "hint" {
 		t.Errorf("worse: %v", got)
 	}
-	if got := worse(ErrLost, errors.New("x")); !errors.Is(got, ErrLost) {
+	if got := worse(sink.ErrLost, errors.New("x")); !errors.Is(got, sink.ErrLost) {
 		t.Errorf("worse: %v", got)
 	}
 }
@@ -115,16 +116,16 @@ func TestKeySetForgetsOnlyWithoutMemory(t *testing.T) {
 // before that, because documents may show a state in between.
 func TestNoPromiseBeforeTheEndOfACutOffRound(t *testing.T) {
 	view := compile(t, customerView)
-	s, sink := newSource(t, view), newMemory()
+	s, store := newSource(t, view), newMemory()
 	s.commit(insert(customers, "1", "Ada"))
 	before, _ := s.mirror.Progress()
-	r := s.runner(view, sink)
-	g, err := sink.Create(t.Context(), Info{Number: 1})
+	r := s.runner(view, store)
+	g, err := store.Create(t.Context(), sink.Info{Number: 1})
 	check(t, err)
 	e1 := s.commit(insert(orders, "10", "1", "new"))
 	at, _ := s.mirror.Progress()
-	u := r.generations.newUpdater(r.generations.wanted.Load(), g, Info{Number: 1, Live: true},
-		Checkpoint{Offset: at.Offset, Round: at.Offset + 1<<16, LSN: before.LSN, JournalID: s.journal.Identity()})
+	u := r.generations.newUpdater(r.generations.wanted.Load(), g, sink.Info{Number: 1, Live: true},
+		sink.Checkpoint{Offset: at.Offset, Round: at.Offset + 1<<16, LSN: before.LSN, JournalID: s.journal.Identity()})
 	defer u.stop(t.Context(), false)
 	if u.behind(at) {
 		t.Fatal("behind, with no event to read")

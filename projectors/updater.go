@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -25,8 +26,8 @@ type updater struct {
 	def        *definition    // the generation's own
 	view       *views.View    // def's view, ignoring the suspended tenants
 	stale      staleTenants
-	generation Generation
-	info       Info
+	generation sink.Generation
+	info       sink.Info
 	letters    letterbox
 	live       bool            // readers see the generation
 	served     bool            // readers have seen it
@@ -53,17 +54,17 @@ type updater struct {
 }
 
 // newUpdater continues from a checkpoint. The journal keeps everything from there.
-func (gs *generationSet) newUpdater(def *definition, g Generation, info Info, cp Checkpoint) *updater {
+func (gs *generationSet) newUpdater(def *definition, g sink.Generation, info sink.Info, cp sink.Checkpoint) *updater {
 	u := &updater{
 		set: gs, def: def, view: def.View, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
-		position: cp.Offset, round: cp.Round, mark: cp.promise(), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
+		position: cp.Offset, round: cp.Round, mark: promiseOf(cp), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
 		repaired: cp.Repaired,
 	}
 	if u.next == 0 { // at the journal's beginning
 		u.next = gs.journal.First()
 	}
 	u.claim(cp.Offset)
-	u.saver = newSaver(gs.projector, g, cp, func(cp Checkpoint) {
+	u.saver = newSaver(gs.projector, g, cp, func(cp sink.Checkpoint) {
 		u.claim(cp.Offset)
 		gs.inventory.saved(info.Number, cp)
 	})
@@ -82,9 +83,9 @@ func (gs *generationSet) newUpdater(def *definition, g Generation, info Info, cp
 	return u
 }
 
-// promise returns the watermark of a checkpoint. Its offset is unknown, and 0, in the middle of a round.
-func (cp Checkpoint) promise() mirror.Progress {
-	if cp.Round > cp.Offset || cp.Stale.has("") {
+// promiseOf returns the watermark of a checkpoint. Its offset is unknown, and 0, in the middle of a round.
+func promiseOf(cp sink.Checkpoint) mirror.Progress {
+	if cp.Round > cp.Offset || cp.Stale.Has("") {
 		return mirror.Progress{LSN: cp.LSN}
 	}
 	return mirror.Progress{Offset: cp.Offset, LSN: cp.LSN}
@@ -127,7 +128,7 @@ func (u *updater) stop(ctx context.Context, save bool) {
 	u.stopPasses()
 	u.stopSaving()
 	u.pool.resetRetries()
-	if save && !u.set.cfg.Circuit.works(u.set.cfg.Name) {
+	if save && !u.set.cfg.Circuit.Works(u.set.cfg.Name) {
 		u.set.log.Warn("last checkpoint not saved, for the sink does not take it; what came after it will be applied again", "generation", u.info.Number)
 	} else if save {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), u.set.cfg.StopTimeout)
@@ -164,7 +165,7 @@ func (u *updater) advanceWatermark(progress mirror.Progress) {
 // moveWatermark is advanceWatermark without the observers. It reports whether they must be notified.
 func (u *updater) moveWatermark(progress mirror.Progress) bool {
 	u.reached()
-	if u.stale.saved.has("") || u.set.holdsWatermark(u.def.View, progress.Offset) {
+	if u.stale.saved.Has("") || u.set.holdsWatermark(u.def.View, progress.Offset) {
 		return false
 	}
 	progress.LSN = max(progress.LSN, u.mark.LSN)
@@ -184,8 +185,8 @@ func (u *updater) reached() {
 }
 
 // checkpoint returns a checkpoint at the updater's position. lsn is its watermark.
-func (u *updater) checkpoint(lsn pglogrepl.LSN) Checkpoint {
-	return Checkpoint{
+func (u *updater) checkpoint(lsn pglogrepl.LSN) sink.Checkpoint {
+	return sink.Checkpoint{
 		Offset: u.position, Round: max(u.round, u.position), LSN: lsn, JournalID: u.set.journalID, Served: u.served,
 		Stale: u.stale.saved, Repaired: u.repaired,
 	}

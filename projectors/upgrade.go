@@ -4,15 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
-
-// Behavior numbers the rules by which definitions become hashes, documents and layouts. Increase it when one of these
-// changes. Each generation with a lower number is then examined once, and is rebuilt if it is outdated.
-const Behavior = 1
-
-// IsEarlier reports whether an earlier version has built the generation, and it is not known to be current.
-func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
 
 // Standing describes whether a generation is still usable after an upgrade.
 type Standing int32
@@ -43,7 +37,7 @@ func (gs *generationSet) standing(number int) (Standing, bool) {
 }
 
 // examine finds and records the standing of a generation. def is the result of definitionOf, which may be nil.
-func (gs *generationSet) examine(ctx context.Context, info Info, def *definition) (Standing, error) {
+func (gs *generationSet) examine(ctx context.Context, info sink.Info, def *definition) (Standing, error) {
 	if !info.IsEarlier() {
 		gs.standings.Delete(info.Number)
 		return Current, nil
@@ -65,18 +59,18 @@ func (gs *generationSet) examine(ctx context.Context, info Info, def *definition
 
 // examineKept records the definition and the standing of a generation that is kept for a rollback. A failure only
 // prevents that rollback, which then reports it.
-func (gs *generationSet) examineKept(ctx context.Context, info Info) {
+func (gs *generationSet) examineKept(ctx context.Context, info sink.Info) {
 	if def, err := gs.definitionOf(ctx, info); err == nil {
 		_, _ = gs.examine(ctx, info, def)
 	}
 }
 
 // confirmCurrent marks an earlier version's generation as current, so a later migration is not mistaken for an upgrade.
-func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, live Info) (Info, error) {
+func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, live sink.Info) (sink.Info, error) {
 	if !live.IsEarlier() || def.View.Outdated() {
 		return live, nil
 	}
-	live.Behavior = Behavior
+	live.Behavior = sink.Behavior
 	err := gs.relabel(ctx, def, def, live)
 	if err == nil {
 		gs.inventory.relabel(live)
@@ -85,9 +79,9 @@ func (gs *generationSet) confirmCurrent(ctx context.Context, def *definition, li
 }
 
 // Admit returns the error of Owned, or query.ErrUpgrading, if readers may not use a live generation. It does no I/O.
-func (r *Runner) Admit(live Info) error { return r.generations.admit(live) }
+func (r *Runner) Admit(live sink.Info) error { return r.generations.admit(live) }
 
-func (gs *generationSet) admit(live Info) error {
+func (gs *generationSet) admit(live sink.Info) error {
 	if err := gs.owned(live); err != nil || !live.IsEarlier() {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -262,7 +263,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 		if err != nil {
 			return nil, nil, err
 		}
-		if parked || p.live && p.set.stale.Load().has(p.def.View.TenantOf(id)) {
+		if parked || p.live && p.set.stale.Load().Has(p.def.View.TenantOf(id)) {
 			continue
 		}
 		text := "" // the updater deletes a document without a key, and parks one that cannot be composed
@@ -270,7 +271,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 			d, err := composer.Compose(snapshot, key)
 			if err == nil {
 				text = p.text(d)
-			} else if Class(err) != Permanent {
+			} else if sink.Class(err) != sink.Permanent {
 				return nil, nil, fmt.Errorf("compose %s: %w", id, err)
 			}
 		}

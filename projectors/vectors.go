@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/vectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
@@ -24,7 +25,7 @@ type Vectors struct {
 // updaterVectors is the part of an updater whose generation has vectors.
 type updaterVectors struct {
 	Vectors
-	holder   VectorHolder
+	holder   sink.VectorHolder
 	settings *embedding.Settings
 	template *embedding.Template
 	space    vectors.Space
@@ -43,9 +44,9 @@ type freshVector struct {
 }
 
 // vectorsOf returns the vectors of a generation, or nil if it has none.
-func (p *projector) vectorsOf(view *views.View, g Generation) *updaterVectors {
+func (p *projector) vectorsOf(view *views.View, g sink.Generation) *updaterVectors {
 	settings := view.Embedding()
-	holder, ok := g.(VectorHolder)
+	holder, ok := g.(sink.VectorHolder)
 	if settings == nil || !ok || p.cfg.Vectors == nil {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -54,7 +55,7 @@ func (u *updater) verify(ctx context.Context) error {
 		return err
 	}
 	if len(v.differences) > 0 {
-		return Fatalf("see whether another program writes to the sink; rebuild the view to try again",
+		return sink.Fatalf("see whether another program writes to the sink; rebuild the view to try again",
 			"%w: %s", ErrDifferent, v.text())
 	}
 	r.log.Info("generation verified", "generation", u.info.Number, "offset", u.position, "documents", v.compared,
@@ -205,7 +206,7 @@ func (v *verification) readBack(ctx context.Context, ids []string, want [][]byte
 	return nil
 }
 
-func (v *verification) compareOne(id string, held Held, want []byte) {
+func (v *verification) compareOne(id string, held sink.Held, want []byte) {
 	v.compared++
 	switch CompareBodies(held.Body, want, AsJSON) {
 	case Missing:

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
@@ -29,7 +30,7 @@ var tamperings = map[string]struct {
 	"a document added":   {func(_ func(id, from, to string), _, add func(string)) { add("999") }, []string{"it holds 300 documents, there are 299 rows"}},
 }
 
-func tampered(t *testing.T, section string, home func(*views.View) projectors.Store, change func(generation int, id, from, to string), remove, add func(generation int, id string)) {
+func tampered(t *testing.T, section string, home func(*views.View) sink.Store, change func(generation int, id, from, to string), remove, add func(generation int, id string)) {
 	for name, c := range tamperings {
 		t.Run(name, func(t *testing.T) {
 			infos, err := projectors.RebuildTampered(t, section, home, func(g int) {
@@ -89,7 +90,7 @@ func TestVerificationInElasticsearch(t *testing.T) {
 		return string(answer)
 	}
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
-	home := func(v *views.View) projectors.Store {
+	home := func(v *views.View) sink.Store {
 		prefix = another(cluster.Prefix())
 		c, err := search.NewClient(search.Config{URLs: []string{cluster.URL()}, Prefix: prefix})
 		if err != nil {
@@ -120,7 +121,7 @@ func TestVerificationInRedis(t *testing.T) {
 	key := func(g int, id string) string {
 		return prefix + "{order}:g" + string(rune('0'+g)) + ":d:" + id
 	}
-	home := func(v *views.View) projectors.Store {
+	home := func(v *views.View) sink.Store {
 		prefix = another(space.Prefix())
 		c, err := cache.NewClient(cache.Config{URL: space.URL(), Prefix: prefix}, slog.New(slog.DiscardHandler))
 		if err != nil {

@@ -10,12 +10,6 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Withdrawer is implemented by a Generation that distinguishes a withdrawn document from a deleted one.
-type Withdrawer interface {
-	// Withdraw is like Write for deletions, but their documents exist and are dead letters.
-	Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]Failure, error)
-}
-
 // noteParked records that a document was parked, so that the next flush withdraws it.
 func (w *worker) noteParked(id string) {
 	w.parked = append(w.parked, views.Document{ID: id})

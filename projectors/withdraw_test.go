@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 )
@@ -86,7 +87,7 @@ func TestDocumentThatCannotBeComposedIsWithdrawn(t *testing.T) {
 
 // keepOlderStates parks the first n orders while the sink refuses to withdraw them.
 func (s *refusingSource) keepOlderStates(n int) {
-	s.sink.script(nil, func(views.Document) error { return Permanentf("read only") })
+	s.sink.script(nil, func(views.Document) error { return sink.Permanentf("read only") })
 	s.set(n, "poison")
 	s.refusing, _ = poisonous(s.sink)
 }
@@ -143,13 +144,13 @@ func TestWithdrawalThatFails(t *testing.T) {
 	for name, c := range map[string]struct {
 		err       error
 		documents int
-	}{"for a while": {errors.New("busy"), 9}, "for good": {Permanentf("read only"), 10}} {
+	}{"for a while": {errors.New("busy"), 9}, "for good": {sink.Permanentf("read only"), 10}} {
 		t.Run(name, func(t *testing.T) {
 			s := newRefusingSource(t, orderView)
 			deletions := 0 // guarded by the sink
 			s.sink.script(nil, func(d views.Document) error {
 				if strings.Contains(string(d.Body), "poison") {
-					return Permanentf("mapper_parsing_exception")
+					return sink.Permanentf("mapper_parsing_exception")
 				}
 				if deletions++; deletions <= 10 {
 					return c.err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -147,7 +148,7 @@ func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version
 	}
 	id := w.updater.def.View.ID(key)
 	err = fmt.Errorf("compose %s at %s: %w", id, version, err)
-	if Class(err) != Permanent {
+	if sink.Class(err) != sink.Permanent {
 		return err
 	}
 	if err := w.await(ctx); err != nil {
@@ -158,7 +159,7 @@ func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version
 
 func (w *worker) park(ctx context.Context, d views.Document, version event.Offset, reason error, attempts int) error {
 	if w.projector.cfg.StopOnPermanent {
-		return Fatalf(hintRefused, "after %d attempts: %w", attempts, reason)
+		return sink.Fatalf(hintRefused, "after %d attempts: %w", attempts, reason)
 	}
 	w.updater.pool.tally.parked.Add(1)
 	w.noteParked(d.ID)
@@ -206,10 +207,10 @@ func (w *worker) write(ctx context.Context, version event.Offset, documents []vi
 			documents, err = w.offer(ctx, version, documents)
 		}
 		if ctx.Err() != nil {
-			w.projector.cfg.Circuit.giveUp(probe)
+			w.projector.cfg.Circuit.GiveUp(probe)
 			return context.Cause(ctx)
 		}
-		w.projector.cfg.Circuit.leave(w.projector.cfg.Name, probe, w.rejection)
+		w.projector.cfg.Circuit.Leave(w.projector.cfg.Name, probe, w.rejection)
 		switch {
 		case err == nil:
 			w.repetition.over()
@@ -220,7 +221,7 @@ func (w *worker) write(ctx context.Context, version event.Offset, documents []vi
 		if err := w.repetition.again(ctx, err); err != nil {
 			return err
 		}
-		if w.updater.live && Class(err) == Transient && w.stalled() {
+		if w.updater.live && sink.Class(err) == sink.Transient && w.stalled() {
 			return errStalled
 		}
 	}
@@ -234,7 +235,7 @@ func (w *worker) enter(ctx context.Context) (probe bool, err error) {
 		ctx, cancel = context.WithTimeoutCause(ctx, w.projector.cfg.StallMax, errStalled)
 		defer cancel()
 	}
-	return w.projector.cfg.Circuit.enter(ctx, w.projector.cfg.Name, w.repetition.stuck)
+	return w.projector.cfg.Circuit.Enter(ctx, w.projector.cfg.Name, w.repetition.stuck)
 }
 
 // probe offers one document to find out whether the sink takes it, and returns the others.
@@ -260,7 +261,7 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 	w.rejection = nothingTaken(documents, failures, err)
 	if err != nil {
 		err = fmt.Errorf("write %d documents at %s: %w", len(documents), version, err)
-		if Class(err) == Permanent {
+		if sink.Class(err) == sink.Permanent {
 			return w.divide(ctx, version, documents, err)
 		}
 		return documents, err
@@ -282,9 +283,9 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 
 // nothingTaken returns the temporary error for which a sink took none of the documents. It returns nil if the sink took
 // some, or if a failure concerns only its own document.
-func nothingTaken(documents []views.Document, failures []Failure, err error) error {
+func nothingTaken(documents []views.Document, failures []sink.Failure, err error) error {
 	if err != nil {
-		if repeatable(err) && !errors.Is(err, ErrBlocked) {
+		if repeatable(err) && !errors.Is(err, sink.ErrBlocked) {
 			return err
 		}
 		return nil
@@ -293,7 +294,7 @@ func nothingTaken(documents []views.Document, failures []Failure, err error) err
 		return nil
 	}
 	for _, f := range failures {
-		if !repeatable(f.Err) || errors.Is(f.Err, ErrOthersTaken) {
+		if !repeatable(f.Err) || errors.Is(f.Err, sink.ErrOthersTaken) {
 			return nil
 		}
 		err = f.Err
@@ -304,7 +305,7 @@ func nothingTaken(documents []views.Document, failures []Failure, err error) err
 // divide finds the documents for which a whole call is refused, by offering its halves.
 func (w *worker) divide(ctx context.Context, version event.Offset, documents []views.Document, cause error) ([]views.Document, error) {
 	if len(documents) == 1 {
-		return w.settle(ctx, version, documents, []Failure{{Index: 0, Err: cause}})
+		return w.settle(ctx, version, documents, []sink.Failure{{Index: 0, Err: cause}})
 	}
 	half := len(documents) / 2
 	left, err := w.offer(ctx, version, documents[:half])
@@ -317,7 +318,7 @@ func (w *worker) divide(ctx context.Context, version event.Offset, documents []v
 
 // settle resolves the dead letters of what was applied and parks what was refused for the last time. It returns the
 // others with the reason. The error is fatal if one of the failures is.
-func (w *worker) settle(ctx context.Context, version event.Offset, documents []views.Document, failures []Failure) ([]views.Document, error) {
+func (w *worker) settle(ctx context.Context, version event.Offset, documents []views.Document, failures []sink.Failure) ([]views.Document, error) {
 	if len(failures) == 0 && w.updater.letters.empty() {
 		return nil, nil
 	}
@@ -356,7 +357,7 @@ func (w *worker) settle(ctx context.Context, version event.Offset, documents []v
 
 // refuse counts a permanent refusal, and parks the document after Config.MaxAttempts of them.
 func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Document, err error) (parked bool, _ error) {
-	if Class(err) != Permanent {
+	if sink.Class(err) != sink.Permanent {
 		return false, nil
 	}
 	w.attempts[d.ID]++
@@ -371,7 +372,7 @@ func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Docum
 }
 
 // stops reports whether an error ends the runner or its work on this generation.
-func stops(err error) bool { return Class(err) == Fatal || errors.Is(err, ErrLost) }
+func stops(err error) bool { return sink.Class(err) == sink.Fatal || errors.Is(err, sink.ErrLost) }
 
 // worse returns the more serious of two errors. It prefers an error for which stops is true, and otherwise a.
 func worse(a, b error) error {

@@ -71,7 +71,7 @@ func (r *Registry) Lineage(oid uint32) []*row.Schema {
 	list := d.era(oid, d.latest[oid].Era)
 	for {
 		var last eraEnd
-		for _, end := range d.endsByName[NameOf(list[0])] {
+		for _, end := range d.endsByName[row.NameOf(list[0])] {
 			if end.Until < list[0].ID && end.Latest > last.Latest {
 				last = end
 			}
@@ -96,10 +96,10 @@ func (d *definitions) era(oid uint32, era int) []*row.Schema {
 func (d *definitions) current(oid uint32) []*row.Schema { return d.era(oid, len(d.ends[oid])) }
 
 func (d *definitions) setEnds(ends map[uint32][]eraEnd) {
-	d.ends, d.endsByName = ends, map[TableName][]eraEnd{}
+	d.ends, d.endsByName = ends, map[row.TableName][]eraEnd{}
 	for _, list := range ends {
 		for _, end := range list {
-			name := NameOf(d.byID[end.Latest])
+			name := row.NameOf(d.byID[end.Latest])
 			d.endsByName[name] = append(d.endsByName[name], end)
 		}
 	}

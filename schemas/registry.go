@@ -53,13 +53,13 @@ type definitions struct {
 	tables map[uint32][]*row.Schema // by relation OID, in order of their IDs
 	latest map[uint32]*row.Schema   // by relation OID, the one registered last
 
-	renames []Rename
+	renames []row.Rename
 
 	use     Use      // may be nil
 	storing sync.Map // caches a storage for each *row.Schema
 
-	ends       map[uint32][]eraEnd    // by OID and era
-	endsByName map[TableName][]eraEnd // by the last name of the table
+	ends       map[uint32][]eraEnd        // by OID and era
+	endsByName map[row.TableName][]eraEnd // by the last name of the table
 }
 
 // Open reads what the store holds.

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -58,22 +57,5 @@ func (c *compiler) alphabetical(def alphabetDef) {
 	default:
 		spec.Type.Collation = def.collation
 		c.compareBy(f, spec)
-	}
-}
-
-// titleColumn matches the words of a column that people expect in alphabetical order.
-var titleColumn = regexp.MustCompile(`\b(name|title)$`)
-
-// alphabetical writes the section for the names and titles among a table's fields that Postgres sorts by their bytes.
-func (g *guesser) alphabetical(columns []row.Column) {
-	var entries []string
-	for _, c := range columns {
-		order, err := sqlvalue.OrderOf(&c.Type)
-		if err == nil && order == (sqlvalue.Order{}) && c.Type.Class == row.String && titleColumn.MatchString(spacedWords(c.Name)) {
-			entries = append(entries, yamlWord(c.Name)+": en")
-		}
-	}
-	if len(entries) > 0 {
-		g.line(0, "alphabetical: {%s}      # searches sort by this language's alphabet, and not by bytes", strings.Join(entries, ", "))
 	}
 }

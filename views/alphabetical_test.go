@@ -41,12 +41,3 @@ func TestAlphabeticalReplacesTheCollation(t *testing.T) {
 		}
 	}
 }
-
-func TestStarterSortsNamesAlphabetically(t *testing.T) {
-	tables := []*row.Schema{table(1, 1, "t", "*id int", "name text", "shortTitle text", "title text", "sku text", "has_name int")}
-	tables[0].Columns[3].Type.Collation.Locale = "sv_SE"
-	v := guessViews(tables, nil)[0]
-	if compileStarter(t, v, tables); !strings.Contains(string(v.Text), "\nalphabetical: {name: en, shortTitle: en} ") {
-		t.Errorf("guessed:\n%s", v.Text)
-	}
-}

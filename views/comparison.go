@@ -21,6 +21,9 @@ type comparison struct {
 
 func (c comparison) isExact() bool { return c.refusal == "" && c.inexact == nil }
 
+// JoinsExactly reports whether a join on columns of two types finds the same rows as in SQL.
+func JoinsExactly(a, b *row.Type) bool { return comparisonOf(a, b).isExact() }
+
 // comparisonOf returns the comparison of two types. Its forms are plain if equal values have the same text.
 func comparisonOf(a, b *row.Type) comparison {
 	switch {

@@ -49,6 +49,15 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 	return &field{name: def.name.text, kind: joinField, join: j}
 }
 
+// ForeignKey is a foreign key of the source: Columns of Table reference RefColumns of RefTable, in order.
+// Tables are qualified ("public.orders").
+type ForeignKey struct {
+	Table      string
+	Columns    []string
+	RefTable   string
+	RefColumns []string
+}
+
 // EachJoin visits the joins on plain columns, each as a foreign key of the joined table. at has the join's place and
 // name. takesAny reports whether the join shows one of possibly several rows, without a rule that chooses it.
 func (v *View) EachJoin(visit func(on ForeignKey, at Problem, takesAny bool)) {

@@ -50,7 +50,7 @@ func (c *compiler) searchFields() {
 		if f.hidden {
 			continue
 		}
-		example := searchNameFor(f.name.text, names)
+		example := UnreservedName(f.name.text, names)
 		if f.kind == columnField && f.column.text == f.name.text {
 			example += ": {column: " + f.name.text + "}"
 		}
@@ -71,9 +71,12 @@ func (c *compiler) searchName(name word, example string) {
 	}
 }
 
-// searchNameFor returns a name that a field with a reserved name can have instead: "id" for "_id", or "doc_id" when
+// IsReservedName reports whether Elasticsearch refuses a top-level field of that name.
+func IsReservedName(name string) bool { return slices.Contains(searchReserved, name) }
+
+// UnreservedName returns a name that a field with a reserved name can have instead: "id" for "_id", or "doc_id" when
 // there is an id.
-func searchNameFor(name string, taken map[string]bool) string {
+func UnreservedName(name string, taken map[string]bool) string {
 	if free := strings.TrimLeft(name, "_"); !taken[free] {
 		return free
 	}
@@ -109,7 +112,7 @@ func (c *compiler) searchMappings(n *yaml.Node, top bool) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name, entry := word{n.Content[i].Value, n.Content[i].Line}, yamlfile.Resolve(n.Content[i+1])
 		if top && !slices.ContainsFunc(c.def.fields, func(f *fieldDef) bool { return f.name.text == name.text }) {
-			c.searchName(name, searchNameFor(name.text, nil))
+			c.searchName(name, UnreservedName(name.text, nil))
 		}
 		if as := yamlfile.Find(entry, "type"); as != nil && as.Kind == yaml.ScalarNode {
 			c.searchType(word{name.text, as.Line}, as.Value)

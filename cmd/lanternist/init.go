@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 type initCmd struct {
@@ -76,12 +77,12 @@ Next:
 
 // guess returns the views, and chooses the tables to capture. If only some tables get a view, it captures the tables
 // that the views read and those that a flag names.
-func (c *initCmd) guess(found *starterSource) []views.StarterView {
+func (c *initCmd) guess(found *starterSource) []starter.View {
 	if len(c.Views) == 0 && len(c.Tables) == 0 && len(found.tables) > largeSchema {
-		found.roots, found.others = views.CentralTables(found.tables, found.keys)
+		found.roots, found.others = starter.CentralTables(found.tables, found.keys)
 	}
 	search, cache := c.sinkURLs()
-	starters, used := views.Starter(found.tables, found.keys, views.StarterOptions{
+	starters, used := starter.Views(found.tables, found.keys, starter.Options{
 		Roots: found.roots, Named: found.named, OneToOne: found.oneToOne, Crowded: found.crowded,
 		Elasticsearch: search != "", Redis: cache != "",
 	})
@@ -92,7 +93,7 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 }
 
 // report lists what was written, and what was left out and why.
-func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.StarterView) {
+func (c *initCmd) report(out io.Writer, found *starterSource, starters []starter.View) {
 	fmt.Fprintf(out, "%s, %s:\n", output.Count(len(found.captured), "table", "tables"), output.Count(len(starters), "view", "views"))
 	for _, s := range starters {
 		fmt.Fprintf(out, "  %s\n", filepath.Join(c.Dir, "views", s.Name+".yaml"))
@@ -111,7 +112,7 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 	}
 	var secrets []string
 	for _, s := range found.tables {
-		if names := views.SecretColumns(s); len(names) > 0 {
+		if names := starter.SecretColumns(s); len(names) > 0 {
 			secrets = append(secrets, s.QualifiedName()+": "+strings.Join(names, ", "))
 		}
 	}
@@ -125,7 +126,7 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 }
 
 // compile returns the problems that the written views have.
-func (c *initCmd) compile(starters []views.StarterView, tables []*row.Schema) error {
+func (c *initCmd) compile(starters []starter.View, tables []*row.Schema) error {
 	var all []*views.Definition
 	for _, s := range starters {
 		file := filepath.Join(c.Dir, "views", s.Name+".yaml")

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // starterSource is the part of the database that init uses.
@@ -149,7 +150,7 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 		case extensions[s.OID] != "":
 			why, list = "it belongs to the extension "+extensions[s.OID], &found.leftOut
 		default:
-			why, list = views.Unsuitable(s), &found.leftOut
+			why, list = starter.Unsuitable(s), &found.leftOut
 		}
 		switch {
 		case why == "" && isRoot(s):

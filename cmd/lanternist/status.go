@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 type statusCmd struct {
@@ -274,11 +275,11 @@ func printJobs(w io.Writer, jobs []httpapi.Job) {
 func printSinks(w io.Writer, sinks []projectors.SinkStatus) {
 	for _, s := range sinks {
 		c := s.Circuit
-		if c.State == projectors.CircuitClosed && c.Reads == projectors.CircuitClosed {
+		if c.State == sink.CircuitClosed && c.Reads == sink.CircuitClosed {
 			continue
 		}
 		fmt.Fprintf(w, "%-8s circuit %s since %s", s.Sink, c.State, c.Since.Local().Format(time.DateTime))
-		if c.Reads != projectors.CircuitClosed {
+		if c.Reads != sink.CircuitClosed {
 			fmt.Fprintf(w, ", reads are refused")
 		}
 		fmt.Fprintf(w, ", probed %s: %s\n", output.Count(c.Probes, "time", "times"), output.EscapeLine(c.Error))

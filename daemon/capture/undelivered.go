@@ -7,8 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/queue"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -32,7 +32,7 @@ func undelivered(ctx context.Context, store control.Store, last uint64) (lines [
 			}
 		}
 		checkpoint, _, err := stream.LoadCheckpoint(ctx, store, reader)
-		if err != nil && projectors.Class(err) != projectors.Fatal { // with a damaged checkpoint, all events count
+		if err != nil && sink.Class(err) != sink.Fatal { // with a damaged checkpoint, all events count
 			return nil, err
 		}
 		if checkpoint.Offset.Sequence() < last {

@@ -13,7 +13,7 @@ import (
 // privacy.Versions.
 type Personal struct {
 	Tables  map[uint32][]*row.Schema `json:"tables,omitempty"` // those that have had personal columns
-	Renamed []schemas.Rename         `json:"renamed,omitempty"`
+	Renamed []row.Rename             `json:"renamed,omitempty"`
 }
 
 // WithPersonal adds what commands need to read a privacy section, which may be nil.
@@ -36,4 +36,4 @@ func (m Memory) WithPersonal(c *config.Privacy, registry *schemas.Registry) Memo
 func (p Personal) Versions(oid uint32) []*row.Schema { return p.Tables[oid] }
 
 // Renames returns the renames of all tables.
-func (p Personal) Renames() []schemas.Rename { return p.Renamed }
+func (p Personal) Renames() []row.Rename { return p.Renamed }

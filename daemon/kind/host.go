@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -32,7 +33,7 @@ type Host struct {
 	Guard       SourceGuard  // may be nil
 
 	// These are nil without a cluster.
-	Lease   projectors.Lease            // of the leader
+	Lease   sink.Lease                  // of the leader
 	Confirm func(context.Context) error // of that lease
 }
 

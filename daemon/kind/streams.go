@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
@@ -24,7 +24,7 @@ func (h *Host) ServeStream(ctx context.Context, projector string, serve func(con
 	policy := h.ConfigInForce().Projectors.Policy(projector)
 	waits := backoff.New(backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()})
 	for ctx.Err() == nil {
-		if err := serve(ctx); projectors.Class(err) == projectors.Fatal && policy.OnFatal == config.Stop && !secret.AwaitChange(ctx, err) {
+		if err := serve(ctx); sink.Class(err) == sink.Fatal && policy.OnFatal == config.Stop && !secret.AwaitChange(ctx, err) {
 			return
 		}
 		if waits.Wait(ctx) != nil {
@@ -37,7 +37,7 @@ func (h *Host) ServeStream(ctx context.Context, projector string, serve func(con
 // events that follow it. It reports whether it did. The projector should then begin with the journal's oldest event.
 func (h *Host) DropUnusable(ctx context.Context, projector string) (dropped bool, err error) {
 	cp, found, err := stream.LoadCheckpoint(ctx, h.Control, projector)
-	if projectors.Class(err) == projectors.Fatal { // it cannot be decoded
+	if sink.Class(err) == sink.Fatal { // it cannot be decoded
 		h.Logger.Warn("projector continues with the oldest event of the journal", "projector", projector, "error", err)
 		return true, stream.Forget(ctx, h.Control, projector)
 	}

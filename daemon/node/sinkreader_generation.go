@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -19,13 +20,13 @@ import (
 type generation struct {
 	projectors.Definition
 	placement  *placement
-	info       projectors.Info
-	checkpoint atomic.Pointer[projectors.Checkpoint] // set before the generation is served
-	highest    atomic.Uint64                         // offset of all checkpoints so far
+	info       sink.Info
+	checkpoint atomic.Pointer[sink.Checkpoint] // set before the generation is served
+	highest    atomic.Uint64                   // offset of all checkpoints so far
 }
 
 // is reports whether info describes this generation. A migration can change its hash, but not its mapping.
-func (g *generation) is(info projectors.Info) bool {
+func (g *generation) is(info sink.Info) bool {
 	return g.info.Number == info.Number && g.info.Created.Equal(info.Created)
 }
 
@@ -39,7 +40,7 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	switch {
 	case errors.Is(err, cache.ErrEvicts):
 		return fmt.Errorf("%w: %w", errEvicts, err)
-	case errors.Is(err, projectors.ErrLost):
+	case errors.Is(err, sink.ErrLost):
 		return fmt.Errorf("%w: %w", errLost, err)
 	case err != nil:
 		return err
@@ -92,7 +93,7 @@ func (g *generation) Status() projectors.Status {
 
 // Admit implements sinks.Projector. The Postgres sink calls it in each read, and so never reads a later generation by
 // this one's definition.
-func (g *generation) Admit(live projectors.Info) error {
+func (g *generation) Admit(live sink.Info) error {
 	p := g.placement
 	if live.Number != 0 && live.Hash != g.info.Hash && !g.is(live) {
 		return fmt.Errorf("generation %d has another definition: %w", live.Number, query.ErrUnavailable)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -18,7 +18,7 @@ import (
 func TestListsMarkOutdatedDocuments(t *testing.T) {
 	w := newWorld(t, false)
 	w.apply(withLookup)
-	w.build(sinks.Postgres, withLookup, projectors.Info{Number: 1}, "new")
+	w.build(sinks.Postgres, withLookup, sink.Info{Number: 1}, "new")
 	w.await("orders?status=new", 200, `"new"}}]}`)
 	store, err := deadletter.Open(t.Context(), w.store)
 	must(t, err)
@@ -37,7 +37,7 @@ func TestTooManyLettersLeaveListsToTheHolder(t *testing.T) {
 	testplan.Subject(t, "limits")
 	w := newWorld(t, false)
 	w.apply(withLookup)
-	w.build(sinks.Postgres, withLookup, projectors.Info{Number: 1}, "new")
+	w.build(sinks.Postgres, withLookup, sink.Info{Number: 1}, "new")
 	store, err := deadletter.Open(t.Context(), w.store)
 	must(t, err)
 	for id := range 1001 {
@@ -51,15 +51,15 @@ func TestTooManyLettersLeaveListsToTheHolder(t *testing.T) {
 
 // The reader has read the letters with the checkpoint, and the withdrawal is newer.
 func TestWithdrawnDocumentIsNeverMissing(t *testing.T) {
-	for _, sink := range []string{sinks.Postgres, sinks.Cache} {
-		t.Run(sink, func(t *testing.T) {
-			w := newWorld(t, sink == sinks.Cache)
+	for _, target := range []string{sinks.Postgres, sinks.Cache} {
+		t.Run(target, func(t *testing.T) {
+			w := newWorld(t, target == sinks.Cache)
 			w.apply(plain)
-			g := w.build(sink, plain, projectors.Info{Number: 1}, "new")
+			g := w.build(target, plain, sink.Info{Number: 1}, "new")
 			store, err := deadletter.Open(t.Context(), w.store)
 			must(t, err)
 			w.await("orders/1", 200)
-			must(t, store.Park(t.Context(), deadletter.Letter{Projector: "orders." + sink, Generation: 1, DocumentID: "1", Offset: 101}))
+			must(t, store.Park(t.Context(), deadletter.Letter{Projector: "orders." + target, Generation: 1, DocumentID: "1", Offset: 101}))
 			_, err = g.Write(t.Context(), 100, []views.Document{{ID: "1"}, {ID: "2"}})
 			must(t, err)
 			answer := httptest.NewRecorder()

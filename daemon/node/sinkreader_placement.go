@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -19,9 +20,9 @@ import (
 type placement struct {
 	view   *view
 	sink   *sinks.OpenSink
-	name   string           // of the view's projector in the sink
-	lister projectors.Store // only lists generations
-	added  bool             // the view was added to the sink while this process ran
+	name   string     // of the view's projector in the sink
+	lister sink.Store // only lists generations
+	added  bool       // the view was added to the sink while this process ran
 	stop   context.CancelFunc
 
 	accepted string // the stored acceptance that isRenewed has seen last; only look uses it
@@ -122,7 +123,7 @@ func (p *placement) isRenewed(ctx context.Context, v *views.View) bool {
 
 // switchTo makes readers use a generation that was promoted, or continues with another definition. It gets a new store,
 // because a store remembers what the former generation has shown.
-func (p *placement) switchTo(ctx context.Context, info projectors.Info, record *identity.Record) error {
+func (p *placement) switchTo(ctx context.Context, info sink.Info, record *identity.Record) error {
 	compiled, err := p.compile(ctx, info)
 	if errors.Is(err, errNoTables) {
 		return err
@@ -145,7 +146,7 @@ func (p *placement) switchTo(ctx context.Context, info projectors.Info, record *
 }
 
 // compile returns the view that a generation was built with. Older releases did not store its text.
-func (p *placement) compile(ctx context.Context, info projectors.Info) (*views.View, error) {
+func (p *placement) compile(ctx context.Context, info sink.Info) (*views.View, error) {
 	def := p.view.wanted.Load()
 	if info.Definition != "" {
 		defs, err := views.ParseStored("stored definition", info.Definition)

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views"
@@ -51,7 +51,7 @@ func (c *tableCache) expire() {
 // compile compiles a definition with the tables that give it the hash and the rules of a generation; any for the zero
 // Info. A view may be paused with earlier definitions of its tables, or have followed renames, so it also tries the
 // accepted definitions and names.
-func (c *tableCache) compile(ctx context.Context, def *views.Definition, built projectors.Info) (*views.View, error) {
+func (c *tableCache) compile(ctx context.Context, def *views.Definition, built sink.Info) (*views.View, error) {
 	registry, err := c.open(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoTables, err)
@@ -94,7 +94,7 @@ func catalogOf(registry *schemas.Registry, ids map[uint32]uint32) []*row.Schema 
 	return slices.SortedFunc(maps.Values(byName), func(a, b *row.Schema) int { return cmp.Compare(a.OID, b.OID) })
 }
 
-func compileBuilt(def *views.Definition, names views.Names, tables []*row.Schema, built projectors.Info) (*views.View, error) {
+func compileBuilt(def *views.Definition, names views.Names, tables []*row.Schema, built sink.Info) (*views.View, error) {
 	v, err := compileWith(def.After(views.Precedent{Names: names}), tables, built.Hash)
 	if err == nil && built.Hash != "" && !views.SameRules(v.Binding(), built.Binding) {
 		return nil, fmt.Errorf("view %s compares values by other rules than its documents were built with", def.Name)

@@ -26,7 +26,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -171,7 +171,7 @@ func (w *world) apply(texts ...string) {
 }
 
 // build promotes a generation that has the document 1 with a status. Its checkpoint is 100 times its number.
-func (w *world) build(sink, text string, info projectors.Info, status string) projectors.Generation {
+func (w *world) build(sink, text string, info sink.Info, status string) sink.Generation {
 	t := w.t
 	defs, err := views.Parse("test.yaml", []byte(text))
 	must(t, err)
@@ -195,8 +195,8 @@ func (w *world) build(sink, text string, info projectors.Info, status string) pr
 }
 
 // save saves a checkpoint whose offset and LSN are the same number.
-func (w *world) save(g projectors.Generation, at event.Offset) {
-	must(w.t, g.SaveCheckpoint(w.t.Context(), projectors.Checkpoint{Offset: at, Round: at, LSN: pglogrepl.LSN(at), JournalID: "j"}))
+func (w *world) save(g sink.Generation, at event.Offset) {
+	must(w.t, g.SaveCheckpoint(w.t.Context(), sink.Checkpoint{Offset: at, Round: at, LSN: pglogrepl.LSN(at), JournalID: "j"}))
 }
 
 // await repeats a read until its answer has a status, and its headers and body have some texts.
@@ -253,13 +253,13 @@ func TestStateFailsDuringTheStart(t *testing.T) {
 }
 
 func TestFollowsViews(t *testing.T) {
-	for _, sink := range []string{sinks.Postgres, sinks.Cache} {
-		t.Run(sink, func(t *testing.T) {
-			w := newWorld(t, sink == sinks.Cache)
+	for _, store := range []string{sinks.Postgres, sinks.Cache} {
+		t.Run(store, func(t *testing.T) {
+			w := newWorld(t, store == sinks.Cache)
 			w.await("orders/1", 503, "not known yet")
 			w.apply(plain)
 			w.awaitUnreadable(errNotBuilt)
-			g := w.build(sink, plain, projectors.Info{Number: 1, Deployment: deployment}, "new")
+			g := w.build(store, plain, sink.Info{Number: 1, Deployment: deployment}, "new")
 			first := w.await("orders/1", 200, `"status":"new"`, "0/64@7-1", "Lanternist-Offset:[100]", "Lanternist-Read-From:[sink]")
 			w.await("orders/2", 404) // the documents in Redis do not expire
 			w.await("orders/1?after=0/1", 503)
@@ -269,7 +269,7 @@ func TestFollowsViews(t *testing.T) {
 			w.save(g, 101)
 			w.await("orders/1", 200, "Lanternist-Offset:[101]")
 			w.await("orders?status=new", 422)
-			g = w.build(sink, withLookup, projectors.Info{Number: 2}, "paid")
+			g = w.build(store, withLookup, sink.Info{Number: 2}, "paid")
 			w.await("orders?status=paid", 200, `"id":"1"`, "Lanternist-Offset:[200]")
 			if second := w.await("orders/1", 200, "paid"); second.Get("ETag")[2:] == first.Get("ETag")[2:] {
 				t.Errorf("both definitions have the ETag %s", second.Get("ETag"))
@@ -292,7 +292,7 @@ func TestFollowsViews(t *testing.T) {
 			if why := w.reader.Unreadable("other"); why != "" {
 				t.Errorf("an added view without documents counts: %s", why)
 			}
-			w.build(sink, other, projectors.Info{Number: 1}, "added")
+			w.build(store, other, sink.Info{Number: 1}, "added")
 			w.await("other/1", 200, "added")
 		})
 	}
@@ -301,7 +301,7 @@ func TestFollowsViews(t *testing.T) {
 func TestPositionClaimsNoMore(t *testing.T) {
 	w := newWorld(t, false)
 	w.apply(withLookup)
-	g := w.build(sinks.Postgres, withLookup, projectors.Info{Number: 1}, "new")
+	g := w.build(sinks.Postgres, withLookup, sink.Info{Number: 1}, "new")
 	staleness := func(path string) time.Duration {
 		ms, err := strconv.Atoi(w.await(path, 200, "Lanternist-Offset:[100]", `"status":"new"`).Get("Lanternist-Staleness-Ms"))
 		must(t, err)
@@ -320,14 +320,14 @@ func TestPositionClaimsNoMore(t *testing.T) {
 
 	w.save(g, 99)
 	w.await("orders/1", 200, "Lanternist-Offset:[99]")
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 120, Round: 130, LSN: 0x70, JournalID: "j"}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 120, Round: 130, LSN: 0x70, JournalID: "j"}))
 	w.await("orders/1", 200, "Lanternist-Offset:[0]", "0/70@7-1")
 	w.identify(2, map[string]pglogrepl.LSN{epoch: 0x60})
 	w.await("orders/1", 200, "0/60@7-2")
 	w.identify(3, nil)
 	w.await("orders/1", 200, "0/0@7-3")
 	w.identify(1, nil)
-	w.build(sinks.Postgres, withLookup, projectors.Info{Number: 2, Deployment: "8/crm/other"}, "secret")
+	w.build(sinks.Postgres, withLookup, sink.Info{Number: 2, Deployment: "8/crm/other"}, "secret")
 	w.awaitUnreadable(errForeign)
 	w.await("orders/1", 503)
 }
@@ -335,7 +335,7 @@ func TestPositionClaimsNoMore(t *testing.T) {
 // A view that is paused after a change of its table has documents of the table's earlier definition.
 func TestChangedTable(t *testing.T) {
 	w := newWorld(t, false)
-	w.build(sinks.Postgres, plain, projectors.Info{Number: 1}, "new")
+	w.build(sinks.Postgres, plain, sink.Info{Number: 1}, "new")
 	w.register(row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int})
 	w.apply(plain)
 	w.awaitUnreadable(errNotCompilable)
@@ -346,7 +346,7 @@ func TestChangedTable(t *testing.T) {
 // A view that has followed a rename keeps the former name in its text, also when it is compiled again.
 func TestRenamedColumn(t *testing.T) {
 	w := newWorld(t, false)
-	w.build(sinks.Postgres, plain, projectors.Info{Number: 1}, "new")
+	w.build(sinks.Postgres, plain, sink.Info{Number: 1}, "new")
 	renamed, err := w.registry.Register(t.Context(), &row.Schema{
 		OID: 16400, Namespace: "public", Name: "orders", Key: []int{0}, Identity: 'd',
 		Columns: []row.Column{w.table.Columns[0], {Name: "state", Type: w.table.Columns[1].Type}},

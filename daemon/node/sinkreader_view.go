@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -41,7 +41,7 @@ func (v *view) follow(life context.Context) {
 			placed = def
 			return
 		}
-		compiled, err := v.reader.tables.compile(ctx, def, projectors.Info{})
+		compiled, err := v.reader.tables.compile(ctx, def, sink.Info{})
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		if v.problem = err; err == nil {

@@ -42,7 +42,7 @@ func (d *viewDuty) Tenure() (ended func() bool) {
 	return func() bool { return !d.Held() || d.lease.Load() != lease }
 }
 
-// Term implements projectors.Lease.
+// Term implements sink.Lease.
 func (d *viewDuty) Term() uint64 {
 	if lease := d.lease.Load(); lease != nil {
 		return lease.Term()
@@ -50,7 +50,7 @@ func (d *viewDuty) Term() uint64 {
 	return 1 // a sink refuses it once any holder has worked, whereas it would not check term 0
 }
 
-// Confirm implements projectors.Lease.
+// Confirm implements sink.Lease.
 func (d *viewDuty) Confirm(ctx context.Context) error {
 	if lease := d.lease.Load(); lease != nil {
 		return lease.Confirm(ctx)
@@ -58,7 +58,7 @@ func (d *viewDuty) Confirm(ctx context.Context) error {
 	return fmt.Errorf("this node does not run view %s: %w", d.view, cluster.ErrFenced)
 }
 
-// Raise implements projectors.Lease.
+// Raise implements sink.Lease.
 func (d *viewDuty) Raise(ctx context.Context, above uint64) error {
 	if lease := d.lease.Load(); lease != nil {
 		return lease.Raise(ctx, above)

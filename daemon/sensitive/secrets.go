@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // SecretKey returns a column of a table's key that looks like a secret and is not in the list, or "".
 func (l Columns) SecretKey(s *row.Schema) string {
 	for _, at := range s.Key {
-		if c := s.Columns[at]; s.Namespace != "lanternist" && views.IsSecret(s, c) && !l.Has(s, c.Name) {
+		if c := s.Columns[at]; s.Namespace != "lanternist" && starter.IsSecret(s, c) && !l.Has(s, c.Name) {
 			return c.Name
 		}
 	}
@@ -23,7 +23,7 @@ func (f family) secretWarnings(excluded, reviewed Columns) (warnings []Warning) 
 		siblings := f.where(func(s *row.Schema) bool { return excluded.Has(s, column) })
 		found := f.where(func(s *row.Schema) bool {
 			at := s.Column(column)
-			return at >= 0 && (len(siblings) > 0 || slices.Contains(s.Key, at) && views.IsSecret(s, s.Columns[at])) && !reviewed.Has(s, column) && !excluded.Has(s, column)
+			return at >= 0 && (len(siblings) > 0 || slices.Contains(s.Key, at) && starter.IsSecret(s, s.Columns[at])) && !reviewed.Has(s, column) && !excluded.Has(s, column)
 		})
 		if len(found) == 0 {
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/views"
 )
@@ -16,10 +17,10 @@ import (
 // cacheSink is Redis.
 type cacheSink struct {
 	client  *cache.Client
-	circuit *projectors.Circuit
+	circuit *sink.Circuit
 }
 
-func openCacheSink(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (Sink, error) {
+func openCacheSink(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (Sink, error) {
 	client, err := CacheClient(c, circuit, log)
 	if err != nil {
 		return nil, err
@@ -27,14 +28,14 @@ func openCacheSink(c *config.Config, circuit *projectors.Circuit, log *slog.Logg
 	return &cacheSink{client, circuit}, nil
 }
 
-func (s *cacheSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }
+func (s *cacheSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
 
-func (s *cacheSink) Redefined(store projectors.Store, v *views.View) projectors.Store {
+func (s *cacheSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*cache.Store).Redefined(v)
 }
 
 // Held reads from Redis. A document with a time to live may be gone, which is no error.
-func (s *cacheSink) Held(store projectors.Store, v *views.View) func(context.Context, string) (verify.Held, error) {
+func (s *cacheSink) Held(store sink.Store, v *views.View) func(context.Context, string) (verify.Held, error) {
 	expires := v.Cache().TTL > 0
 	return func(ctx context.Context, id string) (verify.Held, error) {
 		doc, state, err := store.(*cache.Store).Get(ctx, id)
@@ -51,7 +52,7 @@ func (s *cacheSink) Serve(view *httpapi.View, def projectors.Definition, p Proje
 	view.Cache = &httpapi.CacheSink{Documents: guardedDocuments{cache.NewReader(def.Store.(*cache.Store), compose), guard}, Projector: p}
 }
 
-func (s *cacheSink) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+func (s *cacheSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
 	return s.client.Generations(ctx, view)
 }
 
@@ -64,7 +65,7 @@ func (s *cacheSink) WriteBytes() int { return s.client.WriteBytes() }
 func (s *cacheSink) Close() error { return s.client.Close() }
 
 // CacheClient returns the client of Redis, or nil if the configuration has none. circuit may be nil.
-func CacheClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*cache.Client, error) {
+func CacheClient(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (*cache.Client, error) {
 	r := c.Redis
 	if r == nil {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
@@ -94,7 +94,7 @@ func TestRedisWithClientCertificate(t *testing.T) {
 			t.Errorf("%s: %v", url, err)
 		}
 		for _, only := range []string{trust, identity} {
-			if err := check(url, only); !errors.Is(err, projectors.ErrUnanswered) {
+			if err := check(url, only); !errors.Is(err, sink.ErrUnanswered) {
 				t.Errorf("%s with only %s: want an unreadable sink, got %v", url, only, err)
 			}
 		}

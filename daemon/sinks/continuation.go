@@ -1,10 +1,10 @@
 package sinks
 
 import (
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -16,7 +16,7 @@ func KeepsGeneration(sink string, served, next *views.View, inPlace bool) bool {
 }
 
 // detachedStore returns a store that has the mapping of a view, and cannot connect.
-func detachedStore(sink string, v *views.View) projectors.Store {
+func detachedStore(sink string, v *views.View) sink.Store {
 	switch sink {
 	case Search:
 		return new(search.Client).Store(v)

@@ -10,14 +10,15 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // LiveGeneration returns the generation that readers see. It reports false if no generation is live.
-func LiveGeneration(infos []projectors.Info) (projectors.Info, bool) {
-	i := slices.IndexFunc(infos, func(info projectors.Info) bool { return info.Live })
+func LiveGeneration(infos []sink.Info) (sink.Info, bool) {
+	i := slices.IndexFunc(infos, func(info sink.Info) bool { return info.Live })
 	if i < 0 {
-		return projectors.Info{}, false
+		return sink.Info{}, false
 	}
 	return infos[i], true
 }
@@ -33,9 +34,9 @@ const (
 // ownerGuard keeps readers from the generations that Projector.Admit refuses, in a sink whose answers do not name
 // theirs. It is safe for concurrent use.
 type ownerGuard struct {
-	store   projectors.Store
-	circuit *projectors.Circuit
-	owned   func(projectors.Info) error
+	store   sink.Store
+	circuit *sink.Circuit
+	owned   func(sink.Info) error
 
 	confirmed atomic.Pointer[time.Time] // when the live generation was last found to be this deployment's; may be nil
 	renewing  atomic.Bool
@@ -67,7 +68,7 @@ func (g *ownerGuard) admit(ctx context.Context) error {
 // ask reads the owner from the sink. Without a live generation it returns nil, because the read then finds nothing.
 func (g *ownerGuard) ask(ctx context.Context) error {
 	began := time.Now()
-	var infos []projectors.Info
+	var infos []sink.Info
 	err := g.circuit.Read(ctx, func() (err error) {
 		infos, err = g.store.Generations(ctx)
 		return err

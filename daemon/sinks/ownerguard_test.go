@@ -7,24 +7,25 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // listedStore answers Generations with one live generation of a deployment, or with an error.
 type listedStore struct {
-	projectors.Store
+	sink.Store
 	deployment string
 	err        error
 	asked      int
 }
 
-func (s *listedStore) Generations(context.Context) ([]projectors.Info, error) {
+func (s *listedStore) Generations(context.Context) ([]sink.Info, error) {
 	s.asked++
-	return []projectors.Info{{Number: 1, Live: true, Deployment: s.deployment}}, s.err
+	return []sink.Info{{Number: 1, Live: true, Deployment: s.deployment}}, s.err
 }
 
 func TestOwnerGuard(t *testing.T) {
 	store, down := &listedStore{}, errors.New("the sink is down")
-	guard := &ownerGuard{store: store, owned: func(live projectors.Info) error {
+	guard := &ownerGuard{store: store, owned: func(live sink.Info) error {
 		return projectors.Owned(live, "t", Cache, []string{"ours"})
 	}}
 	for _, step := range []struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/views"
@@ -23,7 +24,7 @@ const PostgresWorkers = 4
 // postgresSink is a schema of a Postgres database.
 type postgresSink struct{ client *postgres.Client }
 
-func openPostgresSink(c *config.Config, pin postgres.Pin, circuit *projectors.Circuit, log *slog.Logger) (Sink, error) {
+func openPostgresSink(c *config.Config, pin postgres.Pin, circuit *sink.Circuit, log *slog.Logger) (Sink, error) {
 	client, err := pinnedClient(c, pin, circuit, log)
 	if err != nil {
 		return nil, err
@@ -32,11 +33,11 @@ func openPostgresSink(c *config.Config, pin postgres.Pin, circuit *projectors.Ci
 }
 
 // PostgresClient returns the client of the schema with the views. circuit may be nil.
-func PostgresClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
+func PostgresClient(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (*postgres.Client, error) {
 	return pinnedClient(c, nil, circuit, log)
 }
 
-func pinnedClient(c *config.Config, pin postgres.Pin, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
+func pinnedClient(c *config.Config, pin postgres.Pin, circuit *sink.Circuit, log *slog.Logger) (*postgres.Client, error) {
 	cfg := postgres.Config{
 		URL: c.Postgres.URL.Reveal(), RenewableURL: c.Postgres.URL.Renewable(), Pin: pin,
 		Schema: c.Postgres.Schema, Connections: c.Postgres.Connections, Timeout: c.Postgres.Timeout.D(), Circuit: circuit,
@@ -47,13 +48,13 @@ func pinnedClient(c *config.Config, pin postgres.Pin, circuit *projectors.Circui
 	return postgres.NewClient(cfg, log)
 }
 
-func (s *postgresSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }
+func (s *postgresSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
 
-func (s *postgresSink) Redefined(store projectors.Store, v *views.View) projectors.Store {
+func (s *postgresSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*postgres.Store).Redefined(v)
 }
 
-func (s *postgresSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
+func (s *postgresSink) Held(store sink.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
 	return func(ctx context.Context, id string) (verify.Held, error) {
 		doc, err := store.(*postgres.Store).Documents().Get(ctx, id)
 		if errors.Is(err, query.ErrNotFound) {
@@ -77,7 +78,7 @@ func (s *postgresSink) Serve(view *httpapi.View, def projectors.Definition, p Pr
 	}
 }
 
-func (s *postgresSink) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+func (s *postgresSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
 	return s.client.Generations(ctx, view)
 }
 

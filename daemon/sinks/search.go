@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,13 +18,13 @@ import (
 // searchSink is Elasticsearch.
 type searchSink struct {
 	client  *search.Client
-	circuit *projectors.Circuit
+	circuit *sink.Circuit
 }
 
 // closeSearch limits how long closing the readers' contexts in the cluster may take.
 const closeSearch = 3 * time.Second
 
-func openSearchSink(c *config.Config, circuit *projectors.Circuit) (Sink, error) {
+func openSearchSink(c *config.Config, circuit *sink.Circuit) (Sink, error) {
 	client, err := SearchClient(c, circuit)
 	if err != nil {
 		return nil, err
@@ -31,13 +32,13 @@ func openSearchSink(c *config.Config, circuit *projectors.Circuit) (Sink, error)
 	return &searchSink{client, circuit}, nil
 }
 
-func (s *searchSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }
+func (s *searchSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
 
-func (s *searchSink) Redefined(store projectors.Store, v *views.View) projectors.Store {
+func (s *searchSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*search.Store).Redefined(v)
 }
 
-func (s *searchSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
+func (s *searchSink) Held(store sink.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
 	return func(ctx context.Context, id string) (verify.Held, error) {
 		hit, _, err := store.(*search.Store).Get(ctx, id)
 		return verify.Held{Body: hit.Source, Version: hit.Version}, err
@@ -49,9 +50,9 @@ func (s *searchSink) Serve(view *httpapi.View, def projectors.Definition, p Proj
 	view.Search = &httpapi.SearchSink{Documents: guardedSearcher{def.Store.(*search.Store), guard}, Projector: p}
 }
 
-func (s *searchSink) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+func (s *searchSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
 	holdings, err := s.client.Holdings(ctx)
-	var infos []projectors.Info
+	var infos []sink.Info
 	for _, h := range holdings {
 		if h.View == view {
 			infos = append(infos, h.Info)
@@ -73,7 +74,7 @@ func (s *searchSink) Close() error {
 }
 
 // SearchClient returns the client of Elasticsearch, or nil if the configuration has none. circuit may be nil.
-func SearchClient(c *config.Config, circuit *projectors.Circuit) (*search.Client, error) {
+func SearchClient(c *config.Config, circuit *sink.Circuit) (*search.Client, error) {
 	e := c.Elasticsearch
 	if e == nil {
 		return nil, nil

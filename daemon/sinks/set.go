@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -18,7 +19,7 @@ import (
 type OpenSink struct {
 	Sink
 	Name    string
-	Circuit *projectors.Circuit
+	Circuit *sink.Circuit
 
 	congestion *projectors.Congestion
 	memory     *projectors.Memory
@@ -37,7 +38,7 @@ type Set struct {
 // Open opens the configured sinks that are not open. It does not connect to them. If one cannot be opened, the others
 // still are, and the error has every problem.
 func (s *Set) Open(c *config.Config, log *slog.Logger) error {
-	return s.OpenWith(c, func(name string, circuit *projectors.Circuit) (Sink, error) {
+	return s.OpenWith(c, func(name string, circuit *sink.Circuit) (Sink, error) {
 		switch name {
 		case Search:
 			return openSearchSink(c, circuit)
@@ -51,7 +52,7 @@ func (s *Set) Open(c *config.Config, log *slog.Logger) error {
 
 // OpenWith is Open with a function that opens one sink. Each sink gets its share of the memory, so that documents that
 // wait for one sink do not delay another.
-func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *projectors.Circuit) (Sink, error)) error {
+func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *sink.Circuit) (Sink, error)) error {
 	var errs []error
 	wanted := Configured(c)
 	for _, name := range wanted {
@@ -80,8 +81,8 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 // readProbePause is the longest pause between the probes of readers that outlast a failover.
 const readProbePause = 200 * time.Millisecond
 
-func newCircuit(c *config.Config) *projectors.Circuit {
-	return projectors.NewCircuit(projectors.CircuitConfig{
+func newCircuit(c *config.Config) *sink.Circuit {
+	return sink.NewCircuit(sink.CircuitConfig{
 		Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}, ReadPauses: backoff.Config{Min: readProbePause / 2, Max: readProbePause},
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func TestOpenReportsEverySinkThatFails(t *testing.T) {
@@ -17,7 +17,7 @@ elasticsearch: {url: "http://search.invalid"}`)
 	}
 	failures := map[string]error{Cache: errors.New("cache"), Search: errors.New("search")}
 	var set Set
-	err = set.OpenWith(cfg, func(name string, _ *projectors.Circuit) (Sink, error) { return nil, failures[name] })
+	err = set.OpenWith(cfg, func(name string, _ *sink.Circuit) (Sink, error) { return nil, failures[name] })
 	if !errors.Is(err, failures[Cache]) || !errors.Is(err, failures[Search]) || !slices.Equal(set.Names(), Names{Postgres}) {
 		t.Errorf("open are %v; error: %v", set.Names(), err)
 	}

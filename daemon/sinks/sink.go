@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/views"
 )
@@ -30,21 +31,21 @@ var Titles = map[string]string{Search: "Elasticsearch", Cache: "Redis", Postgres
 type Projector interface {
 	httpapi.Projector
 	// Admit refuses a generation of another deployment, and one that this version cannot read.
-	Admit(projectors.Info) error
+	Admit(sink.Info) error
 }
 
 // Sink is a service that holds documents of views.
 type Sink interface {
 	// Store returns the store of a view's documents.
-	Store(v *views.View) projectors.Store
+	Store(v *views.View) sink.Store
 	// Redefined returns the store of the same documents for another definition of the view.
-	Redefined(store projectors.Store, v *views.View) projectors.Store
+	Redefined(store sink.Store, v *views.View) sink.Store
 	// Held returns a function that reads one document of a store.
-	Held(store projectors.Store, v *views.View) func(ctx context.Context, id string) (verify.Held, error)
+	Held(store sink.Store, v *views.View) func(ctx context.Context, id string) (verify.Held, error)
 	// Serve makes the API read a view here. compose composes missing documents.
 	Serve(view *httpapi.View, def projectors.Definition, p Projector, compose cache.Compose)
 	// Generations returns the generations of a view by its name.
-	Generations(ctx context.Context, view string) ([]projectors.Info, error)
+	Generations(ctx context.Context, view string) ([]sink.Info, error)
 	// Drop removes a view by its name.
 	Drop(ctx context.Context, view string) error
 	Ping(ctx context.Context) error

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // How often each sink is pinged, and how long a ping may take. Without pings, an outage would not be noticed while
@@ -27,7 +27,7 @@ func (s *Set) Watch(ctx context.Context) error {
 	return g.Wait()
 }
 
-func watchSink(ctx context.Context, circuit *projectors.Circuit, ask func(context.Context) error) error {
+func watchSink(ctx context.Context, circuit *sink.Circuit, ask func(context.Context) error) error {
 	for {
 		wait := sinkAskEvery
 		err := circuit.Read(ctx, func() error {
@@ -35,7 +35,7 @@ func watchSink(ctx context.Context, circuit *projectors.Circuit, ask func(contex
 			defer cancel()
 			return ask(ctx)
 		})
-		if err != nil && circuit.Status().Reads == projectors.CircuitClosed {
+		if err != nil && circuit.Status().Reads == sink.CircuitClosed {
 			wait = sinkAskAgain
 		}
 		timer := time.NewTimer(wait)

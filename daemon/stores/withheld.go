@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/deadletter"
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // keyStripped has the IDs of the definitions whose withheld values no dead letter of an event repeats.
@@ -48,10 +48,10 @@ func (w *withholding) withhold(s *row.Schema) *row.Schema {
 		if at, _ := latest.Locate(c); at >= 0 {
 			table, now = latest, &latest.Columns[at]
 		}
-		if slices.Contains(s.Key, i) || c.Unused() && views.IsSecret(s, *c) {
+		if slices.Contains(s.Key, i) || c.Unused() && starter.IsSecret(s, *c) {
 			continue
 		}
-		if c.Withheld = w.excludes(table, now) || now.Unused() && views.WasSecret(now, versions); c.Withheld {
+		if c.Withheld = w.excludes(table, now) || now.Unused() && starter.WasSecret(now, versions); c.Withheld {
 			c.Switches, c.Missing = c.Switches|1, nil
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/privacy"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // Readers has what reads tables besides views.
@@ -100,7 +101,7 @@ func (r Readers) isWhole(s *row.Schema) bool {
 // MayOmit reports whether one of the tables has a column that is not stored, or may cease to be.
 func (r Readers) MayOmit(tables []*row.Schema) bool {
 	return r.onlyUsed || slices.ContainsFunc(tables, func(s *row.Schema) bool {
-		return !r.isWhole(s) && (len(Omitted(s)) > 0 || len(views.SecretColumns(s)) > 0)
+		return !r.isWhole(s) && (len(Omitted(s)) > 0 || len(starter.SecretColumns(s)) > 0)
 	})
 }
 
@@ -120,7 +121,7 @@ func (r Readers) With(list []*views.View, registry *schemas.Registry, coming ...
 		readers := slices.DeleteFunc(slices.Clone(r.list), func(one reader) bool { return !slices.ContainsFunc(names, one.reads) })
 		partial, ids := r.onlyUsed && len(readers) == 0, r.privacy.IDColumns(s, versions)
 		return func(c *row.Column) bool {
-			return !partial && (!views.WasSecret(c, names) || r.declare(c, names, readers) || slices.Contains(r.privacy.Columns(s, versions), c.Name)) ||
+			return !partial && (!starter.WasSecret(c, names) || r.declare(c, names, readers) || slices.Contains(r.privacy.Columns(s, versions), c.Name)) ||
 				ofViews.has(s, c) || slices.Contains(ids, c.Name) ||
 				slices.ContainsFunc(coming, func(d *views.Definition) bool { return d.MayRead(s, c.Name) })
 		}, partial

@@ -19,7 +19,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -213,7 +213,7 @@ func TestNames(t *testing.T) {
 	plan, err := w.Plan(t.Context(), w.view, at, "then")
 	check(t, err)
 	// What the sink already has under the name is not changed.
-	w.store.info = &projectors.Info{Number: 1, Live: true}
+	w.store.info = &sink.Info{Number: 1, Live: true}
 	if _, err := w.Make(t.Context(), plan, nil); !errors.Is(err, ErrName) || w.store.info == nil {
 		t.Errorf("%v, %+v", err, w.store.info)
 	}
@@ -333,7 +333,7 @@ func TestFailed(t *testing.T) {
 	w, _ := copied(t)
 	plan, err := w.Plan(t.Context(), w.view, Moment{LSN: w.lsn}, "then")
 	check(t, err)
-	w.store.refuse = projectors.Fatalf("", "no")
+	w.store.refuse = sink.Fatalf("", "no")
 	if _, err := w.Make(t.Context(), plan, nil); err == nil {
 		t.Fatal("it was made")
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -129,8 +130,8 @@ func newWorld(t testing.TB, retention journal.Retention) *world {
 	w.Service = New(Config{Dir: filepath.Join(w.dir, "mirror-asof"), Epoch: "e", CacheSize: 1 << 20, Patience: time.Millisecond,
 		Projector: func(string) projectors.Config { return projectors.Config{Workers: 2, PieceDocuments: 7} }}, Parts{
 		Control: kv, Schemas: catalog, Letters: letters, Journal: j, Mirror: m, Checkpoints: stored, Source: w,
-		Stores: func(*views.View, []string) (map[string]projectors.Store, error) {
-			return map[string]projectors.Store{"search": w.store}, nil
+		Stores: func(*views.View, []string) (map[string]sink.Store, error) {
+			return map[string]sink.Store{"search": w.store}, nil
 		},
 		Taken: func(name string) bool { return name == "order" },
 	}, log)
@@ -296,34 +297,34 @@ func (m model) change(r *rand.Rand, s *row.Schema) event.Event {
 
 // memory is a sink. Package asof calls no other methods of a store.
 type memory struct {
-	projectors.Store
+	sink.Store
 
 	mu         sync.Mutex
-	info       *projectors.Info
+	info       *sink.Info
 	documents  map[string]string
-	checkpoint *projectors.Checkpoint
+	checkpoint *sink.Checkpoint
 	refuse     error // the error of Write
 }
 
 func newMemory() *memory { return &memory{documents: map[string]string{}} }
 
-func (m *memory) Generations(context.Context) ([]projectors.Info, error) {
+func (m *memory) Generations(context.Context) ([]sink.Info, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.info == nil {
 		return nil, nil
 	}
-	return []projectors.Info{*m.info}, nil
+	return []sink.Info{*m.info}, nil
 }
 
-func (m *memory) Create(_ context.Context, info projectors.Info) (projectors.Generation, error) {
+func (m *memory) Create(_ context.Context, info sink.Info) (sink.Generation, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.info = &info
 	return m, nil
 }
 
-func (m *memory) Open(context.Context, int) (projectors.Generation, error) { return m, nil }
+func (m *memory) Open(context.Context, int) (sink.Generation, error) { return m, nil }
 
 func (m *memory) Promote(context.Context, int) error {
 	m.mu.Lock()
@@ -334,7 +335,7 @@ func (m *memory) Promote(context.Context, int) error {
 
 func (m *memory) Retire(context.Context, int) error { return errors.New("not asked for") }
 
-// Drop implements projectors.Store.
+// Drop implements sink.Store.
 func (m *memory) Drop(context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -342,7 +343,7 @@ func (m *memory) Drop(context.Context) error {
 	return nil
 }
 
-func (m *memory) Write(_ context.Context, _ event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+func (m *memory) Write(_ context.Context, _ event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.refuse != nil {
@@ -356,16 +357,16 @@ func (m *memory) Write(_ context.Context, _ event.Offset, docs []views.Document)
 	return nil, nil
 }
 
-func (m *memory) Checkpoint(context.Context) (projectors.Checkpoint, bool, error) {
+func (m *memory) Checkpoint(context.Context) (sink.Checkpoint, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.checkpoint == nil {
-		return projectors.Checkpoint{}, false, nil
+		return sink.Checkpoint{}, false, nil
 	}
 	return *m.checkpoint, true, nil
 }
 
-func (m *memory) SaveCheckpoint(_ context.Context, cp projectors.Checkpoint) error {
+func (m *memory) SaveCheckpoint(_ context.Context, cp sink.Checkpoint) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.checkpoint = &cp
@@ -386,10 +387,10 @@ func (*memory) Pushbacks() uint64        { return 0 }
 
 func (m *memory) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 
-func (m *memory) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
+func (m *memory) Documents(_ context.Context, ids []string) ([]sink.Held, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	held := make([]projectors.Held, len(ids))
+	held := make([]sink.Held, len(ids))
 	for i, id := range ids {
 		if body, ok := m.documents[id]; ok {
 			held[i].Body = []byte(body)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -77,7 +78,7 @@ func (s *Service) make(ctx context.Context, p *Plan, progress func(Progress)) (_
 	v := &View{Definition: fixed, Stores: stores, Record: Record{
 		Name: p.Name, View: p.View.Name(), State: Making, At: p.Moment.String(), Epoch: s.cfg.Epoch, JournalID: s.Journal.Identity(),
 		Sinks: slices.Sorted(maps.Keys(stores)), Source: p.View.Stored(), Types: p.types, Made: time.Now().UTC(),
-		Behavior: projectors.Behavior,
+		Behavior: sink.Behavior,
 	}}
 	for _, schema := range fixed.Schemas() {
 		v.Schemas = append(v.Schemas, schema.ID)
@@ -104,7 +105,7 @@ func (s *Service) make(ctx context.Context, p *Plan, progress func(Progress)) (_
 }
 
 // empty refuses a name under which a sink holds something.
-func empty(ctx context.Context, name string, stores map[string]projectors.Store) error {
+func empty(ctx context.Context, name string, stores map[string]sink.Store) error {
 	for sink, store := range stores {
 		infos, err := store.Generations(ctx)
 		if err != nil {
@@ -148,15 +149,15 @@ func (s *Service) write(ctx context.Context, v *View, snapshot *mirror.Snapshot,
 	var mu sync.Mutex
 	dones, totals := map[string]int64{}, map[string]int64{}
 	g, ctx := errgroup.WithContext(ctx)
-	for sink, store := range v.Stores {
-		cfg := s.cfg.Projector(sink)
-		cfg.Name, cfg.Sink, cfg.Epoch = ProjectorName(v.Name, sink), sink, s.cfg.Epoch
-		cp := projectors.Checkpoint{LSN: v.LSN, JournalID: v.JournalID}
+	for target, store := range v.Stores {
+		cfg := s.cfg.Projector(target)
+		cfg.Name, cfg.Sink, cfg.Epoch = ProjectorName(v.Name, target), target, s.cfg.Epoch
+		cp := sink.Checkpoint{LSN: v.LSN, JournalID: v.JournalID}
 		g.Go(func() error {
 			filled, err := projectors.Fill(ctx, cfg, v.Definition, store, snapshot, cp, s.Journal, s.Letters, s.log, func(done, total int64) {
 				mu.Lock()
 				defer mu.Unlock()
-				dones[sink], totals[sink] = done, total
+				dones[target], totals[target] = done, total
 				all := Progress{Phase: Writing}
 				for other := range dones {
 					all.Done, all.Total = all.Done+dones[other], all.Total+totals[other]
@@ -166,7 +167,7 @@ func (s *Service) write(ctx context.Context, v *View, snapshot *mirror.Snapshot,
 			if err != nil {
 				return err
 			}
-			faultpoint.Hit("asof", sink, "promoted")
+			faultpoint.Hit("asof", target, "promoted")
 			mu.Lock()
 			defer mu.Unlock()
 			v.Documents, v.Parked = max(v.Documents, filled.Documents), v.Parked+filled.Parked

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -47,7 +48,7 @@ func (s *Service) Open(ctx context.Context) ([]*View, error) {
 
 // assemble returns the view of a record.
 func (s *Service) assemble(r Record) (*View, error) {
-	if r.Behavior < projectors.Behavior {
+	if r.Behavior < sink.Behavior {
 		r.findCompletions(s.Schemas)
 	}
 	v := &View{Record: r}
@@ -56,7 +57,7 @@ func (s *Service) assemble(r Record) (*View, error) {
 	if refusal, ok := errors.AsType[views.Problems](err); ok {
 		v.unsearchable.Store(new(errors.New(refusal[0].Text)))
 		v.Definition, err = r.compile(s.Schemas, views.FixedIDs)
-	} else if r.Behavior < projectors.Behavior {
+	} else if r.Behavior < sink.Behavior {
 		v.unsearchable.Store(new(query.ErrUpgrading))
 	}
 	if err != nil {
@@ -172,15 +173,15 @@ func listed(records []Record) string {
 
 // erase removes a view from its sinks, and then its record.
 func (s *Service) erase(ctx context.Context, v *View) error {
-	for _, sink := range v.Sinks {
-		store, ok := v.Stores[sink]
+	for _, target := range v.Sinks {
+		store, ok := v.Stores[target]
 		if !ok {
-			return fmt.Errorf("remove view %s: the configuration no longer has a %s sink", v.Name, sink)
+			return fmt.Errorf("remove view %s: the configuration no longer has a %s sink", v.Name, target)
 		}
-		if err := projectors.Fence(ctx, store, s.cfg.Projector(sink).Lease); err != nil {
+		if err := sink.Fence(ctx, store, s.cfg.Projector(target).Lease); err != nil {
 			return err
 		}
-		if err := projectors.Erase(ctx, ProjectorName(v.Name, sink), store, s.Letters); err != nil {
+		if err := projectors.Erase(ctx, ProjectorName(v.Name, target), store, s.Letters); err != nil {
 			return err
 		}
 	}

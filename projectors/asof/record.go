@@ -61,7 +61,7 @@ type Record struct {
 	Documents int64    `json:"documents"`
 	Parked    int64    `json:"parked"` // documents that a sink refused: dead letters
 
-	// Behavior is projectors.Behavior of the version that has made the view, or has upgraded it.
+	// Behavior is sink.Behavior of the version that has made the view, or has upgraded it.
 	Behavior int `json:"behavior,omitempty"`
 
 	Source  string   `json:"source"`  // text of the view's definition

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -69,7 +70,7 @@ type Parts struct {
 	Letters *deadletter.Store
 	// Stores returns the stores of a view in the given sinks. If sinks is nil, these are the sinks that a new view goes
 	// to. It is called once for each view and process.
-	Stores func(v *views.View, sinks []string) (map[string]projectors.Store, error)
+	Stores func(v *views.View, sinks []string) (map[string]sink.Store, error)
 
 	// The following are needed for making views.
 
@@ -128,7 +129,7 @@ func (s *Service) end() { <-s.making }
 type View struct {
 	Record
 	Definition *views.View
-	Stores     map[string]projectors.Store // by sink
+	Stores     map[string]sink.Store // by sink
 
 	unsearchable atomic.Pointer[error] // see Unsearchable
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -40,18 +41,18 @@ func (s *Service) upgrade(ctx context.Context, v *View) error {
 	if now, _ := s.View(v.Name); now != v {
 		return nil // it was dropped
 	}
-	for sink, store := range v.Stores {
-		switch err := projectors.UpgradeFilled(ctx, s.cfg.Projector(sink), v.Definition, store); {
-		case projectors.Class(err) == projectors.Permanent:
-			s.log.Warn("view as of a moment can only be read by id", "name", v.Name, "sink", sink, "error", err)
+	for target, store := range v.Stores {
+		switch err := projectors.UpgradeFilled(ctx, s.cfg.Projector(target), v.Definition, store); {
+		case sink.Class(err) == sink.Permanent:
+			s.log.Warn("view as of a moment can only be read by id", "name", v.Name, "sink", target, "error", err)
 			v.unsearchable.Store(new(errors.New("its sink refuses a document with the present types")))
 			return nil
 		case err != nil:
-			return fmt.Errorf("upgrade view %s in %s: %w", v.Name, sink, err)
+			return fmt.Errorf("upgrade view %s in %s: %w", v.Name, target, err)
 		}
 	}
 	upgraded := v.Record
-	upgraded.Behavior = projectors.Behavior
+	upgraded.Behavior = sink.Behavior
 	if err := s.save(ctx, &upgraded); err != nil {
 		return err
 	}

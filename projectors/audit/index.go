@@ -10,9 +10,9 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/privacy"
 )
@@ -102,8 +102,8 @@ func (x *Index) prepare(ctx context.Context) error {
 	err := x.Client.PutTemplate(ctx, x.name, x.template())
 	if err != nil {
 		err = fmt.Errorf("put index template %s: %w", x.name, err)
-		if projectors.Class(err) == projectors.Fatal && x.cfg.Lifecycle != "" {
-			return projectors.Fatalf("check that the cluster supports index lifecycles, or set events.audit.retention instead of events.audit.lifecycle", "%w", err)
+		if sink.Class(err) == sink.Fatal && x.cfg.Lifecycle != "" {
+			return sink.Fatalf("check that the cluster supports index lifecycles, or set events.audit.retention instead of events.audit.lifecycle", "%w", err)
 		}
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // The index of each month has the events that the journal has, to the byte, and they can be found. Writing them again
@@ -109,8 +110,8 @@ func TestLifecycle(t *testing.T) {
 		t.Errorf("the template has the settings %v", settings)
 	}
 	err := w.prepare(t.Context())
-	if err != nil && (projectors.Class(err) != projectors.Fatal || !strings.Contains(projectors.Hint(err), "events.audit.retention")) {
-		t.Errorf("%v, with the hint %q", err, projectors.Hint(err))
+	if err != nil && (sink.Class(err) != sink.Fatal || !strings.Contains(sink.Hint(err), "events.audit.retention")) {
+		t.Errorf("%v, with the hint %q", err, sink.Hint(err))
 	}
 }
 

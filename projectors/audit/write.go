@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
@@ -70,12 +70,12 @@ func (x *Index) begin(ctx context.Context) (done func(), err error) {
 
 // decidingFailure returns the failure that determines what happens to the events: the first one that is not transient, or else
 // the first.
-func decidingFailure(docs []views.Document, failures []projectors.Failure) error {
+func decidingFailure(docs []views.Document, failures []sink.Failure) error {
 	if len(failures) == 0 {
 		return nil
 	}
 	f := failures[0]
-	if i := slices.IndexFunc(failures, func(f projectors.Failure) bool { return projectors.Class(f.Err) != projectors.Transient }); i >= 0 {
+	if i := slices.IndexFunc(failures, func(f sink.Failure) bool { return sink.Class(f.Err) != sink.Transient }); i >= 0 {
 		f = failures[i]
 	}
 	return fmt.Errorf("event %s: %w", docs[f.Index].ID, f.Err)

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func TestReadersThatLeaveAffectNoOther(t *testing.T) {
 	t.Parallel()
-	circuit := projectors.NewCircuit(projectors.CircuitConfig{Failures: 1})
+	circuit := sink.NewCircuit(sink.CircuitConfig{Failures: 1})
 	c := clientOf(t, oneNodeCluster(t), "abandoned:", func(cfg *Config) { cfg.Circuit, cfg.PoolSize = circuit, 1 })
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))

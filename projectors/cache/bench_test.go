@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -57,7 +57,7 @@ func BenchmarkWrite(b *testing.B) {
 				}
 			}
 			must(commandsOf(c).Del(b.Context(), s.liveKey()).Err())
-			g, err := s.Create(b.Context(), projectors.Info{Number: 1})
+			g, err := s.Create(b.Context(), sink.Info{Number: 1})
 			must(err)
 			b.ResetTimer()
 			b.RunParallel(func(p *testing.PB) {
@@ -81,7 +81,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 	defer c.Close()
 	s := c.Store(orders)
-	g, err := s.Create(b.Context(), projectors.Info{Number: 1})
+	g, err := s.Create(b.Context(), sink.Info{Number: 1})
 	if err != nil {
 		b.Fatal(err)
 	}

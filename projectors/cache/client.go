@@ -15,7 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Client is a connection to one Redis, shared by the stores of all views. It is safe for concurrent use.
@@ -23,7 +23,7 @@ type Client struct {
 	cfg       Config
 	redis     any // see commandsOf
 	log       *slog.Logger
-	size      *projectors.WriteSize
+	size      *sink.WriteSize
 	pushbacks atomic.Uint64 // times that Redis did not answer a write in time, or was busy
 
 	infoRefused sync.Once // logs that Redis refuses INFO
@@ -45,7 +45,7 @@ func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 		return nil, err
 	}
 	most := cfg.PipelineSize * cfg.BatchBytes
-	return &Client{cfg: cfg, redis: rdb, log: log, size: projectors.NewWriteSize(pipelineBytesLeast, most, most)}, nil
+	return &Client{cfg: cfg, redis: rdb, log: log, size: sink.NewWriteSize(pipelineBytesLeast, most, most)}, nil
 }
 
 // WriteBytes returns how many bytes of documents are sent together now.
@@ -74,30 +74,30 @@ func classify(operation string, err error) error {
 	case err == nil:
 		return nil
 	case redis.IsAuthError(err):
-		return projectors.Fatalf("check user and password in redis.url", "%s: %w", operation, projectors.Unanswered(err))
+		return sink.Fatalf("check user and password in redis.url", "%s: %w", operation, sink.Unanswered(err))
 	case redis.IsPermissionError(err):
-		return projectors.Fatalf("give the user the commands on keys with the prefix (+@all ~prefix*)", "%s: %w", operation, err)
+		return sink.Fatalf("give the user the commands on keys with the prefix (+@all ~prefix*)", "%s: %w", operation, err)
 	case redis.HasErrorPrefix(err, "Protocol error: invalid bulk length"), redis.HasErrorPrefix(err, "string exceeds maximum allowed size"):
-		return projectors.Permanentf("%s: more than Redis takes in one value (proto-max-bulk-len): %w", operation, err)
+		return sink.Permanentf("%s: more than Redis takes in one value (proto-max-bulk-len): %w", operation, err)
 	case redis.HasErrorPrefix(err, "WRONGTYPE"):
 		return errTaken(fmt.Errorf("%s: %w", operation, err))
 	case redis.HasErrorPrefix(err, "unknown command"):
-		return projectors.Fatalf("use Redis 6 or later, or a compatible server", "%s: %w", operation, err)
+		return sink.Fatalf("use Redis 6 or later, or a compatible server", "%s: %w", operation, err)
 	case redis.HasErrorPrefix(err, "MOVED"), redis.HasErrorPrefix(err, "CROSSSLOT"):
-		return projectors.Fatalf("this Redis is a cluster: write redis+cluster:// in redis.url", "%s: %w", operation, err)
+		return sink.Fatalf("this Redis is a cluster: write redis+cluster:// in redis.url", "%s: %w", operation, err)
 	case strings.Contains(err.Error(), "tls: certificate required"): // package tls does not export a received alert
-		return projectors.Unanswered(fmt.Errorf("%s: %w; set redis.cert_file and redis.key_file", operation, err))
+		return sink.Unanswered(fmt.Errorf("%s: %w; set redis.cert_file and redis.key_file", operation, err))
 	}
 	err = fmt.Errorf("%s: %w", operation, err)
 	if !answered(err) || redis.IsLoadingError(err) || redis.IsMasterDownError(err) { // these refuse every read
-		return projectors.Unanswered(err)
+		return sink.Unanswered(err)
 	}
 	return err
 }
 
 // errTaken returns the error for a key of a view that has a value of another program.
 func errTaken(cause error) error {
-	return projectors.Fatalf("another program uses keys with this prefix: choose another redis.prefix", "%w: %w", projectors.ErrNameTaken, cause)
+	return sink.Fatalf("another program uses keys with this prefix: choose another redis.prefix", "%w: %w", sink.ErrNameTaken, cause)
 }
 
 // answered reports whether an error is an answer of Redis, or was derived from one.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -59,8 +59,8 @@ func TestErrorsThatAPersonMustHeal(t *testing.T) {
 	s, g := liveStore(t, c, orders)
 	fatal := func(what string, err error) {
 		t.Helper()
-		if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" {
-			t.Errorf("%s: %v is %v, hint %q", what, err, projectors.Class(err), projectors.Hint(err))
+		if sink.Class(err) != sink.Fatal || sink.Hint(err) == "" {
+			t.Errorf("%s: %v is %v, hint %q", what, err, sink.Class(err), sink.Hint(err))
 		}
 	}
 	must(t, commandsOf(c).SAdd(t.Context(), g.keys.documents+"1", "x").Err())
@@ -85,11 +85,11 @@ func TestErrorsThatAPersonMustHeal(t *testing.T) {
 	must(t, commandsOf(right).Do(t.Context(), "ACL", "SETUSER", "reader", "on", ">reader", "~*", "+@read", "+@connection").Err())
 	reader := clientOf(t, strings.Replace(stack.Redis(), "redis://", "redis://reader:reader@", 1), "", nil)
 	must(t, reader.Check(t.Context())) // may not read the eviction policy, which is no error
-	_, err = reader.Store(orders).Create(t.Context(), projectors.Info{Number: 3})
+	_, err = reader.Store(orders).Create(t.Context(), sink.Info{Number: 3})
 	fatal("no right to write", err)
 
 	gone := clientOf(t, "redis://127.0.0.1:1", "", nil)
-	if err := gone.Check(t.Context()); err == nil || projectors.Class(err) != projectors.Transient || errors.Is(err, projectors.ErrLost) {
+	if err := gone.Check(t.Context()); err == nil || sink.Class(err) != sink.Transient || errors.Is(err, sink.ErrLost) {
 		t.Errorf("no server: %v", err)
 	}
 }
@@ -102,7 +102,7 @@ func TestOutOfMemory(t *testing.T) {
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))
 	must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "1").Err())
-	if _, err := g.Write(t.Context(), 2, []views.Document{order("1", "7", "", "2")}); err == nil || projectors.Class(err) != projectors.Transient {
+	if _, err := g.Write(t.Context(), 2, []views.Document{order("1", "7", "", "2")}); err == nil || sink.Class(err) != sink.Transient {
 		t.Errorf("write without memory: %v", err)
 	}
 	wantDocument(t, s, "1", "1 @1")

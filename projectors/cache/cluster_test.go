@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -48,13 +48,13 @@ func TestCluster(t *testing.T) {
 	wantDocument(t, s, "1", "1 @1")
 	wantDocument(t, other, "1", "3 @1")
 	wantLookup(t, s, byCustomer, "7", "1", "2")
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 1}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 1}))
 	if ids := idsOf(t, g); len(ids) != 2 {
 		t.Errorf("ids %q", ids)
 	}
 	fenced(t, other, 1)
 	for _, store := range []*Store{s, other} {
-		_, err := store.Create(t.Context(), projectors.Info{Number: 2})
+		_, err := store.Create(t.Context(), sink.Info{Number: 2})
 		must(t, err)
 		must(t, store.Promote(t.Context(), 2))
 		must(t, store.Retire(t.Context(), 1))

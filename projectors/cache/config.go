@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Config configures which Redis is used, and how.
@@ -42,7 +42,7 @@ type Config struct {
 	PoolSize int
 	// Circuit is the circuit breaker of the projectors that write to this Redis. While it is open for readers, they are
 	// refused at once. Default none.
-	Circuit *projectors.Circuit
+	Circuit *sink.Circuit
 }
 
 // TLS completes the TLS settings of a rediss:// URL. The files are in PEM format.

@@ -9,9 +9,9 @@
 //     composes missing documents again. Only a tombstone, or the source, shows that a document does not exist.
 //   - Data that Redis has lost is noticed. Redis counts the writes of a generation, and this process remembers the
 //     highest count that it has seen. If Redis returns a lower count, it was emptied, restored or failed over to an
-//     older copy. Then reads return ErrUnavailable and writes projectors.ErrLost, until the lost data is written again.
+//     older copy. Then reads return ErrUnavailable and writes sink.ErrLost, until the lost data is written again.
 //     A lenient read (query.Demand) is answered as soon as the generation was opened again.
 //
-// A Client is a connection to Redis. A Store keeps the documents of one view in it (projectors.Store), and a Reader
+// A Client is a connection to Redis. A Store keeps the documents of one view in it (sink.Store), and a Reader
 // reads them. Package views composes the documents, and package projectors decides when they are written.
 package cache

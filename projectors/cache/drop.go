@@ -4,7 +4,7 @@ import (
 	"context"
 )
 
-// Drop implements projectors.Store. It deletes the pointer to the live generation first, which ends all reads of the
+// Drop implements sink.Store. It deletes the pointer to the live generation first, which ends all reads of the
 // view.
 func (s *Store) Drop(ctx context.Context) error {
 	if err := s.change(ctx, command{"del", s.liveKey()}); err != nil {

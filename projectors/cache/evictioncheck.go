@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -23,7 +23,7 @@ type evictionCheck struct {
 }
 
 // requireWhole returns an error if Redis may evict keys of a generation, or may have done so. The error wraps ErrEvicts
-// or projectors.ErrLost. It uses an earlier check unless that is older than maxAge.
+// or sink.ErrLost. It uses an earlier check unless that is older than maxAge.
 func (s *Store) requireWhole(ctx context.Context, identity string, maxAge time.Duration) error {
 	check, err := s.checkEvictions(ctx, maxAge)
 	switch {
@@ -32,7 +32,7 @@ func (s *Store) requireWhole(ctx context.Context, identity string, maxAge time.D
 	case check.anyKey():
 		return s.policyRefusal(check)
 	case check.lost[identity]:
-		return fmt.Errorf("redis may have evicted keys: %w", projectors.ErrLost)
+		return fmt.Errorf("redis may have evicted keys: %w", sink.ErrLost)
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (s *Store) trustAbsence(ctx context.Context, p *pointer) error {
 	if check := s.checked.Load(); err == nil && check.lacks(p.record.Identity) {
 		return s.confirmRecord(ctx, p)
 	}
-	if errors.Is(err, ErrEvicts) || errors.Is(err, projectors.ErrLost) {
+	if errors.Is(err, ErrEvicts) || errors.Is(err, sink.ErrLost) {
 		return fmt.Errorf("%w: %w", query.ErrUnavailable, err)
 	}
 	return err

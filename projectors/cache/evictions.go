@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // ErrEvicts means that the settings of Redis let it evict any key. An evicted document is composed again, but an evicted
@@ -38,7 +38,7 @@ func (e evictions) refusal(server string) error {
 	if !e.anyKey() {
 		return nil
 	}
-	return projectors.Fatalf(hintEvicts, "%s: maxmemory-policy %s %w", server, e.Policy, ErrEvicts)
+	return sink.Fatalf(hintEvicts, "%s: maxmemory-policy %s %w", server, e.Policy, ErrEvicts)
 }
 
 // harmfulSince reports whether a key without a time to live may have been evicted since an earlier report. watched

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -108,7 +109,7 @@ func TestEvictionsWhileStopped(t *testing.T) {
 			}
 			must(t, commandsOf(c).ConfigResetStat(t.Context()).Err())
 		}
-		if _, err := c.Store(orders).Open(t.Context(), 1); !errors.Is(err, projectors.ErrLost) {
+		if _, err := c.Store(orders).Open(t.Context(), 1); !errors.Is(err, sink.ErrLost) {
 			t.Errorf("%v: open: %v", policies, err)
 		}
 	}
@@ -161,7 +162,7 @@ func TestEveryPrimaryIsChecked(t *testing.T) {
 	for i, node := range nodes {
 		setPolicy(t, node, "allkeys-lru")
 		_, port, _ := strings.Cut(slots[i].Nodes[0].Addr, ":")
-		if err := c.Check(t.Context()); !strings.Contains(fmt.Sprint(err), port) || projectors.Hint(err) == "" {
+		if err := c.Check(t.Context()); !strings.Contains(fmt.Sprint(err), port) || sink.Hint(err) == "" {
 			t.Errorf("primary %d: %v", i, err)
 		}
 		holds := commandsOf(node).Exists(t.Context(), s.liveKey()).Val() == 1

@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // termFormat is the format of the key term. Its value is "<format>:<term in 20 digits>".
@@ -24,12 +24,12 @@ func (s *Store) termKey() string { return s.key + "term" }
 
 func termText(term uint64) string { return fmt.Sprintf("%d:%020d", termFormat, term) }
 
-// UseTerm implements projectors.Store.
+// UseTerm implements sink.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Store. If Redis loses the term, every change returns projectors.ErrLost until Fence is
+// Fence implements sink.Store. If Redis loses the term, every change returns sink.ErrLost until Fence is
 // called again.
 func (s *Store) Fence(ctx context.Context) error {
 	term := s.term.Load()
@@ -80,8 +80,8 @@ func (s *Store) change(ctx context.Context, commands ...command) error {
 	return err
 }
 
-// refusal translates the error of a script that has found another term. A higher one gives a *projectors.TermError. A
-// lower or missing one gives projectors.ErrLost, because Redis has lost the result of Fence.
+// refusal translates the error of a script that has found another term. A higher one gives a *sink.TermError. A
+// lower or missing one gives sink.ErrLost, because Redis has lost the result of Fence.
 func refusal(err error, term uint64) error {
 	reply, answered := errors.AsType[redis.Error](err)
 	if !answered || !redis.HasErrorPrefix(err, "TERM") {
@@ -93,9 +93,9 @@ func refusal(err error, term uint64) error {
 	case err != nil:
 		return err
 	case stored > term:
-		return &projectors.TermError{Term: term, Stored: stored}
+		return &sink.TermError{Term: term, Stored: stored}
 	}
-	return fmt.Errorf("term %d is not stored: %w", term, projectors.ErrLost)
+	return fmt.Errorf("term %d is not stored: %w", term, sink.ErrLost)
 }
 
 // parseTerm reads the value of the key term. It returns 0 for a missing one.
@@ -106,7 +106,7 @@ func parseTerm(text string) (uint64, error) {
 	digits, _ := strings.CutPrefix(text, strconv.Itoa(termFormat)+":")
 	term, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || text != termText(term) {
-		return 0, projectors.Fatalf("run the version that wrote it, or choose another redis.prefix",
+		return 0, sink.Fatalf("run the version that wrote it, or choose another redis.prefix",
 			"the key of the term has %.40q, this version reads format %d", text, termFormat)
 	}
 	return term, nil
@@ -114,7 +114,7 @@ func parseTerm(text string) (uint64, error) {
 
 // refused returns the error of a generation's change, and records a loss of data.
 func (g *generation) refused(err error) error {
-	if errors.Is(err, projectors.ErrLost) {
+	if errors.Is(err, sink.ErrLost) {
 		return g.lose()
 	}
 	return err

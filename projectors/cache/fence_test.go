@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,7 +52,7 @@ func TestNewHolderFillsNothingFromAnOlderMirror(t *testing.T) {
 	c := testClient(t, nil)
 	_, g := liveStore(t, c, orders)
 	mustWrite(t, g, 9, order("1", "7", "", `"new"`))
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 9}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 9}))
 	expire(t, g, "1")
 	now := fenced(t, c.Store(orders), 2)
 	reopened(t, now)
@@ -78,7 +78,7 @@ func TestFenceAfterLostData(t *testing.T) {
 	g := reopened(t, now)
 
 	restore(t, c, backup)
-	if _, err := g.Write(ctx, 1, []views.Document{gone("1")}); !errors.Is(err, projectors.ErrLost) {
+	if _, err := g.Write(ctx, 1, []views.Document{gone("1")}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("write after the term went back: %v", err)
 	}
 	mustWrite(t, reopened(t, fenced(t, now, 2)), 1, gone("1"))
@@ -88,12 +88,12 @@ func TestFenceAfterLostData(t *testing.T) {
 
 	restore(t, c, nil)
 	for _, s := range []*Store{old, now} {
-		if _, err := s.Create(ctx, projectors.Info{Number: 1}); !errors.Is(err, projectors.ErrLost) {
+		if _, err := s.Create(ctx, sink.Info{Number: 1}); !errors.Is(err, sink.ErrLost) {
 			t.Errorf("create in an empty Redis, before a fence: %v", err)
 		}
 	}
 	must(t, commandsOf(c).Set(ctx, now.termKey(), "2:1", 0).Err())
-	if err := now.Fence(ctx); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "reads format 1") {
+	if err := now.Fence(ctx); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "reads format 1") {
 		t.Errorf("newer format: %v", err)
 	}
 	must(t, c.DeleteGenerations(ctx, now.view, nil))

@@ -11,10 +11,10 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// generation is one complete copy of a view's documents. It implements projectors.Generation.
+// generation is one complete copy of a view's documents. It implements sink.Generation.
 type generation struct {
 	store  *Store
 	number int
@@ -40,14 +40,14 @@ type generation struct {
 	fillsFrom atomic.Uint64
 }
 
-var _ projectors.Generation = (*generation)(nil)
+var _ sink.Generation = (*generation)(nil)
 
-// lose records that Redis has lost data, and returns an error that wraps projectors.ErrLost.
+// lose records that Redis has lost data, and returns an error that wraps sink.ErrLost.
 func (g *generation) lose() error {
 	if !g.lost.Swap(true) {
 		g.store.client.log.Warn("redis lost data", "view", g.store.view, "generation", g.number)
 	}
-	return fmt.Errorf("generation %d: %w", g.number, projectors.ErrLost)
+	return fmt.Errorf("generation %d: %w", g.number, sink.ErrLost)
 }
 
 // saw notes a count of writes.
@@ -55,8 +55,8 @@ func (g *generation) saw(writes int64) { broadcast.Raise(&g.seen, writes) }
 
 // Checkpoint returns the checkpoint that was saved last. Runners and followers call it regularly, so it also checks
 // for evictions.
-func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, bool, error) {
-	var cp projectors.Checkpoint
+func (g *generation) Checkpoint(ctx context.Context) (sink.Checkpoint, bool, error) {
+	var cp sink.Checkpoint
 	if err := g.store.requireWhole(ctx, g.record.Identity, 0); err != nil {
 		return cp, false, g.store.classify("read checkpoint", err)
 	}
@@ -70,7 +70,7 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 		return cp, false, nil
 	}
 	if err := jsonrecord.Decode([]byte(text), jsonrecord.First, &cp); err != nil {
-		return cp, false, projectors.Fatalf("rebuild the view", "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
+		return cp, false, sink.Fatalf("rebuild the view", "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.term != 0 {
 		g.fillsFrom.Store(uint64(cp.Offset))
@@ -107,7 +107,7 @@ func (g *generation) readUnlessLost(ctx context.Context, keys ...string) ([]any,
 }
 
 // SaveCheckpoint saves the checkpoint beside the documents.
-func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoint) error {
+func (g *generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	if g.lost.Load() {
 		return g.store.classify("save checkpoint", g.lose())
 	}

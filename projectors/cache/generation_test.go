@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -21,7 +21,7 @@ func TestGenerations(t *testing.T) {
 	if infos, err := s.Generations(t.Context()); err != nil || len(infos) != 0 {
 		t.Fatalf("generations of nothing: %v, %v", infos, err)
 	}
-	if _, err := s.Open(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if _, err := s.Open(t.Context(), 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Fatalf("open nothing: %v", err)
 	}
 	if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
@@ -30,19 +30,19 @@ func TestGenerations(t *testing.T) {
 	if _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("look up before anything is live: %v", err)
 	}
-	if err := s.Promote(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if err := s.Promote(t.Context(), 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Fatalf("promote nothing: %v", err)
 	}
 	created := time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC)
 	_, g1 := liveStore(t, c, orders)
 	mustWrite(t, g1, 5, order("1", "7", "", `"one"`))
-	g10, err := s.Create(t.Context(), projectors.Info{Number: 10, Hash: "h1", Epoch: "7-2", Created: created})
+	g10, err := s.Create(t.Context(), sink.Info{Number: 10, Hash: "h1", Epoch: "7-2", Created: created})
 	must(t, err)
 	mustWrite(t, g10, 6, order("1", "7", "", `"ten"`), order("2", "7", "", `"ten"`))
 	wantDocument(t, s, "1", `"one" @5`)
 	infos, err := s.Generations(t.Context())
 	must(t, err)
-	want := []projectors.Info{{Number: 1, Hash: "h1", Epoch: "7-1", Live: true}, {Number: 10, Hash: "h1", Epoch: "7-2", Created: created}}
+	want := []sink.Info{{Number: 1, Hash: "h1", Epoch: "7-1", Live: true}, {Number: 10, Hash: "h1", Epoch: "7-2", Created: created}}
 	if !slices.Equal(infos, want) {
 		t.Fatalf("got %+v, want %+v", infos, want)
 	}
@@ -59,10 +59,10 @@ func TestRetire(t *testing.T) {
 	c := testClient(t, nil)
 	s, g1 := liveStore(t, c, orders)
 	mustWrite(t, g1, 5, order("1", "7", "", "1"))
-	if err := s.Retire(t.Context(), 1); projectors.Class(err) != projectors.Fatal {
+	if err := s.Retire(t.Context(), 1); sink.Class(err) != sink.Fatal {
 		t.Fatalf("retire the live generation: %v", err)
 	}
-	g2, err := s.Create(t.Context(), projectors.Info{Number: 2})
+	g2, err := s.Create(t.Context(), sink.Info{Number: 2})
 	must(t, err)
 	other, _ := liveStore(t, c, otherView{orders})
 	mustWrite(t, g2, 6, order("2", "7", "", "2"))
@@ -79,10 +79,10 @@ func TestRetire(t *testing.T) {
 	if infos, err := other.Generations(t.Context()); err != nil || len(infos) != 1 {
 		t.Errorf("the other view has generations %v, %v", infos, err)
 	}
-	if _, err := g1.Write(t.Context(), 7, []views.Document{order("1", "7", "", "1")}); !errors.Is(err, projectors.ErrLost) {
+	if _, err := g1.Write(t.Context(), 7, []views.Document{order("1", "7", "", "1")}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("write to a retired generation: %v", err)
 	}
-	if err := g1.SaveCheckpoint(t.Context(), projectors.Checkpoint{}); !errors.Is(err, projectors.ErrLost) {
+	if err := g1.SaveCheckpoint(t.Context(), sink.Checkpoint{}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("save the checkpoint of a retired generation: %v", err)
 	}
 }
@@ -95,11 +95,11 @@ func (otherView) Name() string { return "order-other-summary" }
 func TestCreateReplacesWhatACrashLeft(t *testing.T) {
 	c := testClient(t, nil)
 	s, _ := liveStore(t, c, orders)
-	crashed, err := s.Create(t.Context(), projectors.Info{Number: 2, Hash: "h0"})
+	crashed, err := s.Create(t.Context(), sink.Info{Number: 2, Hash: "h0"})
 	must(t, err)
 	mustWrite(t, crashed, 6, order("old", "7", "", "1"))
-	must(t, crashed.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 6}))
-	g, err := s.Create(t.Context(), projectors.Info{Number: 2, Hash: "h1"})
+	must(t, crashed.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 6}))
+	g, err := s.Create(t.Context(), sink.Info{Number: 2, Hash: "h1"})
 	must(t, err)
 	if _, ok, err := g.Checkpoint(t.Context()); ok || err != nil {
 		t.Errorf("a new generation has a checkpoint: %v, %v", ok, err)
@@ -110,7 +110,7 @@ func TestCreateReplacesWhatACrashLeft(t *testing.T) {
 	mustWrite(t, g, 1, order("new", "7", "", "1"))
 	must(t, s.Promote(t.Context(), 2))
 	wantLookup(t, s, byCustomer, "7", "new")
-	if _, err := crashed.Write(t.Context(), 9, []views.Document{gone("new")}); !errors.Is(err, projectors.ErrLost) {
+	if _, err := crashed.Write(t.Context(), 9, []views.Document{gone("new")}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("the writer before the crash may still write: %v", err)
 	}
 }
@@ -120,7 +120,7 @@ func TestCheckpoint(t *testing.T) {
 	if _, ok, err := g.Checkpoint(t.Context()); ok || err != nil {
 		t.Fatalf("checkpoint of a new generation: %v, %v", ok, err)
 	}
-	want := projectors.Checkpoint{Offset: 1<<62 + 1, Round: 1<<62 + 3, LSN: 1<<60 + 1, JournalID: "j", Time: time.Date(2026, 11, 20, 23, 4, 12, 5, time.UTC)}
+	want := sink.Checkpoint{Offset: 1<<62 + 1, Round: 1<<62 + 3, LSN: 1<<60 + 1, JournalID: "j", Time: time.Date(2026, 11, 20, 23, 4, 12, 5, time.UTC)}
 	must(t, g.SaveCheckpoint(t.Context(), want))
 	again, err := s.Open(t.Context(), 1)
 	must(t, err)
@@ -149,7 +149,7 @@ func TestIDs(t *testing.T) {
 }
 
 // idsOf returns all ids, sorted, each once.
-func idsOf(t *testing.T, g projectors.Generation) []string {
+func idsOf(t *testing.T, g sink.Generation) []string {
 	t.Helper()
 	var ids []string
 	must(t, g.IDs(t.Context(), func(id string) error {
@@ -184,7 +184,7 @@ func TestReadsWhileGenerationsChange(t *testing.T) {
 		for range 4 {
 			readers.Go(func() { read(switching) })
 		}
-		next, err := s.Create(t.Context(), projectors.Info{Number: n, Hash: "h1"})
+		next, err := s.Create(t.Context(), sink.Info{Number: n, Hash: "h1"})
 		must(t, err)
 		mustWrite(t, next, 1, order("1", "7", "", "1"))
 		must(t, s.Promote(t.Context(), n))

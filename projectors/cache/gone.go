@@ -3,7 +3,7 @@ package cache
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -15,7 +15,7 @@ func (named) Hash() string               { return "" }
 func (named) Cache() *views.CacheOptions { return &views.CacheOptions{} }
 
 // Generations returns the generations of a view whose definition no longer exists.
-func (c *Client) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+func (c *Client) Generations(ctx context.Context, view string) ([]sink.Info, error) {
 	return c.Store(named(view)).Generations(ctx)
 }
 
@@ -23,9 +23,9 @@ func (c *Client) Generations(ctx context.Context, view string) ([]projectors.Inf
 func (c *Client) Drop(ctx context.Context, view string) error { return c.Store(named(view)).Drop(ctx) }
 
 // DropUnder is Drop for the holder of the view's lease. It fences the view first.
-func (c *Client) DropUnder(ctx context.Context, view string, lease projectors.Lease) error {
+func (c *Client) DropUnder(ctx context.Context, view string, lease sink.Lease) error {
 	s := c.Store(named(view))
-	if err := projectors.Fence(ctx, s, lease); err != nil {
+	if err := sink.Fence(ctx, s, lease); err != nil {
 		return err
 	}
 	return s.Drop(ctx)

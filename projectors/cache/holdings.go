@@ -10,13 +10,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Holding is what Redis has of a view, written by any number of deployments.
 type Holding struct {
 	View        string
-	Generations []projectors.Info // one whose removal was interrupted has no Hash
+	Generations []sink.Info // one whose removal was interrupted has no Hash
 }
 
 // Holdings lists the views under the client's prefix, of all deployments, by name. It scans all keys of the server.

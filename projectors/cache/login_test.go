@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -90,7 +90,7 @@ func changePasswords(t *testing.T, pattern string, require func(password string)
 	must(t, os.Remove(file))
 	require("third")
 	var stopped interface{ Corrected(context.Context) bool }
-	if err := c.Ping(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), file) || !errors.As(err, &stopped) {
+	if err := c.Ping(t.Context()); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), file) || !errors.As(err, &stopped) {
 		t.Fatalf("refusal with a missing file: %v", err)
 	}
 	must(t, os.WriteFile(file, []byte("third"), 0o600))

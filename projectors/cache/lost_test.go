@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -20,7 +20,7 @@ func wantLost(t *testing.T, s *Store, g *generation) {
 		"get":             func() error { _, _, err := s.Get(t.Context(), "1"); return err },
 		"look up":         func() error { _, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); return err },
 		"checkpoint":      func() error { _, _, err := g.Checkpoint(t.Context()); return err },
-		"save checkpoint": func() error { return g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 99}) },
+		"save checkpoint": func() error { return g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 99}) },
 		"ids":             func() error { return g.IDs(t.Context(), func(string) error { return nil }) },
 		"write": func() error {
 			_, err := g.Write(t.Context(), 2, []views.Document{order("1", "7", "", "2")})
@@ -29,11 +29,11 @@ func wantLost(t *testing.T, s *Store, g *generation) {
 	}
 	for _, name := range []string{"get", "look up", "checkpoint", "save checkpoint", "ids", "write"} {
 		g.lost.Store(false)
-		want := projectors.ErrLost
+		want := sink.ErrLost
 		if name == "get" || name == "look up" {
 			want = query.ErrUnavailable
 		}
-		if err := lost[name](); !errors.Is(err, want) || projectors.Class(err) != projectors.Transient {
+		if err := lost[name](); !errors.Is(err, want) || sink.Class(err) != sink.Transient {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -56,7 +56,7 @@ func TestEmptied(t *testing.T) {
 	_, again := liveStore(t, c, orders)
 	mustWrite(t, again, 2, order("1", "7", "", "2"))
 	wantDocument(t, s, "1", "2 @2")
-	if _, err := g.Write(t.Context(), 9, []views.Document{gone("1")}); !errors.Is(err, projectors.ErrLost) {
+	if _, err := g.Write(t.Context(), 9, []views.Document{gone("1")}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("the old generation may write into the new one: %v", err)
 	}
 	wantDocument(t, s, "1", "2 @2")
@@ -67,10 +67,10 @@ func TestOlderCopy(t *testing.T) {
 	c := testClient(t, nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 1}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 1}))
 	older := dump(t, c)
 	mustWrite(t, g, 2, order("1", "7", "", "2"), order("2", "7", "", "2"))
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 2}))
 	wantDocument(t, s, "2", "2 @2")
 	restore(t, c, older)
 	wantLost(t, s, g)
@@ -89,7 +89,7 @@ func TestOlderCopy(t *testing.T) {
 	if _, _, err := s.Get(t.Context(), "2"); !errors.Is(err, query.ErrUnavailable) {
 		t.Fatalf("get before the checkpoint is back: %v", err)
 	}
-	must(t, reopened.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}))
+	must(t, reopened.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 2}))
 	wantDocument(t, s, "2", "2 @2")
 	wantLookup(t, s, byCustomer, "7", "1", "2")
 }
@@ -104,7 +104,7 @@ func TestOlderCopyTwice(t *testing.T) {
 	for range 2 {
 		reopened, err := s.Open(t.Context(), 1)
 		must(t, err)
-		must(t, reopened.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 4}))
+		must(t, reopened.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 4}))
 		if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
 			t.Fatalf("get while catching up: %v", err)
 		}
@@ -125,7 +125,7 @@ func TestRepeatedAfterAFailOver(t *testing.T) {
 	for n := range 8 {
 		calls = append(calls, g.call(6, before, []views.Document{order(fmt.Sprint("more", n), "7", "", "6")}))
 	}
-	if err := g.send(t.Context(), before, calls); !errors.Is(err, projectors.ErrLost) {
+	if err := g.send(t.Context(), before, calls); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("send: %v", err)
 	}
 }
@@ -136,7 +136,7 @@ func TestRefilledAndLost(t *testing.T) {
 	c := testClient(t, nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 5, order("1", "7", "", "5"))
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 5}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 5}))
 	older := dump(t, c)
 	mustWrite(t, g, 5, order("1", "7", "", "5"))
 	restore(t, c, older)
@@ -186,10 +186,10 @@ func TestRestart(t *testing.T) {
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
 
 	must(t, stack.KillRedis())
-	if _, _, err := s.Get(t.Context(), "1"); err == nil || projectors.Class(err) != projectors.Transient {
+	if _, _, err := s.Get(t.Context(), "1"); err == nil || sink.Class(err) != sink.Transient {
 		t.Errorf("get without a server: %v", err)
 	}
-	if _, err := g.Write(t.Context(), 3, []views.Document{order("1", "7", "", "3")}); err == nil || errors.Is(err, projectors.ErrLost) {
+	if _, err := g.Write(t.Context(), 3, []views.Document{order("1", "7", "", "3")}); err == nil || errors.Is(err, sink.ErrLost) {
 		t.Errorf("write without a server: %v", err)
 	}
 	must(t, stack.StartRedis(t.Context()))
@@ -204,10 +204,10 @@ func TestEvictionIsRefused(t *testing.T) {
 		must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "100mb").Err())
 		must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory-policy", policy).Err())
 		err := c.Check(t.Context())
-		if (err == nil) != want || (err != nil && projectors.Class(err) != projectors.Fatal) {
+		if (err == nil) != want || (err != nil && sink.Class(err) != sink.Fatal) {
 			t.Errorf("%s: %v", policy, err)
 		}
-		_, err = c.Store(orders).Create(t.Context(), projectors.Info{Number: 1})
+		_, err = c.Store(orders).Create(t.Context(), sink.Info{Number: 1})
 		if (err == nil) != want {
 			t.Errorf("create with %s: %v", policy, err)
 		}
@@ -223,7 +223,7 @@ func TestWritesOfAnEarlierProcessAreLost(t *testing.T) {
 	mustWrite(t, g, 1, order("1", "7", "", "1"))
 	older := dump(t, c)
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 2}))
 	s := c.Store(orders)
 	for range 2 {
 		opened, err := s.Open(t.Context(), 1)

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
@@ -74,7 +74,7 @@ func clientOf(t *testing.T, url, prefix string, change func(*Config)) *Client {
 func liveStore(t *testing.T, c *Client, view View) (*Store, *generation) {
 	t.Helper()
 	s := c.Store(view)
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func liveStore(t *testing.T, c *Client, view View) (*Store, *generation) {
 	return s, g.(*generation)
 }
 
-func mustWrite(t *testing.T, g projectors.Generation, version event.Offset, docs ...views.Document) {
+func mustWrite(t *testing.T, g sink.Generation, version event.Offset, docs ...views.Document) {
 	t.Helper()
 	failures, err := g.Write(t.Context(), version, docs)
 	if err != nil || len(failures) > 0 {

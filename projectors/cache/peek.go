@@ -3,12 +3,12 @@ package cache
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // PeekCheckpoint reads the checkpoint of a generation that another process writes. From then on, lookups remove nothing,
 // and reads return ErrUnavailable if Redis has lost a write that the checkpoint covers.
-func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp projectors.Checkpoint, ok bool, err error) {
+func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp sink.Checkpoint, ok bool, err error) {
 	s.peeked.Store(true)
 	g, err := s.peek(ctx, number)
 	if err != nil {

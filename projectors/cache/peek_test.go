@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -16,7 +16,7 @@ func TestPeekCheckpointNoticesLoss(t *testing.T) {
 	reader := c.Store(orders)
 	write := func(at event.Offset, body string) {
 		mustWrite(t, g, at, order("1", "7", "new", body))
-		must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: at}))
+		must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: at}))
 	}
 	peek := func(want event.Offset) {
 		t.Helper()

@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -164,7 +164,7 @@ func (s *Store) lossCheck(ctx context.Context, p *pointer) lossCheck {
 
 func (t lossCheck) check(writes any) error {
 	if t.g == nil && writes == nil {
-		return fmt.Errorf("%w: %w", query.ErrUnavailable, projectors.ErrLost)
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, sink.ErrLost)
 	}
 	if t.g == nil {
 		return t.refusal
@@ -317,7 +317,7 @@ func (r *pruning) run(ctx context.Context, s *Store, p *pointer, lookup, value s
 	}
 	keys := append([]string{p.keys.lookups + lookup + ":" + value}, r.keys...)
 	_, err := s.runUnder(ctx, s.term.Load(), pruneScript, keys, r.args...)
-	if errors.Is(err, journal.ErrFenced) || errors.Is(err, projectors.ErrLost) {
+	if errors.Is(err, journal.ErrFenced) || errors.Is(err, sink.ErrLost) {
 		return nil // the page is correct without it, and a reader with the stored term prunes the lookup
 	}
 	return err

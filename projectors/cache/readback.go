@@ -6,14 +6,14 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // countMax is how many documents Count counts at most: it remembers 8 bytes of each.
 const countMax = 8 << 20
 
-// Documents implements projectors.Generation.
-func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
+// Documents implements sink.Generation.
+func (g *generation) Documents(ctx context.Context, ids []string) ([]sink.Held, error) {
 	keys := make([]string, len(ids))
 	for i, id := range ids {
 		keys[i] = g.keys.documents + id
@@ -22,7 +22,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	if err != nil {
 		return nil, g.store.classify("read documents", err)
 	}
-	held := make([]projectors.Held, len(values))
+	held := make([]sink.Held, len(values))
 	for i, v := range values {
 		text, ok := v.(string)
 		if !ok {
@@ -34,7 +34,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 		case err != nil:
 			held[i].Body = fmt.Appendf(nil, "%q", err.Error()) // which no document is equal to
 		case !decoded.deleted:
-			held[i] = projectors.Held{Body: []byte(decoded.body), Lookups: make([]string, len(g.record.Lookups)), LookupNames: g.record.Lookups}
+			held[i] = sink.Held{Body: []byte(decoded.body), Lookups: make([]string, len(g.record.Lookups)), LookupNames: g.record.Lookups}
 			for k := range held[i].Lookups {
 				if held[i].Lookups[k], err = decoded.lookup(k); err != nil {
 					return nil, g.store.classify("read documents", err)
@@ -45,7 +45,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Generation. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan
+// Count implements sink.Generation. Documents that expire cannot be counted, nor more than 8 Mi of them. A scan
 // may visit a key twice, so hashes of ids are remembered; two that are the same by chance make the count too small by
 // one.
 func (g *generation) Count(ctx context.Context) (int64, bool, error) {

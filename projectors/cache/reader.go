@@ -42,7 +42,7 @@ func (r *Reader) of(p *pointer) *Reader {
 	return r
 }
 
-// Get returns the document with the id, or ErrNotFound, or ErrUnavailable, or a *projectors.OpenError.
+// Get returns the document with the id, or ErrNotFound, or ErrUnavailable, or a *sink.OpenError.
 func (r *Reader) Get(ctx context.Context, id string) (doc query.Document, err error) {
 	err = r.store.client.cfg.Circuit.Read(ctx, func() error {
 		doc, err = r.get(ctx, id)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -132,7 +132,7 @@ func TestLookupOfAnotherDefinition(t *testing.T) {
 	// Documents of the new definition do not belong into the generation of the old one.
 	opened, err := s.Open(t.Context(), 1)
 	must(t, err)
-	if _, err := opened.Write(t.Context(), 2, []views.Document{order("1", "7", "", "1")}); projectors.Class(err) != projectors.Fatal {
+	if _, err := opened.Write(t.Context(), 2, []views.Document{order("1", "7", "", "1")}); sink.Class(err) != sink.Fatal {
 		t.Errorf("write with other lookups: %v", err)
 	}
 	expire(t, g, "1")

@@ -6,16 +6,16 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// Fits implements projectors.Store.
-func (s *Store) Fits(earlier projectors.Store) bool {
+// Fits implements sink.Store.
+func (s *Store) Fits(earlier sink.Store) bool {
 	other, ok := earlier.(*Store)
 	return ok && s.ttl == other.ttl && slices.Equal(s.lookups, other.lookups)
 }
 
-// HasLayout implements projectors.Store.
+// HasLayout implements sink.Store.
 func (s *Store) HasLayout(ctx context.Context, number int) (bool, error) {
 	r, ok, err := s.record(ctx, number)
 	if !ok {
@@ -24,8 +24,8 @@ func (s *Store) HasLayout(ctx context.Context, number int) (bool, error) {
 	return slices.Equal(r.Lookups, s.lookups), nil
 }
 
-// Relabel implements projectors.Store.
-func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
+// Relabel implements sink.Store.
+func (s *Store) Relabel(ctx context.Context, earlier sink.Store, info sink.Info) error {
 	if err := s.relabel(ctx, info); err != nil {
 		return s.classify("relabel generation", err)
 	}
@@ -38,7 +38,7 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	return nil
 }
 
-func (s *Store) relabel(ctx context.Context, info projectors.Info) error {
+func (s *Store) relabel(ctx context.Context, info sink.Info) error {
 	select {
 	case s.checking <- struct{}{}: // a check of evictions writes the record, too
 		defer func() { <-s.checking }()

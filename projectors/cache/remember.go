@@ -4,5 +4,5 @@ import (
 	"time"
 )
 
-// Remembers implements projectors.Store: how long a tombstone lives.
+// Remembers implements sink.Store: how long a tombstone lives.
 func (s *Store) Remembers() time.Duration { return s.client.cfg.TombstoneTTL }

@@ -12,7 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // scanCount is how many keys Redis looks at in one step of a scan.
@@ -26,7 +26,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 		return s.classify("retire generation", err)
 	}
 	if strings.HasPrefix(live, strconv.Itoa(number)+":") {
-		return s.classify("retire generation", projectors.Fatalf("promote another generation first", "%d is live", number))
+		return s.classify("retire generation", sink.Fatalf("promote another generation first", "%d is live", number))
 	}
 	_, ok, err := s.record(ctx, number)
 	if err != nil || !ok {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 type movedError struct{}
@@ -16,10 +16,10 @@ func (movedError) RedisError()   {}
 
 func TestRedirectionStopsOnlyAClientOfOneServer(t *testing.T) {
 	inCluster := slotWatch{}.ProcessHook(func(context.Context, redis.Cmder) error { return movedError{} })(t.Context(), nil)
-	if class := projectors.Class(classify("write", inCluster)); class != projectors.Transient {
+	if class := sink.Class(classify("write", inCluster)); class != sink.Transient {
 		t.Errorf("in a cluster, the class is %v", class)
 	}
-	if class := projectors.Class(classify("write", movedError{})); class != projectors.Fatal {
+	if class := sink.Class(classify("write", movedError{})); class != sink.Fatal {
 		t.Errorf("with one server, the class is %v", class)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -27,7 +27,7 @@ type View interface {
 	Cache() *views.CacheOptions
 }
 
-// Store keeps the documents of one view in Redis. It implements projectors.Store and is safe for concurrent use. A
+// Store keeps the documents of one view in Redis. It implements sink.Store and is safe for concurrent use. A
 // process must have one Store for each view, apart from those that Redefined returns, because a Store remembers how
 // many writes Redis should have.
 type Store struct {
@@ -40,7 +40,7 @@ type Store struct {
 	*viewState
 }
 
-var _ projectors.Store = (*Store)(nil)
+var _ sink.Store = (*Store)(nil)
 
 // Store returns the store of the view. It does no I/O. The view must have a cache section.
 func (c *Client) Store(view View) *Store {
@@ -89,7 +89,7 @@ func decodeRecord(number int, text string) (record, error) {
 	var r record
 	switch err := jsonrecord.Decode([]byte(text), recordFormat, &r); {
 	case errors.Is(err, jsonrecord.ErrNewer):
-		return r, projectors.Fatalf("run the version that wrote it, or choose another redis.prefix", "generation %d: %w", number, err)
+		return r, sink.Fatalf("run the version that wrote it, or choose another redis.prefix", "generation %d: %w", number, err)
 	case err != nil:
 		return r, errTaken(fmt.Errorf("generation %d: record %q: %w", number, text, err))
 	case r.Format < recordFormat:
@@ -116,7 +116,7 @@ func splitPointer(text string) (number int, identity string, err error) {
 }
 
 // Generations lists what the store holds. One whose removal was interrupted has no Hash.
-func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
+func (s *Store) Generations(ctx context.Context) ([]sink.Info, error) {
 	var records *redis.MapStringStringCmd
 	var live *redis.StringCmd
 	_, err := commandsOf(s.client).TxPipelined(ctx, func(p redis.Pipeliner) error {
@@ -129,7 +129,7 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	if _, _, err := splitPointer(live.Val()); err != nil && live.Err() == nil {
 		return nil, s.classify("list generations", errTaken(fmt.Errorf("key %s does not name a generation", s.liveKey())))
 	}
-	infos := make([]projectors.Info, 0, len(records.Val()))
+	infos := make([]sink.Info, 0, len(records.Val()))
 	for field, text := range records.Val() {
 		number, err := strconv.Atoi(field)
 		if err != nil {
@@ -142,19 +142,19 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 		if p := s.live.Load(); p != nil && p.number == number && p.record.Hash != r.Hash { // it was relabeled
 			s.live.CompareAndSwap(p, nil)
 		}
-		infos = append(infos, projectors.Info{
+		infos = append(infos, sink.Info{
 			Number: number, Hash: r.Hash, Definition: r.Definition, Epoch: r.Epoch, Deployment: r.Deployment, Created: r.Created,
 			Binding: r.Binding, Behavior: r.Behavior, Live: live.Val() == pointerText(number, r.Identity),
 		})
 	}
-	slices.SortFunc(infos, func(a, b projectors.Info) int { return a.Number - b.Number })
+	slices.SortFunc(infos, func(a, b sink.Info) int { return a.Number - b.Number })
 	return infos, nil
 }
 
 func pointerText(number int, identity string) string { return strconv.Itoa(number) + ":" + identity }
 
 // Create creates an empty generation. It first removes what exists under that number.
-func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
+func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	check, err := s.checkEvictions(ctx, 0)
 	if err == nil {
 		err = s.policyRefusal(check)
@@ -193,7 +193,7 @@ func newIdentity() string {
 }
 
 // Open returns an existing generation.
-func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, error) {
+func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	r, ok, err := s.record(ctx, number)
 	if err != nil {
 		return nil, s.classify("open generation", err)
@@ -215,7 +215,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 
 // errGone is the error of a generation that was removed or evicted, wholly or in part. A runner does not repeat the call.
 func errGone(number int) error {
-	return fmt.Errorf("%d: %w: %w", number, projectors.ErrNoGeneration, projectors.ErrLost)
+	return fmt.Errorf("%d: %w: %w", number, sink.ErrNoGeneration, sink.ErrLost)
 }
 
 // remember returns a new object for a generation, with the count of writes that Redis has returned. If this process has
@@ -285,7 +285,7 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 		return s.classify("promote generation", err)
 	}
 	if n == scriptLost {
-		return s.classify("promote generation", fmt.Errorf("%d: %w", number, projectors.ErrLost))
+		return s.classify("promote generation", fmt.Errorf("%d: %w", number, sink.ErrLost))
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/projectors/sharedread"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // viewState is what this process knows about a view in Redis. The stores of all definitions of the view share it.
@@ -13,8 +13,8 @@ type viewState struct {
 	// peeked is set if another process writes the view: see PeekCheckpoint.
 	peeked atomic.Bool
 	term   atomic.Uint64 // see UseTerm
-	byID   sharedread.Group[*pointer, string, fetched]
-	pages  sharedread.Group[*pointer, pageRequest, []any]
+	byID   sink.SharedReads[*pointer, string, fetched]
+	pages  sink.SharedReads[*pointer, pageRequest, []any]
 
 	checked  atomic.Pointer[evictionCheck] // the last one; nil before the first
 	checking chan struct{}                 // has an element while a check runs

@@ -10,22 +10,22 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // Write puts and deletes documents. If a transient error occurs after some of them were written, only the others fail.
 // Without this, a Redis so slow that it never completes a whole Write would get the same documents for ever.
-func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	broadcast.Raise(&g.highest, uint64(version))
 	done, err := g.write(ctx, version, docs)
 	err = g.store.classify("write documents", err)
-	if err == nil || done == 0 || ctx.Err() != nil || projectors.Class(err) != projectors.Transient || errors.Is(err, projectors.ErrLost) {
+	if err == nil || done == 0 || ctx.Err() != nil || sink.Class(err) != sink.Transient || errors.Is(err, sink.ErrLost) {
 		return nil, err
 	}
-	var failures []projectors.Failure
+	var failures []sink.Failure
 	for i := done; i < len(docs); i++ {
-		failures = append(failures, projectors.Failure{Index: i, Err: err})
+		failures = append(failures, sink.Failure{Index: i, Err: err})
 	}
 	return failures, nil
 }
@@ -34,7 +34,7 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 func (g *generation) write(ctx context.Context, version event.Offset, docs []views.Document) (done int, err error) {
 	for i := range docs {
 		if docs[i].Body != nil && len(docs[i].Lookups) != len(g.record.Lookups) {
-			return 0, projectors.Fatalf("rebuild the view", "document %s has %d lookups, generation %d was created with %d",
+			return 0, sink.Fatalf("rebuild the view", "document %s has %d lookups, generation %d was created with %d",
 				docs[i].ID, len(docs[i].Lookups), g.number, len(g.record.Lookups))
 		}
 	}

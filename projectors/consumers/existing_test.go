@@ -12,11 +12,11 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
-var errRejected = projectors.Permanentf("rejected")
+var errRejected = sink.Permanentf("rejected")
 
 func TestRowsFollowTheChangesThatTheyContain(t *testing.T) {
 	w := newWorld(t)

@@ -94,7 +94,7 @@ func (n *Names) Rename(ev *event.Event, e *event.Envelope) *event.Envelope {
 func (n *Names) Synonyms(eventType string) (types []string) {
 	tables := slices.Clone(n.tables.Applied)
 	for _, r := range n.tables.Registry.Renames() {
-		for _, name := range []schemas.TableName{r.From, r.To} {
+		for _, name := range []row.TableName{r.From, r.To} {
 			tables = append(tables, &row.Schema{OID: r.OID, Namespace: name.Namespace, Name: name.Name})
 		}
 	}
@@ -195,7 +195,7 @@ func isNameOfAnother(tables []*row.Schema, s *row.Schema) bool {
 	return slices.ContainsFunc(tables, func(other *row.Schema) bool { return other.OID != s.OID && sameName(other, s) })
 }
 
-func sameName(a, b *row.Schema) bool { return schemas.NameOf(a) == schemas.NameOf(b) }
+func sameName(a, b *row.Schema) bool { return row.NameOf(a) == row.NameOf(b) }
 
 // isInAnyTable reports whether a captured table that the file reads has a column.
 func (n *Names) isInAnyTable(column string) bool {

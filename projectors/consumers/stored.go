@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 // RenameStored is Rename for the type and the data of a change that was stored without its table's definition. It returns
@@ -27,7 +26,7 @@ func (n *Names) RenameStored(eventType string, data json.RawMessage) (string, js
 }
 
 // renameColumns gives the rows in the data of a change the new names of a rename, unless the old ones are still used.
-func renameColumns(data json.RawMessage, r schemas.Rename, uses []ColumnUse) json.RawMessage {
+func renameColumns(data json.RawMessage, r row.Rename, uses []ColumnUse) json.RawMessage {
 	var change map[string]json.RawMessage
 	if json.Unmarshal(data, &change) != nil {
 		return data // it is no change

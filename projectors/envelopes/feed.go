@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // ErrUnfit is wrapped by the error for a change that a rule or an outbox cannot read since a migration. The same change
@@ -69,7 +69,7 @@ func (f Feed) Admit(ev *event.Event) error {
 	ctx, cancel := context.WithTimeout(context.Background(), admitTimeout)
 	defer cancel()
 	if _, err := f.Append(ctx, nil, ev); errors.Is(err, ErrUnfit) {
-		return projectors.Fatalf(UnfitHint, "%w", err)
+		return sink.Fatalf(UnfitHint, "%w", err)
 	}
 	return nil
 }

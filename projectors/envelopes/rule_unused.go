@@ -8,7 +8,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/starter"
 )
 
 // columnTest is a part of an expression that depends on a column without reading it: has(after.x), or 'x' in changed.
@@ -38,7 +38,7 @@ func checkStored(value any, column string) error {
 	for i := 0; ok && i < len(r.schema.Columns); i++ {
 		c := &r.schema.Columns[i]
 		lacks := c.Switches > 0 && (c.Unused() || r.values[i].Kind == row.Unchanged)
-		if lacks && (column == c.Name || column == "" && !c.Withheld && !views.IsSecret(r.schema, *c)) {
+		if lacks && (column == c.Name || column == "" && !c.Withheld && !starter.IsSecret(r.schema, *c)) {
 			return fmt.Errorf("column %s is not known: it was unused before this change", c.Name)
 		}
 	}

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestReaderThatLeavesAffectsNoOther(t *testing.T) {
 	l := liveWith(t, tableView(t, "id integer, name text", "fields: {name: }\npostgres: {}"))
-	l.client.cfg.Circuit = projectors.NewCircuit(projectors.CircuitConfig{Failures: 1})
+	l.client.cfg.Circuit = sink.NewCircuit(sink.CircuitConfig{Failures: 1})
 	sleepers := func(want int) {
 		t.Helper()
 		devstack.Eventually(t, time.Minute, func() error {

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -141,7 +141,7 @@ func (c *Client) Store(view View) *Store {
 }
 
 // Generations returns the generations of a view whose definition no longer exists.
-func (c *Client) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+func (c *Client) Generations(ctx context.Context, view string) ([]sink.Info, error) {
 	return c.Store(named(view)).Generations(ctx)
 }
 
@@ -151,9 +151,9 @@ func (c *Client) Drop(ctx context.Context, view string) error {
 }
 
 // DropUnder is Drop for the holder of the view's lease. It fences the view first.
-func (c *Client) DropUnder(ctx context.Context, view string, lease projectors.Lease) error {
+func (c *Client) DropUnder(ctx context.Context, view string, lease sink.Lease) error {
 	s := c.Store(named(view))
-	if err := projectors.Fence(ctx, s, lease); err != nil {
+	if err := sink.Fence(ctx, s, lease); err != nil {
 		return err
 	}
 	return s.Drop(ctx)

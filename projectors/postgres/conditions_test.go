@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -94,7 +94,7 @@ func TestNULIsNotDropped(t *testing.T) {
 		"filter=tenant>=a\x00": "3", "filter=tenant<a\x00z": "1", "filter=attrs.k\x00:a": "422 cannot store",
 	})
 	s := testClient(t, nil).Store(sinktest.View(t))
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

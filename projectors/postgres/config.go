@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Config names the database and the schema. Zero fields have their defaults.
@@ -30,7 +30,7 @@ type Config struct {
 	ApplicationName string
 	// Circuit is shared with the projectors that write to this database. While it is open, reads are refused at once.
 	// Default: none.
-	Circuit *projectors.Circuit
+	Circuit *sink.Circuit
 	// Pin keeps the client from changing another database that the URL leads to. Default: none.
 	Pin Pin
 }

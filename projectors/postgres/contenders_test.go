@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -23,7 +23,7 @@ const weightedText = "text: {language: english, fields: {name: 3, brand: 2, desc
 func generatedProducts(t *testing.T, view View, n int, body func(id int) string) *namedProducts {
 	p := &namedProducts{T: t, store: testClient(t, nil).Store(view), version: 1}
 	var err error
-	p.generation, err = p.store.Create(t.Context(), projectors.Info{Number: 1})
+	p.generation, err = p.store.Create(t.Context(), sink.Info{Number: 1})
 	p.check(err)
 	docs := make([]views.Document, n)
 	for i := range docs {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // thisHome identifies the database in a statement on _generations. A standby, a base backup and pg_upgrade keep both
@@ -22,12 +22,12 @@ func withHome(checkpoint string) string {
 
 // recordHome makes this database the home of the live generation, unless owned returns an error for it. An idle view
 // needs that, because it saves no checkpoint.
-func (s *Store) recordHome(ctx context.Context, owned func(live projectors.Info) error) error {
+func (s *Store) recordHome(ctx context.Context, owned func(live sink.Info) error) error {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
 	table := s.client.table(generationsTable)
 	var identity string
-	var live projectors.Info
+	var live sink.Info
 	exists, err := s.client.exists(ctx, s.client.pool)
 	if err != nil || !exists {
 		return err
@@ -47,8 +47,8 @@ func (s *Store) recordHome(ctx context.Context, owned func(live projectors.Info)
 // are both false.
 type locatedGeneration struct {
 	View            string
-	Info            projectors.Info
-	Checkpoint      projectors.Checkpoint
+	Info            sink.Info
+	Checkpoint      sink.Checkpoint
 	Here, Elsewhere bool
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -14,8 +14,8 @@ import (
 func TestIsCopy(t *testing.T) {
 	at := func(deployment, journal, home string, second int64) locatedGeneration {
 		return locatedGeneration{
-			Info:       projectors.Info{Deployment: deployment, Created: time.Unix(second, 0)},
-			Checkpoint: projectors.Checkpoint{JournalID: journal, Time: time.Unix(second, 0)},
+			Info:       sink.Info{Deployment: deployment, Created: time.Unix(second, 0)},
+			Checkpoint: sink.Checkpoint{JournalID: journal, Time: time.Unix(second, 0)},
 			Here:       home == "here", Elsewhere: home == "elsewhere",
 		}
 	}
@@ -47,11 +47,11 @@ func TestUpgradeAndFailoverMakeNoCopy(t *testing.T) {
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"})
 	db := server.Database()
 	s := storeIn(t, db, sinktest.View(t))
-	g, err := s.Create(ctx, projectors.Info{Number: 1, Deployment: "other"})
+	g, err := s.Create(ctx, sink.Info{Number: 1, Deployment: "other"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := g.SaveCheckpoint(ctx, projectors.Checkpoint{}); err != nil {
+	if err := g.SaveCheckpoint(ctx, sink.Checkpoint{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(server.Stop(ctx), server.Upgrade(ctx, "15"), server.Start(ctx)); err != nil {

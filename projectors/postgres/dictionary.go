@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/typed"
 	"github.com/lanternist/lanternist/views/words"
@@ -119,7 +119,7 @@ func (a dictionaryAge) due() bool {
 
 // keepDictionary fills the dictionary of the live generation again if that is due. It does no I/O while this process
 // knows that no document has changed.
-func (s *Store) keepDictionary(ctx context.Context, owned func(live projectors.Info) error) error {
+func (s *Store) keepDictionary(ctx context.Context, owned func(live sink.Info) error) error {
 	bounded, cancel := s.client.bounded(ctx)
 	defer cancel()
 	r, err := s.liveRecord(bounded)

@@ -1,7 +1,7 @@
 // Package postgres stores the documents of views in tables of a Postgres database. It serves reads by id, lookups and
 // searches, and applications can query the same documents with SQL.
 //
-// A Client is a pool of connections to one schema. A Store is one view in it (projectors.Store). Each generation has a
+// A Client is a pool of connections to one schema. A Store is one view in it (sink.Store). Each generation has a
 // table of its own, beside one for its dictionary and one for its vectors. A SQL view with the view's name shows the live one.
 //
 // Invariants:
@@ -13,7 +13,7 @@
 //   - Nothing remains in a session that a pooler shares with other programs.
 //   - Each write increments a counter in its own transaction. A server that has fewer writes than this process has seen
 //     acknowledged has lost documents, as after a failover to an asynchronous standby. Then writes return
-//     projectors.ErrLost, and reads are refused until the documents are complete again.
+//     sink.ErrLost, and reads are refused until the documents are complete again.
 //
 // # Copies
 //

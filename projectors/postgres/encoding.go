@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Documents are sent as UTF-8 without conversion. A database in another encoding returns the same bytes, so the API is
@@ -25,7 +25,7 @@ func (c *Client) checkEncoding(ctx context.Context, from querier) error {
 	if exists, err := c.exists(ctx, from); err != nil || exists {
 		return err
 	}
-	return projectors.Fatalf(hintEncoding, "the database has the encoding %s, and views need UTF8", encoding)
+	return sink.Fatalf(hintEncoding, "the database has the encoding %s, and views need UTF8", encoding)
 }
 
 // Warnings returns the problems of a database that Check accepts.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // SQLSTATE codes that decide what happens next.
@@ -95,27 +95,27 @@ func isLasting(err error) bool {
 // classify adds a class to an error. An error that can end by itself is transient. Any other is fatal, so that it stops
 // one projector and does not open the circuit that all views of the database share.
 func classify(err error) error {
-	if err == nil || errors.Is(err, projectors.ErrLost) {
+	if err == nil || errors.Is(err, sink.ErrLost) {
 		return err
 	}
 	state := code(err)
 	switch {
 	case state == codeDenied:
-		return projectors.Fatalf(hintRights, "%w", err)
+		return sink.Fatalf(hintRights, "%w", err)
 	case state == codeInUse:
-		return projectors.Fatalf(hintInUse, "%w: %s", err, detail(err))
+		return sink.Fatalf(hintInUse, "%w: %s", err, detail(err))
 	case state == codeWrongObject:
-		return projectors.Fatalf(hintWrongObject, "%w", err)
+		return sink.Fatalf(hintWrongObject, "%w", err)
 	case state == codeNoDatabase:
-		return projectors.Fatalf(hintDatabase, "%w", err)
+		return sink.Fatalf(hintDatabase, "%w", err)
 	case len(state) == 5 && state[:2] == classCredentials:
-		return projectors.Fatalf(hintCredentials, "%w", err)
+		return sink.Fatalf(hintCredentials, "%w", err)
 	case state == codeCorruptData || state == codeCorruptIndex:
-		return projectors.Fatalf(hintRebuild, "%w", err)
+		return sink.Fatalf(hintRebuild, "%w", err)
 	case isLasting(err):
-		return projectors.Fatalf(hintStatement, "%w", err)
+		return sink.Fatalf(hintStatement, "%w", err)
 	case state == "" && isUnanswered(err):
-		return projectors.Unanswered(err)
+		return sink.Unanswered(err)
 	}
 	return err
 }

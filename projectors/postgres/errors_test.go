@@ -9,21 +9,21 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 )
 
 // Only an error that can end by waiting counts for the circuit that all views share.
 func TestClassesOfErrors(t *testing.T) {
-	for class, codes := range map[projectors.ErrorClass]string{
-		projectors.Fatal:     "42702 42701 42703 42601 42P07 42P16 42501 0A000 22003 23505 23514 54011 P0001 XX001 28P01 3D000",
-		projectors.Transient: "08006 08P01 25006 40001 40P01 53100 53300 55P03 57014 57P01 57P03 58030 42P01 3F000 XX000",
+	for class, codes := range map[sink.ErrorClass]string{
+		sink.Fatal:     "42702 42701 42703 42601 42P07 42P16 42501 0A000 22003 23505 23514 54011 P0001 XX001 28P01 3D000",
+		sink.Transient: "08006 08P01 25006 40001 40P01 53100 53300 55P03 57014 57P01 57P03 58030 42P01 3F000 XX000",
 	} {
 		for state := range strings.FieldsSeq(codes) {
 			err := classify(fmt.Errorf("write: %w", &pgconn.PgError{Code: state}))
-			if projectors.Class(err) != class || (projectors.Hint(err) != "") != (class == projectors.Fatal) {
-				t.Errorf("%s is %s with the hint %q, want %s", state, projectors.Class(err), projectors.Hint(err), class)
+			if sink.Class(err) != class || (sink.Hint(err) != "") != (class == sink.Fatal) {
+				t.Errorf("%s is %s with the hint %q, want %s", state, sink.Class(err), sink.Hint(err), class)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestBlockedChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, err := range []error{s.Promote(t.Context(), 2), s.Retire(t.Context(), 2), s.Drop(t.Context())} {
-		if !errors.Is(err, projectors.ErrBlocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d ", reader.PgConn().PID())) {
+		if !errors.Is(err, sink.ErrBlocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d ", reader.PgConn().PID())) {
 			t.Errorf("a blocked change returns: %v", err)
 		}
 	}

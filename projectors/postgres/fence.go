@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // The term of a view is stored in its row of _terms, and in each of its rows of _writers. A write of documents already
@@ -17,12 +17,12 @@ import (
 // termsFormat is the format of a row of _terms, and of the term in _writers.
 const termsFormat = 1
 
-// UseTerm implements projectors.Store.
+// UseTerm implements sink.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Store. It returns projectors.ErrBlocked while a transaction of the former holder stays
+// Fence implements sink.Store. It returns sink.ErrBlocked while a transaction of the former holder stays
 // open.
 func (s *Store) Fence(ctx context.Context) error {
 	term := s.term.Load()
@@ -97,13 +97,13 @@ func (s *Store) stampWriters(ctx context.Context, tx *pgx.Conn, term uint64) err
 	_, err := tx.Exec(ctx, `UPDATE `+s.client.table(writersTable)+` SET term = $2 WHERE term <> $2
 		AND identity IN (SELECT identity FROM `+s.client.table(generationsTable)+` WHERE view = $1)`, s.view, int64(term))
 	if code(err) == codeUndefinedColumn { // _writers was dropped and created again
-		return fmt.Errorf("%w: %w", projectors.ErrLost, err)
+		return fmt.Errorf("%w: %w", sink.ErrLost, err)
 	}
 	return err
 }
 
-// holdTerm locks the view's term until the transaction ends. It returns a *projectors.TermError if the stored term is
-// higher. It returns projectors.ErrLost if that is lower or missing, so that the runner fences again.
+// holdTerm locks the view's term until the transaction ends. It returns a *sink.TermError if the stored term is
+// higher. It returns sink.ErrLost if that is lower or missing, so that the runner fences again.
 func (s *Store) holdTerm(ctx context.Context, from querier, term uint64) error {
 	if term == 0 {
 		return nil
@@ -115,11 +115,11 @@ func (s *Store) holdTerm(ctx context.Context, from querier, term uint64) error {
 	case err != nil && !errors.Is(err, pgx.ErrNoRows) && !isMissing(err):
 		return err
 	case format > termsFormat:
-		return projectors.Fatalf("run the version that wrote it", "the term of %s has format %d, this version reads %d", s.view, format, termsFormat)
+		return sink.Fatalf("run the version that wrote it", "the term of %s has format %d, this version reads %d", s.view, format, termsFormat)
 	case stored > term:
-		return &projectors.TermError{Term: term, Stored: stored}
+		return &sink.TermError{Term: term, Stored: stored}
 	case stored < term:
-		return fmt.Errorf("term %d is not stored: %w", term, projectors.ErrLost)
+		return fmt.Errorf("term %d is not stored: %w", term, sink.ErrLost)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (g *generation) lacksTerms(ctx context.Context) bool {
 // refusal returns why a statement has not found the generation's rows: the view has a higher term, or the server has
 // lost data.
 func (g *generation) refusal(ctx context.Context) error {
-	if err := g.store.holdTerm(ctx, g.store.client.pool, g.term); err != nil && !errors.Is(err, projectors.ErrLost) {
+	if err := g.store.holdTerm(ctx, g.store.client.pool, g.term); err != nil && !errors.Is(err, sink.ErrLost) {
 		return err
 	}
 	return g.lose()

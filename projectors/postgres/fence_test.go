@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -53,7 +53,7 @@ func TestFenceWaitsForOpenWrite(t *testing.T) {
 	t.Parallel()
 	db, view, ctx := devstack.Postgres(t), sinktest.View(t), t.Context()
 	old, now := fenced(t, storeIn(t, db, view), 1), storeIn(t, db, view)
-	g, err := old.Create(ctx, projectors.Info{Number: 1})
+	g, err := old.Create(ctx, sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestFenceWaitsForOpenWrite(t *testing.T) {
 	}
 	if _, err = l.Exec(ctx, `BEGIN; UPDATE `+old.client.table(writersTable)+` SET writes = writes + 1 WHERE slot = 0`+g.(*generation).slotHasTerm()); err == nil {
 		now.UseTerm(2)
-		if err := now.Fence(ctx); !errors.Is(err, projectors.ErrBlocked) || !strings.Contains(err.Error(), "application node's views") {
+		if err := now.Fence(ctx); !errors.Is(err, sink.ErrBlocked) || !strings.Contains(err.Error(), "application node's views") {
 			t.Errorf("Fence during a write: %v", err)
 		}
 	}
@@ -82,21 +82,21 @@ func TestFenceAfterLostTerms(t *testing.T) {
 		"copy with an older term":      `UPDATE lanternist_views._terms SET term = 1; UPDATE lanternist_views._writers SET term = 1`,
 		"no schema":                    `DROP SCHEMA lanternist_views CASCADE`,
 	} {
-		g, err := fenced(t, s, 2).Create(ctx, projectors.Info{Number: 1})
+		g, err := fenced(t, s, 2).Create(ctx, sink.Info{Number: 1})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		db.Exec(damage)
-		if _, err := g.Write(ctx, 1, []views.Document{sinktest.Order(1, "7", "")}); !errors.Is(err, projectors.ErrLost) {
+		if _, err := g.Write(ctx, 1, []views.Document{sinktest.Order(1, "7", "")}); !errors.Is(err, sink.ErrLost) {
 			t.Errorf("%s: write: %v", name, err)
 		}
-		if err := s.Promote(ctx, 1); !errors.Is(err, projectors.ErrLost) {
+		if err := s.Promote(ctx, 1); !errors.Is(err, sink.ErrLost) {
 			t.Errorf("%s: promote: %v", name, err)
 		}
 	}
 	fenced(t, s, 2)
 	db.Exec(`UPDATE lanternist_views._terms SET format = 2`)
-	if err := s.Fence(ctx); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "format 2") {
+	if err := s.Fence(ctx); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "format 2") {
 		t.Errorf("newer format: %v", err)
 	}
 	if err := errors.Join(s.client.Drop(ctx, s.view), s.client.DropSchema(ctx)); err != nil {

@@ -16,11 +16,11 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // generation is one complete copy of a view's documents, as this process writes it. It implements
-// projectors.Generation.
+// sink.Generation.
 type generation struct {
 	store *Store
 	*record
@@ -52,7 +52,7 @@ type generation struct {
 	mergeFailed atomic.Bool  // mergePending has logged a failure
 }
 
-var _ projectors.Generation = (*generation)(nil)
+var _ sink.Generation = (*generation)(nil)
 
 // opened returns the generation that this process writes from now on, instead of an earlier one with the same identity.
 func (c *Client) opened(s *Store, r *record) *generation {
@@ -145,7 +145,7 @@ func (g *generation) lose() error {
 	if !g.lost.Swap(true) {
 		g.store.client.log.Warn("postgres lost documents", "view", g.store.view, "generation", g.number)
 	}
-	return fmt.Errorf("generation %d of %s: %w", g.number, g.store.view, projectors.ErrLost)
+	return fmt.Errorf("generation %d of %s: %w", g.number, g.store.view, sink.ErrLost)
 }
 
 // trusted returns an error while reads could show an older state than an earlier read did. A lenient read only waits
@@ -167,8 +167,8 @@ func (g *generation) caughtUp(to event.Offset) {
 	}
 }
 
-// Checkpoint implements projectors.Generation.
-func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, ok bool, err error) {
+// Checkpoint implements sink.Generation.
+func (g *generation) Checkpoint(ctx context.Context) (cp sink.Checkpoint, ok bool, err error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
 	var text []byte
@@ -187,7 +187,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 		return cp, false, nil
 	}
 	if err := jsonrecord.Decode(text, jsonrecord.First, &cp); err != nil {
-		return cp, false, projectors.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
+		return cp, false, sink.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.highest.Load() == 0 {
 		broadcast.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
@@ -196,8 +196,8 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 	return cp, true, nil
 }
 
-// SaveCheckpoint implements projectors.Generation. It also removes old deletions, and merges pending lists.
-func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoint) error {
+// SaveCheckpoint implements sink.Generation. It also removes old deletions, and merges pending lists.
+func (g *generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	if g.lost.Load() {
 		return g.lose()
 	}
@@ -270,12 +270,12 @@ func (t *tombstones) reach(offset event.Offset, at time.Time, remember time.Dura
 // idsPage is how many ids are read at once.
 const idsPage = 10_000
 
-// IDs implements projectors.Generation.
+// IDs implements sink.Generation.
 func (g *generation) IDs(ctx context.Context, visit func(id string) error) error {
 	return g.IDsWithPrefix(ctx, "", visit)
 }
 
-// IDsWithPrefix implements projectors.PrefixLister. Ids are ordered by their bytes.
+// IDsWithPrefix implements sink.PrefixLister. Ids are ordered by their bytes.
 func (g *generation) IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error {
 	from := prefix
 	for {
@@ -308,7 +308,7 @@ func (g *generation) idsFrom(ctx context.Context, from string) ([]string, error)
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
-// readError classifies the error of a read. It returns projectors.ErrLost if the table no longer exists.
+// readError classifies the error of a read. It returns sink.ErrLost if the table no longer exists.
 func (g *generation) readError(err error) error {
 	if isMissing(err) {
 		return g.lose()
@@ -316,8 +316,8 @@ func (g *generation) readError(err error) error {
 	return classify(err)
 }
 
-// Documents implements projectors.Generation.
-func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
+// Documents implements sink.Generation.
+func (g *generation) Documents(ctx context.Context, ids []string) ([]sink.Held, error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
 	lookups := make([]string, len(g.Lookups))
@@ -326,9 +326,9 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	}
 	rows, err := g.store.client.pool.Query(ctx, `SELECT t._doc, ARRAY[`+strings.Join(lookups, ", ")+`]::text[]
 		FROM unnest($1::text[]) WITH ORDINALITY AS wanted (id, n) LEFT JOIN `+g.table+` AS t ON t._id = wanted.id ORDER BY wanted.n`, ids)
-	var held []projectors.Held
+	var held []sink.Held
 	if err == nil {
-		held, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (h projectors.Held, err error) {
+		held, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (h sink.Held, err error) {
 			h.LookupNames, err = g.Lookups, row.Scan(&h.Body, &h.Lookups)
 			return h, err
 		})
@@ -339,7 +339,7 @@ func (g *generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Generation.
+// Count implements sink.Generation.
 func (g *generation) Count(ctx context.Context) (n int64, ok bool, err error) {
 	err = g.store.client.pool.QueryRow(ctx, `SELECT count(*) FROM `+g.table+` WHERE _deleted IS NULL`).Scan(&n)
 	if err != nil {

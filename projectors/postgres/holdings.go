@@ -9,13 +9,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/pgconnect"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Holding is what the schema has of a view, written by any number of deployments.
 type Holding struct {
 	View        string
-	Generations []projectors.Info
+	Generations []sink.Info
 }
 
 // Exists reports whether the schema is there, and was made for views.
@@ -36,7 +36,7 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 	var view string
 	var text []byte
 	_, err = pgx.ForEachRow(rows, []any{&view, &text}, func() error {
-		var info projectors.Info
+		var info sink.Info
 		if err := jsonrecord.Decode(text, jsonrecord.First, &info); err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 }
 
 // appendGeneration adds a generation to holdings that are ordered by view.
-func appendGeneration(holdings []Holding, view string, info projectors.Info) []Holding {
+func appendGeneration(holdings []Holding, view string, info sink.Info) []Holding {
 	if len(holdings) == 0 || holdings[len(holdings)-1].View != view {
 		holdings = append(holdings, Holding{View: view})
 	}
@@ -62,7 +62,7 @@ func appendGeneration(holdings []Holding, view string, info projectors.Info) []H
 // Holds reports whether a generation is among the holdings.
 func Holds(holdings []Holding, view string, number int) bool {
 	return slices.ContainsFunc(holdings, func(h Holding) bool {
-		return h.View == view && slices.ContainsFunc(h.Generations, func(g projectors.Info) bool { return g.Number == number })
+		return h.View == view && slices.ContainsFunc(h.Generations, func(g sink.Info) bool { return g.Number == number })
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/comparedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -41,7 +41,7 @@ func TestPackedKeys(t *testing.T) {
 	if last := s.layout.Columns[len(s.layout.Columns)-1]; !last.isKey() || !last.Packed || len(Omissions(view)) > 0 {
 		t.Fatalf("the last column is %+v, and the omissions are %v", last, Omissions(view))
 	}
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash()})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash()})
 	if err != nil {
 		t.Fatal(err)
 	}

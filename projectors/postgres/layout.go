@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/words"
 )
@@ -139,7 +139,7 @@ func lookupColumn(n int) string { return fmt.Sprintf("_lookup%d", n) }
 func (r *record) findStem() (err error) {
 	var ok bool
 	if r.stem, ok = words.Stemmer(r.Language); !ok {
-		err = projectors.Fatalf(hintRebuild, "generation %d stems words in the language %q, which this version does not know", r.Number, r.Language)
+		err = sink.Fatalf(hintRebuild, "generation %d stems words in the language %q, which this version does not know", r.Number, r.Language)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Ledger is a table with a checksum of each document of a view. It belongs to no generation, so its changes are those
@@ -142,7 +142,7 @@ func (l *Ledger) findLive(ctx context.Context) (*record, error) {
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("view %s is not built yet: %w", l.store.view, projectors.ErrNoGeneration)
+	return nil, fmt.Errorf("view %s is not built yet: %w", l.store.view, sink.ErrNoGeneration)
 }
 
 // lockKeys returns the arguments of the advisory lock that triggers share, and that a comparison holds alone.
@@ -296,7 +296,7 @@ func (l *Ledger) Correct(ctx context.Context, ids []string) error {
 }
 
 // Live returns the generation that was last found to be live, or the zero value. It does no I/O.
-func (l *Ledger) Live() (info projectors.Info) {
+func (l *Ledger) Live() (info sink.Info) {
 	if live := l.live.Load(); live != nil {
 		info = live.Info
 	}
@@ -311,7 +311,7 @@ func (l *Ledger) Documents(ctx context.Context, ids []string) (found map[string]
 
 // Read returns those of some documents that exist, by id, and their generation. Just after a promotion, that may be the
 // earlier one. A withdrawn document is nil.
-func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byte, from projectors.Info, err error) {
+func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byte, from sink.Info, err error) {
 	c, live := l.store.client, l.live.Load()
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
@@ -338,7 +338,7 @@ func (l *Ledger) Read(ctx context.Context, ids []string) (found map[string][]byt
 	return found, live.Info, nil
 }
 
-// DropLedger drops the ledger with a name, if it exists, and its triggers. It returns projectors.ErrBlocked at once if
+// DropLedger drops the ledger with a name, if it exists, and its triggers. It returns sink.ErrBlocked at once if
 // another session, such as pg_dump, uses their tables. The triggers then do nothing.
 func (c *Client) DropLedger(ctx context.Context, name string) error {
 	l := &Ledger{store: c.Store(named("")), table: c.table(name)}

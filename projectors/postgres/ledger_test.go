@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -18,7 +18,7 @@ type followedView struct {
 	*Ledger
 	t          *testing.T
 	db         *devstack.Database
-	generation projectors.Generation
+	generation sink.Generation
 	names      *strings.Replacer
 	offset     event.Offset
 }
@@ -107,9 +107,9 @@ func TestLedgerKeepsAWithdrawnDocument(t *testing.T) {
 			t.Errorf("%s, the ledger has %q, want %q", when, got, rows)
 		}
 	}
-	withdraw := func(g projectors.Generation) {
+	withdraw := func(g sink.Generation) {
 		t.Helper()
-		if failed, err := g.(projectors.Withdrawer).Withdraw(t.Context(), v.offset, []views.Document{{ID: "1"}, {ID: "new"}}); err != nil || len(failed) > 0 {
+		if failed, err := g.(sink.Withdrawer).Withdraw(t.Context(), v.offset, []views.Document{{ID: "1"}, {ID: "new"}}); err != nil || len(failed) > 0 {
 			t.Fatalf("withdraw: %v, %v", failed, err)
 		}
 	}
@@ -195,8 +195,8 @@ func TestWriteWithoutARightIsRepeated(t *testing.T) {
 	} {
 		v.exec(sql)
 		failed, err := v.generation.Write(t.Context(), v.offset+1, []views.Document{{ID: "1", Body: []byte(`{}`)}})
-		if code(err) != codeDenied || projectors.Class(err) != projectors.Transient || len(failed) > 0 {
-			t.Errorf("after %s: %v, and the %s error %v", sql, failed, projectors.Class(err), err)
+		if code(err) != codeDenied || sink.Class(err) != sink.Transient || len(failed) > 0 {
+			t.Errorf("after %s: %v, and the %s error %v", sql, failed, sink.Class(err), err)
 		}
 		problems, err := v.store.CheckObjects(t.Context())
 		if err != nil || len(problems) != 1 {
@@ -231,7 +231,7 @@ func TestLedgerDuringDump(t *testing.T) {
 			}
 		}
 	}
-	if !errors.Is(err, projectors.ErrBlocked) {
+	if !errors.Is(err, sink.ErrBlocked) {
 		t.Errorf("got %v", err)
 	}
 	v.write("2")

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // lockWait bounds the wait for an exclusive lock. All later readers of the relation wait, too, so each attempt is short.
@@ -43,7 +43,7 @@ func (s *Store) exclusively(ctx context.Context, wait lockWait, relations []stri
 }
 
 // locking runs a transaction that needs exclusive locks on relations of the schema. If it does not get them in time, it
-// returns projectors.ErrBlocked and names the processes that use the relations.
+// returns sink.ErrBlocked and names the processes that use the relations.
 func (c *Client) locking(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
 	pauses := backoff.New(backoff.Config{Min: lockPause, Max: lockPause})
 	for attempt := 1; ; attempt++ {
@@ -53,7 +53,7 @@ func (c *Client) locking(ctx context.Context, wait lockWait, relations []string,
 			}
 			return change(tx)
 		})
-		switch isNamed := errors.Is(err, projectors.ErrBlocked); {
+		switch isNamed := errors.Is(err, sink.ErrBlocked); {
 		case !isNamed && code(err) != codeLockNotAvailable && !errors.Is(err, errLongReader):
 			return classify(err)
 		case attempt == wait.attempts && isNamed:
@@ -101,7 +101,7 @@ WHERE l.granted AND l.mode = 'AccessShareLock' AND l.pid IS DISTINCT FROM pg_bac
 const processName = `format('process %s (%s)', a.pid, concat_ws(', ', 'user ' || a.usename, 'application ' || nullif(a.application_name, ''),
   a.state || ' since ' || date_trunc('second', a.state_change)))`
 
-// blocked returns projectors.ErrBlocked with the three oldest transactions that have a lock on one of the relations.
+// blocked returns sink.ErrBlocked with the three oldest transactions that have a lock on one of the relations.
 func (c *Client) blocked(ctx context.Context, relations []string) error {
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
@@ -115,9 +115,9 @@ func (c *Client) blocked(ctx context.Context, relations []string) error {
   ORDER BY a.xact_start, holder LIMIT 3) AS oldest`, quote(c.cfg.Schema), relations).Scan(&holders)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w; find its process: %w", projectors.ErrBlocked, err)
+		return fmt.Errorf("%w; find its process: %w", sink.ErrBlocked, err)
 	case holders == nil:
-		return projectors.ErrBlocked
+		return sink.ErrBlocked
 	}
-	return fmt.Errorf("%w: %s", projectors.ErrBlocked, *holders)
+	return fmt.Errorf("%w: %s", sink.ErrBlocked, *holders)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // While a dump or a report lasts, no change asks for a lock behind which readers would wait.
@@ -24,7 +24,7 @@ func TestLongReaderDelaysNoOther(t *testing.T) {
 	}
 	ask(t, tx, "SELECT _id FROM lanternist_views.t")
 	for _, err := range []error{v.store.Promote(t.Context(), 2), v.store.Drop(t.Context()), v.client.DeleteGeneration(t.Context(), "t", 1)} {
-		if !errors.Is(err, projectors.ErrBlocked) || !strings.Contains(err.Error(), "has a lock on") {
+		if !errors.Is(err, sink.ErrBlocked) || !strings.Contains(err.Error(), "has a lock on") {
 			t.Errorf("a change under a long reader: %v", err)
 		}
 	}

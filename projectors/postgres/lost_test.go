@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -25,7 +25,7 @@ func TestLostWrites(t *testing.T) {
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	s := testClient(t, func(cfg *Config) { cfg.URL = server.Database().URL() }).Store(sinktest.View(t))
 	first, second := sinktest.Order(1, "7", "first"), sinktest.Order(1, "7", "second")
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestLostWrites(t *testing.T) {
 		if _, err := g.Write(t.Context(), version, []views.Document{doc}); err != nil {
 			return err
 		}
-		return g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: version})
+		return g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: version})
 	}
 	if err := errors.Join(write(1, first), s.Promote(t.Context(), 1)); err != nil {
 		t.Fatal(err)
@@ -55,10 +55,10 @@ func TestLostWrites(t *testing.T) {
 		}
 		return nil
 	})
-	if _, _, err := g.Checkpoint(t.Context()); !errors.Is(err, projectors.ErrLost) {
+	if _, _, err := g.Checkpoint(t.Context()); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("checkpoint of a server that has lost documents: %v", err)
 	}
-	if err := write(3, second); !errors.Is(err, projectors.ErrLost) {
+	if err := write(3, second); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("write to a server that has lost documents: %v", err)
 	}
 	if g, err = s.Open(t.Context(), 1); err != nil {
@@ -116,7 +116,7 @@ func TestNothingIsLost(t *testing.T) {
 // Deletions are removed in pieces when they are old enough.
 func TestOldDeletions(t *testing.T) {
 	c := testClient(t, func(cfg *Config) { cfg.Tombstones = time.Nanosecond })
-	g, err := c.Store(sinktest.View(t)).Create(t.Context(), projectors.Info{Number: 1})
+	g, err := c.Store(sinktest.View(t)).Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestOldDeletions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range []string{"10001", "1", "0"} {
-		if err := g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}); err != nil {
+		if err := g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 2}); err != nil {
 			t.Fatal(err)
 		}
 		if got := ask(t, c.pool, "SELECT count(*)::text FROM lanternist_views._orders_1"); got != want {

@@ -9,13 +9,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
 // Maintain protects the tables. It repairs the SQL view of the live generation, and keeps its home and its dictionary
 // current, unless owned returns an error for the generation.
-func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) error) error {
+func (s *Store) Maintain(ctx context.Context, owned func(live sink.Info) error) error {
 	repairErr := errors.Join(s.keepProtected(ctx), s.repairSQLView(ctx, owned), s.watchObjects(ctx))
 	if err := s.recordHome(ctx, owned); err != nil {
 		repairErr = errors.Join(repairErr, fmt.Errorf("record the home of %s: %w", s.view, classify(err)))
@@ -31,7 +31,7 @@ func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) e
 
 // repairSQLView creates a missing SQL view, replaces one that reads another generation, and gives columns their types
 // once nothing depends on it. While nothing is wrong or changed, it only reads one row of the catalog.
-func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.Info) error) error {
+func (s *Store) repairSQLView(ctx context.Context, owned func(live sink.Info) error) error {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
 	const find = `SELECT (SELECT xmin::text FROM pg_rewrite WHERE ev_class = to_regclass($1) AND rulename = '_RETURN')`
@@ -69,8 +69,8 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 	})
 	if err != nil {
 		err = fmt.Errorf("repair SQL view of %s: %w", s.view, err)
-		if projectors.Class(err) == projectors.Fatal && !errors.Is(err, journal.ErrFenced) {
-			s.warn([]string{err.Error() + "; " + projectors.Hint(err)})
+		if sink.Class(err) == sink.Fatal && !errors.Is(err, journal.ErrFenced) {
+			s.warn([]string{err.Error() + "; " + sink.Hint(err)})
 		} else {
 			s.distrust()
 		}

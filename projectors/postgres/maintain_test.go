@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -27,9 +27,9 @@ func TestFirstPromotionIsNoMissingSQLView(t *testing.T) {
 	}
 	repaired := make(chan error, 1)
 	go func() {
-		err := projectors.ErrBlocked
-		for errors.Is(err, projectors.ErrBlocked) {
-			err = v.store.repairSQLView(ctx, func(projectors.Info) error { return nil })
+		err := sink.ErrBlocked
+		for errors.Is(err, sink.ErrBlocked) {
+			err = v.store.repairSQLView(ctx, func(sink.Info) error { return nil })
 		}
 		repaired <- err
 	}()

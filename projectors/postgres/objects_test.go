@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -43,7 +43,7 @@ func TestHarmfulChangesAreNamed(t *testing.T) {
 		"ALTER VIEW lanternist_views.t OWNER TO " + other:                                       "its owner may not read",
 	} {
 		v.db.Exec(change)
-		_ = v.store.Maintain(t.Context(), func(projectors.Info) error { return nil }) // it fails without some rights
+		_ = v.store.Maintain(t.Context(), func(sink.Info) error { return nil }) // it fails without some rights
 		v.wantWarning(want)
 		for _, warning := range *v.store.harm.Load() {
 			_, statement, _ := strings.Cut(warning, "; run: ")

@@ -8,11 +8,11 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // PeekCheckpoint reads the checkpoint of a generation that another process writes. Unlike Open, it writes nothing.
-func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp projectors.Checkpoint, ok bool, err error) {
+func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp sink.Checkpoint, ok bool, err error) {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
 	var text []byte

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -31,7 +31,7 @@ func TestCheckpointMergesPendingLists(t *testing.T) {
 		if failures, err := g.Write(t.Context(), version, docs); err != nil || len(failures) > 0 {
 			t.Fatal(failures, err)
 		}
-		if err := g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: version}); err != nil {
+		if err := g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: version}); err != nil {
 			t.Fatal(err)
 		}
 		var pages int

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const hintVectors = "install pgvector 0.8 or later on the server of the postgres section, and run there as a superuser: CREATE EXTENSION vector"
@@ -53,14 +53,14 @@ func (c *Client) preparePgvector(ctx context.Context, keep bool) (schema string,
 			if code(err) == codeDenied {
 				hint = createPgvector + asSuperuser
 			}
-			return "", projectors.Fatalf(hint, "the embedding section needs pgvector: %w", err)
+			return "", sink.Fatalf(hint, "the embedding section needs pgvector: %w", err)
 		}
 	}
 	if err != nil {
 		return "", classify(err)
 	}
 	if !e.usable {
-		return "", projectors.Fatalf(grantUsage(e.schema, e.role)+asSuperuser, "the embedding section needs pgvector, but the user may not use its schema %s", e.schema)
+		return "", sink.Fatalf(grantUsage(e.schema, e.role)+asSuperuser, "the embedding section needs pgvector, but the user may not use its schema %s", e.schema)
 	}
 	return e.schema, checkVectorVersion(e.version)
 }
@@ -85,7 +85,7 @@ func (c *Client) VectorSQL(ctx context.Context, role string) string {
 func checkVectorVersion(version string) error {
 	var major, minor int
 	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil || major == 0 && minor < 8 {
-		return projectors.Fatalf("install pgvector 0.8 or later, and run: ALTER EXTENSION vector UPDATE", "the database has pgvector %s, which misses matches of filters", version)
+		return sink.Fatalf("install pgvector 0.8 or later, and run: ALTER EXTENSION vector UPDATE", "the database has pgvector %s, which misses matches of filters", version)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (c *Client) CheckVectors(ctx context.Context) error {
 	err := c.pool.QueryRow(ctx, `SELECT coalesce(installed_version, default_version) FROM pg_available_extensions WHERE name = 'vector'`).Scan(&version)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
-		return projectors.Fatalf(hintVectors, "the embedding section needs pgvector, which the server does not have")
+		return sink.Fatalf(hintVectors, "the embedding section needs pgvector, which the server does not have")
 	case err != nil:
 		return fmt.Errorf("look for pgvector: %w", err)
 	}

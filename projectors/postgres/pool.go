@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/internal/pgconnect"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // pool runs statements with fixedSettings. It is safe for concurrent use.
@@ -130,18 +130,18 @@ func (l lease) end(ctx context.Context, err error) error {
 }
 
 // acquire returns a connection that has the settings. The caller must call its end. A server that gives no usable
-// session cannot be read, so every error is projectors.ErrUnanswered.
+// session cannot be read, so every error is sink.ErrUnanswered.
 func (p *pool) acquire(ctx context.Context) (lease, error) {
 	conn, err := p.conns.Acquire(ctx)
 	if err != nil {
-		return lease{}, projectors.Unanswered(p.url.Explain(err))
+		return lease{}, sink.Unanswered(p.url.Explain(err))
 	}
 	l := lease{conn}
 	if l.isDirect() {
 		return l, nil
 	}
 	if err := p.begin(ctx, conn.Conn()); err != nil {
-		return lease{}, projectors.Unanswered(l.end(ctx, err))
+		return lease{}, sink.Unanswered(l.end(ctx, err))
 	}
 	return l, nil
 }

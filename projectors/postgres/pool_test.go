@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -35,7 +35,7 @@ func useStore(t *testing.T, c *Client) {
 	}
 	s := c.Store(sinktest.Shop(t))
 	for number := 1; number <= 2; number++ {
-		g, err := s.Create(ctx, projectors.Info{Number: number})
+		g, err := s.Create(ctx, sink.Info{Number: number})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,7 +55,7 @@ func useStore(t *testing.T, c *Client) {
 				return err
 			})
 		}
-		if err := errors.Join(group.Wait(), g.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 1}), s.Prepare(ctx, number)); err != nil {
+		if err := errors.Join(group.Wait(), g.SaveCheckpoint(ctx, sink.Checkpoint{Offset: 1}), s.Prepare(ctx, number)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestReadOnlyDatabaseIsNotWritten(t *testing.T) {
 	admin := db.Conn(t.Context())
 	alterDatabase(db, "default_transaction_read_only = on")
 	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(sinktest.Shop(t))
-	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); code(err) != codeReadOnly || projectors.Class(err) != projectors.Transient {
+	if _, err := s.Create(t.Context(), sink.Info{Number: 1}); code(err) != codeReadOnly || sink.Class(err) != sink.Transient {
 		t.Fatalf("want a transient error of a read-only transaction: %v", err)
 	}
 	if _, err := admin.Exec(t.Context(), "ALTER DATABASE "+db.Name()+" RESET default_transaction_read_only"); err != nil {
@@ -176,9 +176,9 @@ func TestEncodingOfTheDatabase(t *testing.T) {
 	useStore(t, clientOf("SQL_ASCII"))
 
 	c := clientOf("LATIN1")
-	_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
+	_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), sink.Info{Number: 1})
 	for _, err := range []error{err, c.Check(t.Context())} {
-		if projectors.Hint(err) != hintEncoding || !strings.Contains(err.Error(), "LATIN1") {
+		if sink.Hint(err) != hintEncoding || !strings.Contains(err.Error(), "LATIN1") {
 			t.Errorf("a database in LATIN1: %v", err)
 		}
 	}
@@ -212,8 +212,8 @@ func TestLostWritesBehindAPooler(t *testing.T) {
 	db.Exec("DELETE FROM lanternist_views._orders_1; UPDATE lanternist_views._writers SET writes = 0",
 		"SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()")
 	devstack.Eventually(t, time.Minute, func() error {
-		err := g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 1})
-		if !errors.Is(err, projectors.ErrLost) {
+		err := g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 1})
+		if !errors.Is(err, sink.ErrLost) {
 			return errors.Join(errors.New("the loss is not found"), err)
 		}
 		return nil

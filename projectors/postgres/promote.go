@@ -8,10 +8,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// Prepare implements projectors.Preparer. It vacuums and analyzes the tables, because without statistics and visible
+// Prepare implements sink.Preparer. It vacuums and analyzes the tables, because without statistics and visible
 // pages the first searches would be slow. It also fills the dictionary, and indexes the words. Promote then waits for
 // the snapshots that existed at this call.
 func (s *Store) Prepare(ctx context.Context, number int) error {
@@ -31,8 +31,8 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 		return err
 	}
 	r, err := s.record(ctx, c.pool, number)
-	if errors.Is(err, projectors.ErrNoGeneration) {
-		return fmt.Errorf("%w: %w", projectors.ErrLost, err)
+	if errors.Is(err, sink.ErrNoGeneration) {
+		return fmt.Errorf("%w: %w", sink.ErrLost, err)
 	}
 	if err == nil && r.Embedding != nil {
 		err = c.pool.vacuum(ctx, c.vectors(r))
@@ -78,7 +78,7 @@ func (c *Client) hasWordIndexes(ctx context.Context, r *record) (has bool, err e
 // prepareOnce prepares a searched generation for which Prepare was never called.
 func (s *Store) prepareOnce(ctx context.Context, number int) error {
 	r, err := s.record(ctx, s.client.pool, number)
-	if errors.Is(err, projectors.ErrNoGeneration) {
+	if errors.Is(err, sink.ErrNoGeneration) {
 		return nil // promote reports it, after it has compared the term
 	}
 	if err != nil || !r.Searched {
@@ -99,7 +99,7 @@ func (c *Client) isPrepared(ctx context.Context, r *record) (bool, error) {
 	return len(about) > 0, err
 }
 
-// Promote implements projectors.Store. It returns projectors.ErrBlocked while a transaction that has read the SQL view
+// Promote implements sink.Store. It returns sink.ErrBlocked while a transaction that has read the SQL view
 // stays open, or one whose snapshot is older than Prepare. Neither applies after Client.ShowAhead.
 func (s *Store) Promote(ctx context.Context, number int) error {
 	err := s.prepareOnce(ctx, number)
@@ -142,10 +142,10 @@ func (s *Store) beginShowing(ctx context.Context, tx *pgx.Conn, number int) (r *
 	return r, present, s.yieldToSnapshots(ctx, tx, r, present)
 }
 
-// orLost adds projectors.ErrLost to the error of a missing table, which no repetition brings back.
+// orLost adds sink.ErrLost to the error of a missing table, which no repetition brings back.
 func orLost(err error) error {
 	if isMissing(err) {
-		return fmt.Errorf("%w: %w", projectors.ErrLost, err)
+		return fmt.Errorf("%w: %w", sink.ErrLost, err)
 	}
 	return err
 }

@@ -11,16 +11,16 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 )
 
 // createdWith creates a generation that has one document.
-func createdWith(t *testing.T, s *Store, number int, id, body string) projectors.Generation {
+func createdWith(t *testing.T, s *Store, number int, id, body string) sink.Generation {
 	t.Helper()
-	g, err := s.Create(t.Context(), projectors.Info{Number: number, Hash: s.hash})
+	g, err := s.Create(t.Context(), sink.Info{Number: number, Hash: s.hash})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,8 +88,8 @@ func TestPromotionUnderReaders(t *testing.T) {
 	ask(t, tx, read)
 	promoted := make(chan error, 1)
 	go func() {
-		err := projectors.ErrBlocked
-		for errors.Is(err, projectors.ErrBlocked) {
+		err := sink.ErrBlocked
+		for errors.Is(err, sink.ErrBlocked) {
 			err = s.Promote(t.Context(), 2)
 		}
 		promoted <- err

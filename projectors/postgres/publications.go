@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // hintPublications is what can be done about a publication of all tables.
@@ -26,7 +26,7 @@ func (c *Client) Check(ctx context.Context) error {
 	}
 	if !mayCreate {
 		hint := SchemaSQL(c.cfg.Schema, role) + asSuperuser
-		return projectors.Fatalf(hint, "the user may not create tables in schema %s", c.cfg.Schema)
+		return sink.Fatalf(hint, "the user may not create tables in schema %s", c.cfg.Schema)
 	}
 	if err := c.checkEncoding(ctx, c.pool); err != nil {
 		return classify(err)
@@ -51,7 +51,7 @@ func (c *Client) unpublished(ctx context.Context, from querier) error {
 		return err
 	}
 	if len(names) > 0 {
-		return projectors.Fatalf(hintPublications, "publication %s is FOR ALL TABLES: it would include the tables of views, and its subscribers would stop", strings.Join(names, ", "))
+		return sink.Fatalf(hintPublications, "publication %s is FOR ALL TABLES: it would include the tables of views, and its subscribers would stop", strings.Join(names, ", "))
 	}
 	var inSchema bool // publications of whole schemas came with Postgres 15
 	if err := from.QueryRow(ctx, `SELECT to_regclass('pg_catalog.pg_publication_namespace') IS NOT NULL AND to_regnamespace($1) IS NOT NULL`, quote(c.cfg.Schema)).Scan(&inSchema); err != nil || !inSchema {
@@ -59,7 +59,7 @@ func (c *Client) unpublished(ctx context.Context, from querier) error {
 	}
 	err = from.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_publication_namespace WHERE pnnspid = to_regnamespace($1)::oid)`, quote(c.cfg.Schema)).Scan(&inSchema)
 	if err == nil && inSchema {
-		return projectors.Fatalf(hintPublications, "a publication includes schema %s, which holds views: its subscribers would stop", c.cfg.Schema)
+		return sink.Fatalf(hintPublications, "a publication includes schema %s, which holds views: its subscribers would stop", c.cfg.Schema)
 	}
 	if err != nil {
 		return fmt.Errorf("read publications: %w", err)

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -80,7 +80,7 @@ func (s *Store) readLive(ctx context.Context, what string, ask func(ctx context.
 }
 
 // Guard makes each read of the view call admit with the live generation, and return its error instead of documents.
-func (s *Store) Guard(admit func(live projectors.Info) error) { s.admit.Store(&admit) }
+func (s *Store) Guard(admit func(live sink.Info) error) { s.admit.Store(&admit) }
 
 // trusted returns the error of the guard, or query.ErrUnavailable while documents that the server has lost are missing.
 // g is nil unless this process writes the generation.

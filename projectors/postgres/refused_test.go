@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -26,7 +26,7 @@ func manyWords(n int) string {
 func TestRefusedValues(t *testing.T) {
 	t.Parallel()
 	s := testClient(t, nil).Store(sinktest.Shop(t, "postgres: {indexes: [note]}"))
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestRefusedValues(t *testing.T) {
 				t.Fatal(err)
 			}
 			if test.parked {
-				if len(failed) != 1 || failed[0].Index != 1 || projectors.Class(failed[0].Err) != projectors.Permanent {
+				if len(failed) != 1 || failed[0].Index != 1 || sink.Class(failed[0].Err) != sink.Permanent {
 					t.Errorf("parked: %v", failed)
 				}
 				return

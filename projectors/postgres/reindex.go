@@ -11,12 +11,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // KeepIndexes gives the live generation the indexes of its definition, while it is read and written. It completes what
 // an interrupted call has left. It does nothing unless the generation has the store's definition, and is owned.
-func (s *Store) KeepIndexes(ctx context.Context, owned func(live projectors.Info) error) error {
+func (s *Store) KeepIndexes(ctx context.Context, owned func(live sink.Info) error) error {
 	records, err := s.records(ctx, s.client.pool)
 	live := slices.IndexFunc(records, func(r *record) bool {
 		return r.Live && r.Hash == s.hash && r.Searched && owned(r.Info) == nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
@@ -20,7 +20,7 @@ func succeeds(t *testing.T, err error) {
 	}
 }
 
-func ownsAll(projectors.Info) error { return nil }
+func ownsAll(sink.Info) error { return nil }
 
 // relabeled gives the generation another definition, as a runner does.
 func (l liveTable) relabeled(view *views.View) liveTable {
@@ -29,7 +29,7 @@ func (l liveTable) relabeled(view *views.View) liveTable {
 	if !next.Fits(l.Store) {
 		l.t.Fatalf("a rebuild is needed for %s", view.Source())
 	}
-	succeeds(l.t, next.Relabel(l.t.Context(), l.Store, projectors.Info{Number: 1, Hash: view.Hash()}))
+	succeeds(l.t, next.Relabel(l.t.Context(), l.Store, sink.Info{Number: 1, Hash: view.Hash()}))
 	return liveTable{l.t, next}
 }
 
@@ -42,7 +42,7 @@ func (l liveTable) definitions(table string) string {
 // wantIndexesOfRebuild compares the indexes with those of a new generation.
 func (l liveTable) wantIndexesOfRebuild() {
 	l.t.Helper()
-	_, err := l.Create(l.t.Context(), projectors.Info{Number: 2})
+	_, err := l.Create(l.t.Context(), sink.Info{Number: 2})
 	succeeds(l.t, err)
 	if got, want := l.definitions("_t_1"), l.definitions("_t_2"); got != want || len(l.Warnings()) > 0 {
 		l.t.Errorf("got\n%s\nwant\n%s\nwarnings: %q", got, want, l.Warnings())

@@ -8,13 +8,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-var _ projectors.PrefixLister = (*generation)(nil)
+var _ sink.PrefixLister = (*generation)(nil)
 
-// Fits implements projectors.Store.
-func (s *Store) Fits(earlier projectors.Store) bool {
+// Fits implements sink.Store.
+func (s *Store) Fits(earlier sink.Store) bool {
 	other, ok := earlier.(*Store)
 	if !ok {
 		return false
@@ -24,8 +24,8 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 	return reflect.DeepEqual(own, other.layout)
 }
 
-// Relabel implements projectors.Store.
-func (s *Store) Relabel(ctx context.Context, _ projectors.Store, info projectors.Info) error {
+// Relabel implements sink.Store.
+func (s *Store) Relabel(ctx context.Context, _ sink.Store, info sink.Info) error {
 	defer s.live.Store(nil)
 	info.Live = false // a column has that
 	text, err := json.Marshal(info)
@@ -36,7 +36,7 @@ func (s *Store) Relabel(ctx context.Context, _ projectors.Store, info projectors
 		done, err := tx.Exec(ctx, `UPDATE `+s.client.table(generationsTable)+` SET info = $1 WHERE view = $2 AND number = $3`,
 			string(text), s.view, info.Number)
 		if isMissing(err) || err == nil && done.RowsAffected() == 0 {
-			return projectors.ErrLost
+			return sink.ErrLost
 		}
 		return err
 	})

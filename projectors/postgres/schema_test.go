@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -19,9 +19,9 @@ func TestNothingIsCreatedUnderAPublicationOfAllTables(t *testing.T) {
 		db := devstack.Postgres(t)
 		db.Exec("CREATE SCHEMA lanternist_views", "CREATE PUBLICATION theirs "+publication)
 		c := testClient(t, func(cfg *Config) { cfg.URL = db.URL() })
-		_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), projectors.Info{Number: 1})
+		_, err := c.Store(sinktest.Shop(t)).Create(t.Context(), sink.Info{Number: 1})
 		for _, err := range []error{err, c.Check(t.Context())} {
-			if projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "its subscribers would stop") {
+			if sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "its subscribers would stop") {
 				t.Errorf("%s: %v", publication, err)
 			}
 		}
@@ -45,10 +45,10 @@ func TestCheckOfRights(t *testing.T) {
 	for _, state := range []string{"SELECT 'no schema'", "DROP SCHEMA lanternist_views; CREATE SCHEMA lanternist_views"} {
 		db.Exec(state)
 		err := c.Check(t.Context())
-		if projectors.Class(err) != projectors.Fatal {
+		if sink.Class(err) != sink.Fatal {
 			t.Fatalf("after %s: %v", state, err)
 		}
-		db.Exec(projectors.Hint(err), projectors.Hint(err))
+		db.Exec(sink.Hint(err), sink.Hint(err))
 		if err := c.Check(t.Context()); err != nil {
 			t.Errorf("after %s and the fix: %v", state, err)
 		}
@@ -59,7 +59,7 @@ func TestCheckOfRights(t *testing.T) {
 func TestOwnIndexes(t *testing.T) {
 	c := testClient(t, nil)
 	s := c.Store(sinktest.Shop(t, "postgres: {indexes: [note, [status, total], items.sku]}"))
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/sinktest"
@@ -47,14 +47,14 @@ func TestMeaning(t *testing.T) {
 type namedProducts struct {
 	*testing.T
 	store      *Store
-	generation projectors.Generation
+	generation sink.Generation
 	version    event.Offset
 }
 
 func newNamedProducts(t *testing.T, sections string, names ...string) *namedProducts {
 	p := &namedProducts{T: t, store: testClient(t, nil).Store(searchtest.View(t, sections))}
 	var err error
-	p.generation, err = p.store.Create(t.Context(), projectors.Info{Number: 1})
+	p.generation, err = p.store.Create(t.Context(), sink.Info{Number: 1})
 	p.check(err)
 	p.put(0, names...)
 	p.check(errors.Join(p.store.Prepare(t.Context(), 1), p.store.Promote(t.Context(), 1)))
@@ -121,7 +121,7 @@ func TestDictionaryFollowsTheDocuments(t *testing.T) {
 	p := newNamedProducts(t, "text: {}", "Marguerite", "Ferdinand")
 	p.put(0, "Philomena")
 	devstack.Eventually(t, time.Minute, func() error {
-		p.check(p.store.Maintain(t.Context(), func(projectors.Info) error { return nil }))
+		p.check(p.store.Maintain(t.Context(), func(sink.Info) error { return nil }))
 		if words := p.dictionary(); strings.Contains(words, "marguerite") || !strings.Contains(words, "=philomena") {
 			return fmt.Errorf("the dictionary has %q", words)
 		}
@@ -152,8 +152,8 @@ func TestDictionaryIsDue(t *testing.T) {
 func TestEmbeddingNamesTheMissingExtension(t *testing.T) {
 	c := testClient(t, func(c *Config) { c.URL = devstack.Postgres(t, devstack.Version("14")).URL() })
 	view := searchtest.View(t, "text: {}\nembedding: {embedder: e, model: m, dimensions: 3, document: '{name}'}")
-	_, err := c.Store(view).Create(t.Context(), projectors.Info{Number: 1})
-	if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) != hintVectors {
+	_, err := c.Store(view).Create(t.Context(), sink.Info{Number: 1})
+	if sink.Class(err) != sink.Fatal || sink.Hint(err) != hintVectors {
 		t.Errorf("got %v", err)
 	}
 }

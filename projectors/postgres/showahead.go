@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Upcoming is a complete generation that is about to be promoted.
@@ -21,7 +21,7 @@ type Upcoming struct {
 type showRequest struct {
 	generation int
 	ended      <-chan struct{} // of the call's context
-	blocked    error           // the call's projectors.ErrBlocked, or nil
+	blocked    error           // the call's sink.ErrBlocked, or nil
 }
 
 // isActive reports whether there is a request, and its caller still intends the promotion.
@@ -38,7 +38,7 @@ func (q *showRequest) isActive() bool {
 }
 
 // ShowAhead makes the SQL views show some generations, all in one transaction. No reader can then block their Promote.
-// It returns projectors.ErrBlocked where one of the promotions would, and for the snapshots that existed at the first call
+// It returns sink.ErrBlocked where one of the promotions would, and for the snapshots that existed at the first call
 // with this context. Warnings then has that error, too.
 //
 // If the context or the process ends before a promotion, Maintain makes the SQL view show the live generation again.
@@ -72,7 +72,7 @@ func (c *Client) ShowAhead(ctx context.Context, list []Upcoming) error {
 	for _, u := range list {
 		u.Store.distrust()
 	}
-	if errors.Is(err, projectors.ErrBlocked) {
+	if errors.Is(err, sink.ErrBlocked) {
 		request(err)
 	}
 	return fmt.Errorf("switch the SQL views: %w", err)
@@ -109,7 +109,7 @@ func (s *Store) admitAhead(ctx context.Context, tx *pgx.Conn, number int) (*reco
 		return nil, err
 	}
 	r, present, err := s.beginShowing(ctx, tx, number)
-	if errors.Is(err, projectors.ErrNoGeneration) || err == nil && (!present.exists || present.reads(r.table)) {
+	if errors.Is(err, sink.ErrNoGeneration) || err == nil && (!present.exists || present.reads(r.table)) {
 		return nil, nil
 	}
 	if err != nil {

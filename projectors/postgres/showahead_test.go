@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/sinktest"
 )
 
@@ -78,7 +78,7 @@ func TestSQLViewReturnsWithoutAPromotion(t *testing.T) {
 				if err := v.store.Retire(ctx, 2); err != nil {
 					t.Fatal(err)
 				}
-				if err := v.store.Promote(ctx, 2); !errors.Is(err, projectors.ErrNoGeneration) {
+				if err := v.store.Promote(ctx, 2); !errors.Is(err, sink.ErrNoGeneration) {
 					t.Errorf("promotion of the removed generation: %v", err)
 				}
 			}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // A snapshot that is older than the rows of a generation would find too few of them behind the SQL view. So the SQL view
@@ -43,7 +43,7 @@ func (s *Store) noteSnapshots(ctx context.Context, number int) error {
 	return err
 }
 
-// yieldToSnapshots returns projectors.ErrBlocked while a noted snapshot remains whose session can read the SQL view, or
+// yieldToSnapshots returns sink.ErrBlocked while a noted snapshot remains whose session can read the SQL view, or
 // an object that depends on it. A SQL view without documents does not wait: the API would have none meanwhile.
 func (s *Store) yieldToSnapshots(ctx context.Context, tx *pgx.Conn, r *record, present sqlView) error {
 	older := s.older.Load()
@@ -57,5 +57,5 @@ func (s *Store) yieldToSnapshots(ctx context.Context, tx *pgx.Conn, r *record, p
 	if err != nil || holders == nil {
 		return err
 	}
-	return fmt.Errorf("%w: the new documents of %s.%s are not in the older snapshot of %s", projectors.ErrBlocked, s.client.cfg.Schema, s.view, *holders)
+	return fmt.Errorf("%w: the new documents of %s.%s are not in the older snapshot of %s", sink.ErrBlocked, s.client.cfg.Schema, s.view, *holders)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -35,7 +35,7 @@ func (v *changingView) complete(body string) {
 
 func wantBlockedBy(t *testing.T, err error, conn *pgx.Conn, text string) {
 	t.Helper()
-	if !errors.Is(err, projectors.ErrBlocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d ", conn.PgConn().PID())) ||
+	if !errors.Is(err, sink.ErrBlocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d ", conn.PgConn().PID())) ||
 		!strings.Contains(err.Error(), text) {
 		t.Fatalf("got %v, want process %d and %q", err, conn.PgConn().PID(), text)
 	}

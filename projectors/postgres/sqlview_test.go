@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views/query"
@@ -57,7 +58,7 @@ func (v *changingView) build(body string) {
 
 func (v *changingView) maintain() {
 	v.t.Helper()
-	if err := v.store.Maintain(v.t.Context(), func(projectors.Info) error { return nil }); err != nil {
+	if err := v.store.Maintain(v.t.Context(), func(sink.Info) error { return nil }); err != nil {
 		v.t.Fatal(err)
 	}
 }
@@ -151,7 +152,7 @@ func TestSQLViewWithDependents(t *testing.T) {
 	v.wantWarning("column qty of lanternist_views.t", "column qty_2", "view public.report")
 
 	// What users have built on the SQL view is not dropped with it.
-	if err := v.store.Drop(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "view public.report depends on view") {
+	if err := v.store.Drop(t.Context()); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "view public.report depends on view") {
 		t.Errorf("drop a view that another one uses: %v", err)
 	}
 	v.db.Exec("DROP VIEW public.report")
@@ -171,7 +172,7 @@ func TestSQLViewOfAnOlderVersion(t *testing.T) {
 		v.store, v.number = v.client.Store(sinktest.Shop(t, "postgres: {indexes: [id]}", "cache: {lookups: [status]}")), 1
 		const definition = "SELECT pg_get_viewdef('lanternist_views.orders')"
 		wantDefinition := ask(t, v.client.pool, definition)
-		if err := v.store.Maintain(t.Context(), func(projectors.Info) error { return query.ErrUpgrading }); err != nil {
+		if err := v.store.Maintain(t.Context(), func(sink.Info) error { return query.ErrUpgrading }); err != nil {
 			t.Fatal(err)
 		}
 		v.want(definition, wantDefinition)
@@ -225,7 +226,7 @@ func TestSQLColumnStaysWithItsPath(t *testing.T) {
 
 	// A SQL view that was dropped returns with the same names, and without the columns of removed fields.
 	v.db.Exec("DROP VIEW lanternist_views.t")
-	if err := v.store.Maintain(t.Context(), func(projectors.Info) error { return projectors.ErrForeign }); err != nil {
+	if err := v.store.Maintain(t.Context(), func(sink.Info) error { return projectors.ErrForeign }); err != nil {
 		t.Fatal(err)
 	}
 	v.want("SELECT to_regclass('lanternist_views.t')::text", "null")
@@ -243,10 +244,10 @@ func TestSQLViewOfAUserIsLeftAlone(t *testing.T) {
 	v.define("{id: }")
 	v.build(`{"id":1}`)
 	v.db.Exec("DROP VIEW lanternist_views.t; CREATE VIEW lanternist_views.t AS SELECT 'theirs' AS whose")
-	if err := v.store.Promote(t.Context(), 1); projectors.Hint(err) != hintWrongObject {
+	if err := v.store.Promote(t.Context(), 1); sink.Hint(err) != hintWrongObject {
 		t.Errorf("promotion: %v", err)
 	}
-	if err := v.store.Maintain(t.Context(), func(projectors.Info) error { return nil }); projectors.Hint(err) != hintWrongObject {
+	if err := v.store.Maintain(t.Context(), func(sink.Info) error { return nil }); sink.Hint(err) != hintWrongObject {
 		t.Errorf("maintenance: %v", err)
 	}
 	v.wantWarning("was not made by Lanternist")
@@ -293,7 +294,7 @@ func TestTableOfTheLiveGenerationIsDropped(t *testing.T) {
 	}
 	_, _, err = g.Checkpoint(t.Context())
 	for _, err := range []error{err, v.store.Prepare(t.Context(), 1), v.store.Promote(t.Context(), 1)} {
-		if !errors.Is(err, projectors.ErrLost) {
+		if !errors.Is(err, sink.ErrLost) {
 			t.Errorf("a generation without its table: %v", err)
 		}
 	}

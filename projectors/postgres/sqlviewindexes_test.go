@@ -4,17 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // reindex gives the live generation the definition and the indexes of the store.
 func (v *changingView) reindex() {
 	v.t.Helper()
-	if err := v.store.Relabel(v.t.Context(), nil, projectors.Info{Number: v.number, Hash: v.store.hash}); err != nil {
+	if err := v.store.Relabel(v.t.Context(), nil, sink.Info{Number: v.number, Hash: v.store.hash}); err != nil {
 		v.t.Fatal(err)
 	}
-	if err := v.store.KeepIndexes(v.t.Context(), func(projectors.Info) error { return nil }); err != nil {
+	if err := v.store.KeepIndexes(v.t.Context(), func(sink.Info) error { return nil }); err != nil {
 		v.t.Fatal(err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cmd/lanternist/preview"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -178,7 +178,7 @@ func (w sourceWorld) rebuild(indexes string) {
 	w.t.Helper()
 	docs := w.compose(indexes)
 	w.number++
-	g, err := w.store.Create(w.t.Context(), projectors.Info{Number: w.number, Hash: w.store.hash})
+	g, err := w.store.Create(w.t.Context(), sink.Info{Number: w.number, Hash: w.store.hash})
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -15,12 +15,11 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/sharedread"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
-// Store keeps the documents of one view, by one definition of the view. It implements projectors.Store and is safe for
+// Store keeps the documents of one view, by one definition of the view. It implements sink.Store and is safe for
 // concurrent use.
 type Store struct {
 	client      *Client
@@ -32,14 +31,14 @@ type Store struct {
 	section     *views.PostgresOptions // not nil
 	*shared
 
-	byID sharedread.Group[*record, string, *stored]
+	byID sink.SharedReads[*record, string, *stored]
 }
 
 // shared is what the stores of one view have in common, whatever the definition of each.
 type shared struct {
 	live atomic.Pointer[record] // the live generation as it was read last; nil when it is not known
 	// admit is the function of Guard; may be nil.
-	admit atomic.Pointer[func(projectors.Info) error]
+	admit atomic.Pointer[func(sink.Info) error]
 	// warnings are about the SQL view; nil until it was examined.
 	warnings atomic.Pointer[[]string]
 	examined atomic.Pointer[string]    // the version of the SQL view's query at the last Maintain; may be nil
@@ -53,8 +52,8 @@ type shared struct {
 }
 
 var (
-	_ projectors.Store    = (*Store)(nil)
-	_ projectors.Preparer = (*Store)(nil)
+	_ sink.Store    = (*Store)(nil)
+	_ sink.Preparer = (*Store)(nil)
 )
 
 func newStore(c *Client, view View) *Store {
@@ -69,15 +68,15 @@ func (s *Store) Redefined(view View) *Store {
 	}
 }
 
-// Pushbacks implements projectors.Store.
+// Pushbacks implements sink.Store.
 func (s *Store) Pushbacks() uint64 { return s.client.pushbacks.Load() }
 
-// Remembers implements projectors.Store.
+// Remembers implements sink.Store.
 func (s *Store) Remembers() time.Duration { return s.client.cfg.Tombstones }
 
 // record is a row of _generations.
 type record struct {
-	projectors.Info
+	sink.Info
 	layout
 	identity string // random, to distinguish generations of the same number
 	table    string
@@ -85,8 +84,8 @@ type record struct {
 	stem     func(word string) string // by layout.Language; nil when words are not stemmed
 }
 
-// Generations implements projectors.Store.
-func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
+// Generations implements sink.Store.
+func (s *Store) Generations(ctx context.Context) ([]sink.Info, error) {
 	records, err := s.records(ctx, s.client.pool)
 	if err == nil && !slices.ContainsFunc(records, func(r *record) bool { return r.Live }) {
 		err = s.client.checkPinned() // a build would replace the generation in the right database
@@ -94,7 +93,7 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list generations of %s: %w", s.view, classify(err))
 	}
-	infos := make([]projectors.Info, len(records))
+	infos := make([]sink.Info, len(records))
 	for i, r := range records {
 		infos[i] = r.Info
 	}
@@ -129,18 +128,18 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		err := errors.Join(jsonrecord.Decode(info, jsonrecord.First, &r.Info), jsonrecord.Decode(layout, layoutFormat, &r.layout))
 		switch {
 		case errors.Is(err, jsonrecord.ErrNewer):
-			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s: %w", number, s.view, err)
+			return nil, sink.Fatalf(hintRebuild, "generation %d of %s: %w", number, s.view, err)
 		case err != nil:
 			return nil, fmt.Errorf("generation %d: %w", number, err)
 		case r.Format < 1:
-			return nil, projectors.Fatalf(hintRebuild, "generation %d of %s has no format", number, s.view)
+			return nil, sink.Fatalf(hintRebuild, "generation %d of %s has no format", number, s.view)
 		}
 		r.Number, r.Live, r.table, r.readAt = number, live, tableName(s.view, number), time.Now()
 		return &r, r.findStem()
 	})
 }
 
-// record returns one generation, or projectors.ErrNoGeneration.
+// record returns one generation, or sink.ErrNoGeneration.
 func (s *Store) record(ctx context.Context, from querier, number int) (*record, error) {
 	records, err := s.records(ctx, from)
 	if err != nil {
@@ -151,11 +150,11 @@ func (s *Store) record(ctx context.Context, from querier, number int) (*record, 
 			return r, nil
 		}
 	}
-	return nil, projectors.ErrNoGeneration
+	return nil, sink.ErrNoGeneration
 }
 
-// Create implements projectors.Store.
-func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
+// Create implements sink.Store.
+func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	if info.Created.IsZero() {
 		info.Created = time.Now().UTC()
 	}
@@ -235,8 +234,8 @@ func (s *Store) dropTables(ctx context.Context, tx *pgx.Conn, tables []string) e
 	return nil
 }
 
-// Open implements projectors.Store.
-func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, error) {
+// Open implements sink.Store.
+func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	s.client.layouts.RLock()
 	defer s.client.layouts.RUnlock()
 	r, err := s.record(ctx, s.client.pool, number)
@@ -251,15 +250,15 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 	return g, nil
 }
 
-// Retire implements projectors.Store.
+// Retire implements sink.Store.
 func (s *Store) Retire(ctx context.Context, number int) error {
 	err := s.exclusively(ctx, dropWait, []string{tableName(s.view, number)}, func(tx *pgx.Conn) error {
 		r, err := s.record(ctx, tx, number)
-		if errors.Is(err, projectors.ErrNoGeneration) {
+		if errors.Is(err, sink.ErrNoGeneration) {
 			return nil
 		}
 		if err == nil && r.Live {
-			err = projectors.Fatalf("promote another generation first", "the generation is live")
+			err = sink.Fatalf("promote another generation first", "the generation is live")
 		}
 		if err == nil {
 			err = s.hide(ctx, tx, r)
@@ -311,7 +310,7 @@ func (s *Store) numberedTables(ctx context.Context, from querier, condition stri
 	}), err
 }
 
-// Drop implements projectors.Store.
+// Drop implements sink.Store.
 func (s *Store) Drop(ctx context.Context) error {
 	tables, err := s.tables(ctx, s.client.pool)
 	if err != nil {

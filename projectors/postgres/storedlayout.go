@@ -14,7 +14,7 @@ const (
 	numbersFormat = 7 // the numbers in flattened objects
 )
 
-// HasLayout implements projectors.Store.
+// HasLayout implements sink.Store.
 func (s *Store) HasLayout(ctx context.Context, number int) (bool, error) {
 	r, err := s.record(ctx, s.client.pool, number)
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 )
@@ -53,7 +53,7 @@ func TestHasLayout(t *testing.T) {
 	const columns = "id integer, qty integer, name text"
 	s := c.Store(tableView(t, columns, "fields: {qty: , name: }\npostgres: {indexes: [qty]}"))
 	s.layout.Format, s.layout.column("qty").Type = rankedFormat, sqlInteger
-	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); err != nil {
+	if _, err := s.Create(t.Context(), sink.Info{Number: 1}); err != nil {
 		t.Fatal(err)
 	}
 	for definition, want := range map[string]bool{

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -54,7 +54,7 @@ func liveWith(t *testing.T, view *views.View, bodies ...string) liveTable {
 func liveIn(t *testing.T, db *devstack.Database, view *views.View, bodies ...string) liveTable {
 	t.Helper()
 	s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(view)
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash()})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash()})
 	if err != nil {
 		t.Fatal(err)
 	}

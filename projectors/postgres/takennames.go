@@ -5,10 +5,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// CheckNames returns an error that wraps projectors.ErrNameTaken if another program has a relation with the name of the
+// CheckNames returns an error that wraps sink.ErrNameTaken if another program has a relation with the name of the
 // SQL view, or a table with the name of a generation's.
 func (s *Store) CheckNames(ctx context.Context) error {
 	return classify(s.client.pool.transact(ctx, func(tx *pgx.Conn) error {
@@ -32,6 +32,6 @@ func (s *Store) checkTableNames(ctx context.Context, from querier) error {
 }
 
 func (s *Store) errTaken(relation string) error {
-	return projectors.Fatalf(hintWrongObject,
-		"%w: %s.%s exists and was not made by Lanternist", projectors.ErrNameTaken, s.client.cfg.Schema, relation)
+	return sink.Fatalf(hintWrongObject,
+		"%w: %s.%s exists and was not made by Lanternist", sink.ErrNameTaken, s.client.cfg.Schema, relation)
 }

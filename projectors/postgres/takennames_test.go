@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 )
@@ -14,7 +14,7 @@ func TestUsersTableIsNotDropped(t *testing.T) {
 	s := storeIn(t, db, sinktest.View(t))
 	table := s.client.table(tableName(s.view, 2024))
 	db.Exec("CREATE SCHEMA "+s.client.Schema(), "CREATE TABLE "+table+" AS SELECT 'theirs' AS name")
-	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); !errors.Is(err, projectors.ErrNameTaken) {
+	if _, err := s.Create(t.Context(), sink.Info{Number: 1}); !errors.Is(err, sink.ErrNameTaken) {
 		t.Errorf("create: %v", err)
 	}
 	if err := s.Drop(t.Context()); err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -16,7 +16,7 @@ import (
 // index again. It has a row for each row of the documents, also for those without a vector. A write would not see the row
 // that a concurrent write of the document inserts, so it could not delete it.
 
-var _ projectors.VectorHolder = (*generation)(nil)
+var _ sink.VectorHolder = (*generation)(nil)
 
 func (c *Client) vectors(r *record) string { return c.table(sideTable(r.table, vectorsSuffix)) }
 
@@ -57,7 +57,7 @@ func (e *encoder) addVector(v embedding.Vector) {
 	e.list().addBytes(e.vector)
 }
 
-// Pending implements projectors.VectorHolder.
+// Pending implements sink.VectorHolder.
 func (g *generation) Pending(ctx context.Context, after string, limit int) (ids []string, err error) {
 	if g.Embedding == nil {
 		return nil, nil
@@ -79,7 +79,7 @@ func (g *generation) Pending(ctx context.Context, after string, limit int) (ids 
 	return ids, nil
 }
 
-// ShowWrites implements projectors.VectorHolder. Searches see a write when it has committed.
+// ShowWrites implements sink.VectorHolder. Searches see a write when it has committed.
 func (g *generation) ShowWrites(context.Context) error { return nil }
 
 // describeVectors sets Result.Vectors and Hit.NoVector.

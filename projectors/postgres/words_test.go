@@ -13,8 +13,8 @@ import (
 	"unicode"
 
 	"github.com/lanternist/lanternist/internal/unicode15"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -47,7 +47,7 @@ func elasticsearchCorpus(t *testing.T, bodies ...string) corpus {
 
 func newCorpus(t *testing.T, e sinktest.Engine, bodies []string) corpus {
 	t.Helper()
-	g, err := e.Store.Create(t.Context(), projectors.Info{Number: 1})
+	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

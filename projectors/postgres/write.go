@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -64,23 +64,23 @@ written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE
 ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
 }
 
-// Write implements projectors.Generation.
-func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+// Write implements sink.Generation.
+func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	return g.writeBatch(ctx, &batch{version: version, docs: docs})
 }
 
 // withdrawn is the value of _deleted for a document that is a dead letter. No offset is larger, so its row stays.
 const withdrawn = "9223372036854775807"
 
-// Withdraw implements projectors.Withdrawer.
-func (g *generation) Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]projectors.Failure, error) {
+// Withdraw implements sink.Withdrawer.
+func (g *generation) Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]sink.Failure, error) {
 	if err := g.store.client.Ledger(g.store.view).updateFunction(ctx); err != nil {
 		return nil, err
 	}
 	return g.writeBatch(ctx, &batch{version: version, docs: deletions, withdraws: true})
 }
 
-func (g *generation) writeBatch(ctx context.Context, b *batch) ([]projectors.Failure, error) {
+func (g *generation) writeBatch(ctx context.Context, b *batch) ([]sink.Failure, error) {
 	broadcast.Raise(&g.highest, uint64(b.version))
 	order, err := g.order(b.docs)
 	if err != nil || len(order) == 0 {
@@ -107,7 +107,7 @@ type batch struct {
 	version   event.Offset
 	docs      []views.Document
 	withdraws bool
-	failures  []projectors.Failure
+	failures  []sink.Failure
 }
 
 // takeSlot waits for a slot of _writers that no other write uses: the rows of two writes at once would wait for each
@@ -128,7 +128,7 @@ func (g *generation) order(docs []views.Document) ([]int, error) {
 	for i := range docs {
 		order[i] = i
 		if docs[i].Body != nil && len(docs[i].Lookups) != len(g.Lookups) {
-			return nil, projectors.Fatalf(hintRebuild, "document %s has %d lookups, generation %d of %s was created with %d",
+			return nil, sink.Fatalf(hintRebuild, "document %s has %d lookups, generation %d of %s was created with %d",
 				docs[i].ID, len(docs[i].Lookups), g.number, g.store.view, len(g.Lookups))
 		}
 	}
@@ -151,7 +151,7 @@ func (g *generation) write(ctx context.Context, b *batch, order []int) error {
 			}
 		}
 		if refusesData(err) {
-			b.failures = append(b.failures, projectors.Failure{Index: order[0], Err: projectors.Permanentf("%w", err)})
+			b.failures = append(b.failures, sink.Failure{Index: order[0], Err: sink.Permanentf("%w", err)})
 			return nil
 		}
 		return err

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -28,7 +28,7 @@ func (s *state) deadMessage(l *deadletter.Letter) *message {
 func (q *Queue) park(ctx context.Context, m *message, reason string) error {
 	l := deadletter.Letter{
 		Projector: q.projector, DocumentID: m.documentID(), Offset: m.Offset,
-		Reason: reason, Class: projectors.Permanent.String(), Attempts: m.Failures,
+		Reason: reason, Class: sink.Permanent.String(), Attempts: m.Failures,
 	}
 	var ev event.Event
 	if e, _, err := q.events.envelopeAnd(ctx, m, &ev); err == nil {

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -183,7 +183,7 @@ func (b *batch) release(n int) {
 	case e.err != nil:
 		b.refused[n] = e.err
 	case limit > 0 && b.message(n).Size() > limit:
-		b.refused[n] = projectors.Permanentf("the message has %d bytes, and the target takes at most %d", b.message(n).Size(), limit)
+		b.refused[n] = sink.Permanentf("the message has %d bytes, and the target takes at most %d", b.message(n).Size(), limit)
 	default:
 		b.ready = append(b.ready, n)
 	}
@@ -233,9 +233,9 @@ func (b *batch) answered(rejected []Rejected) (again error) {
 		switch n, err := b.ready[i], failed[i]; {
 		case err == nil:
 			b.markStored(n)
-		case projectors.Class(err) == projectors.Permanent:
+		case sink.Class(err) == sink.Permanent:
 			b.refused[n] = err
-		case again == nil || projectors.Class(err) == projectors.Fatal:
+		case again == nil || sink.Class(err) == sink.Fatal:
 			again = fmt.Errorf("message %s: %w", b.round[i].ID, err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -150,9 +150,9 @@ func (c *dispatch) take(a answer) {
 		case err == nil:
 			d.stored = true
 		case a.canceled:
-		case projectors.Class(err) == projectors.Fatal:
+		case sink.Class(err) == sink.Fatal:
 			c.fatal = err
-		case projectors.Class(err) == projectors.Permanent:
+		case sink.Class(err) == sink.Permanent:
 			c.fail([]*delivery{d}, err)
 		default:
 			together, cause = append(together, d), err
@@ -345,7 +345,7 @@ func (d *dispatcher) redrive(ctx context.Context, round []Message) (rejected []R
 			d.health.succeeded()
 			continue
 		}
-		if ctx.Err() == nil && projectors.Class(err) == projectors.Transient && !errors.Is(err, ErrBusy) {
+		if ctx.Err() == nil && sink.Class(err) == sink.Transient && !errors.Is(err, ErrBusy) {
 			err = asRefusal(err)
 		}
 		rejected = append(rejected, Rejected{Index: i, Err: err})

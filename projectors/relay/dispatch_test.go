@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -153,7 +153,7 @@ func TestFailingMessageBecomesDead(t *testing.T) {
 	for _, test := range []struct {
 		err      error
 		attempts int
-	}{{errCrash, 3}, {projectors.Permanentf("422"), 3}, {errNotFound, 3 + unavailableAttempts}} {
+	}{{errCrash, 3}, {sink.Permanentf("422"), 3}, {errNotFound, 3 + unavailableAttempts}} {
 		simulate(t, failing(latency, test.err), func(s *simulation) {
 			s.add("bad", 1)
 			s.add("good", 2)

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Translator makes envelopes of the journal's events: a *envelopes.Translator, or the *consumers.DocumentFeed of a view.
@@ -28,7 +28,7 @@ func (r *Relay) readDocuments(ctx context.Context, events []event.Event) (err er
 		size += feed.Size(&events[i])
 	}
 	if size > maxDocumentBytes && len(events) > 1 { // the projector then offers them in halves
-		return projectors.Permanentf("%d documents have %d bytes", len(events), size)
+		return sink.Permanentf("%d documents have %d bytes", len(events), size)
 	}
 	r.batch.documents, err = feed.Await(ctx, events)
 	return err
@@ -48,7 +48,7 @@ func (r *Relay) translate(ctx context.Context, index int, ev *event.Event, p pro
 		r.envelopes = append(r.envelopes, *result.Envelope)
 	}
 	if result.Err != nil {
-		return projectors.Permanentf("%w", result.Err)
+		return sink.Permanentf("%w", result.Err)
 	}
 	return nil
 }

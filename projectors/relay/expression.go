@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // eventEnv is the language of expressions about events. The variables have the names of the members of events in JSON.
@@ -62,7 +62,7 @@ func (x *expression) evaluate(v *variables) (expr.Result, error) {
 		err = errNoField
 	}
 	if err != nil {
-		return expr.Result{}, projectors.Permanentf("%s: %w", x.text, err)
+		return expr.Result{}, sink.Permanentf("%s: %w", x.text, err)
 	}
 	return result, nil
 }
@@ -79,7 +79,7 @@ func (x *expression) matches(v *variables) (bool, error) {
 	if yes, ok := result.Holds(); ok {
 		return yes, nil
 	}
-	return false, projectors.Permanentf("%s is a %s, want true or false", x.text, result.Value.Type().TypeName())
+	return false, sink.Permanentf("%s is a %s, want true or false", x.text, result.Value.Type().TypeName())
 }
 
 // string evaluates an expression whose value is a text or a number. A field that is null gives "", but calculating with
@@ -90,7 +90,7 @@ func (x *expression) string(v *variables) (string, error) {
 		return "", err
 	}
 	if err := result.Required(); err != nil {
-		return "", projectors.Permanentf("%s: %w", x.text, err)
+		return "", sink.Permanentf("%s: %w", x.text, err)
 	}
 	value := result.Value
 	if value.Type() == types.NullType {
@@ -101,7 +101,7 @@ func (x *expression) string(v *variables) (string, error) {
 	}
 	text, ok := value.ConvertToType(types.StringType).(types.String)
 	if !ok {
-		return "", projectors.Permanentf("%s is a %s, want a text", x.text, value.Type().TypeName())
+		return "", sink.Permanentf("%s is a %s, want a text", x.text, value.Type().TypeName())
 	}
 	return string(text), nil
 }

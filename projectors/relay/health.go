@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // A target with Capabilities.Concurrency puts one of these into the chain of a transient error if it applies. Any other
@@ -124,7 +124,7 @@ func (h *health) failed(t *trial, err error, now time.Time, held hold) (dead boo
 	if t.tries, t.err = t.tries+1, err; t.since.IsZero() {
 		t.since = now
 	}
-	if projectors.Class(err) == projectors.Permanent {
+	if sink.Class(err) == sink.Permanent {
 		t.failures++
 		t.due = now.Add(h.wait(t.failures))
 		return t.failures >= h.attempts

@@ -11,8 +11,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/store/control"
@@ -62,7 +62,7 @@ func fateOf(r *Route, ev *event.Event) string {
 	}
 	switch order, err := r.Order(&change, e); {
 	case err != nil:
-		return fmt.Sprint(projectors.Class(err), ": ", err)
+		return fmt.Sprint(sink.Class(err), ": ", err)
 	case order.Key == "":
 		return "skipped"
 	}
@@ -246,7 +246,7 @@ func TestFilterDoesNotSkipAnEventThatCannotBeCast(t *testing.T) {
 	check(t, err)
 	e := envelope(`{"amount": 7}`)
 	e.Version = 2
-	if order, err := route.Order(&Change{}, new(route.consumer.Cast(*e))); order.Key == "" || projectors.Class(err) != projectors.Permanent {
+	if order, err := route.Order(&Change{}, new(route.consumer.Cast(*e))); order.Key == "" || sink.Class(err) != sink.Permanent {
 		t.Errorf("key %q, %v", order.Key, err)
 	}
 }

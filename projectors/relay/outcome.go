@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // outcome is what Target.Send has returned.
@@ -30,8 +30,8 @@ func (o outcome) has(matches func(error) bool) bool {
 	return slices.ContainsFunc(o.rejected, func(r Rejected) bool { return matches(r.Err) })
 }
 
-func (o outcome) hasClass(class projectors.ErrorClass) bool {
-	return o.has(func(err error) bool { return projectors.Class(err) == class })
+func (o outcome) hasClass(class sink.ErrorClass) bool {
+	return o.has(func(err error) bool { return sink.Class(err) == class })
 }
 
 // annotated adds the text of a note to each error. The errors keep their classes.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -114,7 +114,7 @@ func (r *Relay) order(ctx context.Context, ev *event.Event) (all stream.Order, e
 		return all, nil
 	}
 	envelopes, err := r.cfg.Translator.AppendWithRecovered(ctx, nil, ev)
-	if err != nil && projectors.Class(err) != projectors.Permanent {
+	if err != nil && sink.Class(err) != sink.Permanent {
 		return all, fmt.Errorf("event %s: %w", ev.Offset, err)
 	}
 	change := ChangeOf(ev, envelopes)
@@ -216,7 +216,7 @@ func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress
 func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
 	var refusal error
 	if err = r.translate(ctx, index, ev, p); err != nil {
-		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
+		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); sink.Class(err) != sink.Permanent {
 			return refusal
 		}
 	}

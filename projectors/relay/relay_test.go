@@ -14,9 +14,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -50,7 +50,7 @@ func (b *broker) Send(_ context.Context, messages []relay.Message) (rejected []r
 		keys[m.Key] = true
 		switch {
 		case b.refuses != nil && b.refuses(m.ID):
-			rejected = append(rejected, relay.Rejected{Index: i, Err: projectors.Permanentf("refused")})
+			rejected = append(rejected, relay.Rejected{Index: i, Err: sink.Permanentf("refused")})
 		case b.random != nil && b.random.IntN(10) == 0:
 			rejected = append(rejected, relay.Rejected{Index: i, Err: errors.New("throttled")})
 		default:

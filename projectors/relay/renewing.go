@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Renewal configures how a target gets new secrets.
@@ -95,7 +95,7 @@ func (r *renewing) Send(ctx context.Context, messages []Message) ([]Rejected, er
 	if r.mayBeRefusal(result) && ctx.Err() == nil {
 		result = r.sendAgain(ctx, messages, used.address, result)
 	}
-	if result.hasClass(projectors.Fatal) {
+	if result.hasClass(sink.Fatal) {
 		result = result.wrapped(r.untilChanged)
 	} else if result.err == nil && len(result.rejected) < len(messages) {
 		r.unproven.Store(false)
@@ -120,12 +120,12 @@ func sameSecrets(a, b Address) bool {
 
 func (r *renewing) mayBeRefusal(o outcome) bool {
 	switch {
-	case o.hasClass(projectors.Fatal):
+	case o.hasClass(sink.Fatal):
 		return true
-	case o.hasClass(projectors.Transient):
+	case o.hasClass(sink.Transient):
 		return r.Stateless && !o.has(func(err error) bool { return errors.Is(err, ErrBusy) })
 	}
-	return o.hasClass(projectors.Permanent)
+	return o.hasClass(sink.Permanent)
 }
 
 // sendAgain sends the failed messages with new secrets, if there are any. It returns the outcome of all messages.
@@ -149,7 +149,7 @@ func (r *renewing) sendAgain(ctx context.Context, messages []Message, used Addre
 	if r.confirm != nil {
 		target = confirmedTarget{target, r.confirm}
 	}
-	if first.hasClass(projectors.Fatal) {
+	if first.hasClass(sink.Fatal) {
 		r.unproven.Store(true)
 		r.adopt(next) // first, so that the old client repeats nothing meanwhile
 		second, _ := first.repeat(ctx, target, messages)
@@ -161,7 +161,7 @@ func (r *renewing) sendAgain(ctx context.Context, messages []Message, used Addre
 		return second
 	}
 	// It is unknown which secrets are right, so a message is a dead letter only if neither error can end by itself.
-	if first.hasClass(projectors.Permanent) && second.hasClass(projectors.Transient) {
+	if first.hasClass(sink.Permanent) && second.hasClass(sink.Transient) {
 		return second
 	}
 	return first

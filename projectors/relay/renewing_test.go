@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -38,7 +38,7 @@ func (s scriptedTarget) Send(_ context.Context, messages []Message) (rejected []
 
 func TestRenewing(t *testing.T) {
 	type errs = map[string]error
-	fatal, permanent, transient := projectors.Fatalf("", "fatal"), projectors.Permanentf("permanent"), errors.New("transient")
+	fatal, permanent, transient := sink.Fatalf("", "fatal"), sink.Permanentf("permanent"), errors.New("transient")
 	for name, c := range map[string]struct {
 		old, next     errs
 		stateless     bool

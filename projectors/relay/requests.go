@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // This file has the common parts of the targets with an HTTP API: the client, the parts of an address, and the
@@ -46,7 +46,7 @@ func SendBatches(ctx context.Context, messages []Message, limits RequestLimits, 
 		if err != nil {
 			rejected = append(rejected, Rejected{Index: i, Err: err})
 		}
-		whole = whole && err != nil && projectors.Class(err) != projectors.Permanent
+		whole = whole && err != nil && sink.Class(err) != sink.Permanent
 	}
 	if whole && len(rejected) > 0 {
 		return nil, worst(rejected)
@@ -70,7 +70,7 @@ func Digest(text string) string {
 
 // worst returns a fatal error if there is one, else the first error.
 func worst(rejected []Rejected) error {
-	i := slices.IndexFunc(rejected, func(r Rejected) bool { return projectors.Class(r.Err) == projectors.Fatal })
+	i := slices.IndexFunc(rejected, func(r Rejected) bool { return sink.Class(r.Err) == sink.Fatal })
 	return rejected[max(i, 0)].Err
 }
 
@@ -81,7 +81,7 @@ func send(ctx context.Context, messages []Message, part []int, failed []error, c
 		request[i] = &messages[index]
 	}
 	rejected, err := call(ctx, request)
-	if err != nil && len(part) > 1 && projectors.Class(err) == projectors.Permanent {
+	if err != nil && len(part) > 1 && sink.Class(err) == sink.Permanent {
 		half := len(part) / 2
 		send(ctx, messages, part[:half], failed, call)
 		send(ctx, messages, part[half:], failed, call)

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // messages returns messages with the given keys. A key such as "a@t" has the topic t.
@@ -36,11 +36,11 @@ func (s *service) call(_ context.Context, all []*relay.Message) (rejected []rela
 		var err error
 		switch {
 		case strings.HasPrefix(m.Key, "bad"):
-			err = projectors.Permanentf("%s", m.Key)
+			err = sink.Permanentf("%s", m.Key)
 		case strings.HasPrefix(m.Key, "busy"):
 			err = errors.New(m.Key)
 		case strings.HasPrefix(m.Key, "fatal"):
-			err = projectors.Fatalf("", "%s", m.Key)
+			err = sink.Fatalf("", "%s", m.Key)
 		}
 		if err != nil && !s.partial {
 			return nil, err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -18,10 +18,10 @@ func (e exhaustedError) Unwrap() error { return e.error }
 
 // asRefusal returns the permanent error of a message whose last attempt has failed.
 func asRefusal(err error) error {
-	if projectors.Class(err) == projectors.Transient {
+	if sink.Class(err) == sink.Transient {
 		err = exhaustedError{err}
 	}
-	return projectors.Permanentf("%w", err)
+	return sink.Permanentf("%w", err)
 }
 
 // retry returns how dead letters are tried again if the receiver has failed, and has not rejected them.
@@ -36,7 +36,7 @@ func (r *Relay) retry() *stream.Retry {
 				return nil, r.dispatcher.call(ctx, round[:1]).errorOf(0) // the messages of one event follow each other
 			})
 			r.sent.Add(uint64(sender.batch.stored))
-			if err == nil || projectors.Class(err) == projectors.Fatal {
+			if err == nil || sink.Class(err) == sink.Fatal {
 				return err
 			}
 			return asRefusal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
@@ -106,7 +107,7 @@ func TestRetryOutlastsARestartAndDelaysNoOtherKey(t *testing.T) {
 func TestRejectedLetterIsNotRetried(t *testing.T) {
 	c := relaytest.NewChain(t)
 	c.AppendChanges("orders +1a")
-	p, stop := c.Start(newReceiver(func(context.Context) error { return projectors.Permanentf("422") }), relay.Rules{})
+	p, stop := c.Start(newReceiver(func(context.Context) error { return sink.Permanentf("422") }), relay.Rules{})
 	defer stop()
 	c.Finish(p)
 	if refused, _ := c.Held(); !refused[0].RetryAt.IsZero() {

@@ -10,9 +10,9 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay/pattern"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Rules select the events of a relay by content, and say where each goes.
@@ -115,7 +115,7 @@ func (r *Route) selects(v *variables) (bool, error) {
 		return true, nil
 	}
 	if v.envelope.Failure != nil {
-		return false, projectors.Permanentf("%w", v.envelope.Failure)
+		return false, sink.Permanentf("%w", v.envelope.Failure)
 	}
 	if r.when != nil {
 		ok, err := r.when.matches(v)

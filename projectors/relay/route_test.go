@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func envelope(data string) *event.Envelope {
@@ -53,7 +53,7 @@ func TestConditionOfAnotherType(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := route.selects(&variables{envelope: envelope(`{"amount":"much"}`)}); projectors.Class(err) != projectors.Permanent {
+	if _, err := route.selects(&variables{envelope: envelope(`{"amount":"much"}`)}); sink.Class(err) != sink.Permanent {
 		t.Errorf("error %v, want a permanent one", err)
 	}
 }

@@ -38,7 +38,7 @@ type Target interface {
 	// same key, and there are at most Capabilities.MaxMessages. The caller reuses the slice and Headers afterwards.
 	//
 	// Messages that the target did not accept are returned, in ascending order of Index. All others are stored. If Send
-	// returns an error, it is not known which messages are stored, and all are sent again. projectors.Class decides what an
+	// returns an error, it is not known which messages are stored, and all are sent again. sink.Class decides what an
 	// error means, that of a rejected message, too: Transient (send it again), Permanent (this message is a dead letter) or
 	// Fatal (a person must act, and the relay stops). Errors name the target's own code and text.
 	// Send returns within seconds after ctx has ended, even if the server is silent.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay/pattern"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // reconsider decides about an event that a setting has not matched. The event may lack what the setting needs to
@@ -18,7 +18,7 @@ func (r *Route) reconsider(setting string, v *variables) (selected bool, err err
 	e := v.envelope
 	if r.consumer != nil {
 		if want := r.consumer.Version(e.Type); want != 0 && want != e.Version && !r.excludes(e.Type) {
-			return false, projectors.Permanentf("%s cannot be applied, because the event cannot be cast from version %d to %d", setting, e.Version, want)
+			return false, sink.Permanentf("%s cannot be applied, because the event cannot be cast from version %d to %d", setting, e.Version, want)
 		}
 	}
 	if v.change == nil || v.change.event == nil {
@@ -27,7 +27,7 @@ func (r *Route) reconsider(setting string, v *variables) (selected bool, err err
 	ev := v.change.event
 	table, err := r.tableOf(ev)
 	if err != nil { // a dead letter is redriven with another file
-		return false, projectors.Permanentf("%w", err)
+		return false, sink.Permanentf("%w", err)
 	}
 	emptiesCopy := r.rules.KeepsCopy && ev.Op == event.Truncate
 	at := slices.IndexFunc(r.columns, func(u columnUse) bool { return u.Setting == setting && (emptiesCopy || u.isUnknownIn(ev, table)) })
@@ -40,7 +40,7 @@ func (r *Route) reconsider(setting string, v *variables) (selected bool, err err
 	case setting == "when" && !r.when.needsUnknown(e), setting == "pattern" && !failsOnlyAt(r.pattern, e, use):
 		return false, nil
 	default:
-		return false, projectors.Permanentf("%s reads %s of data.%s, which is not known in this event; for old rows during a load, "+
+		return false, sink.Permanentf("%s reads %s of data.%s, which is not known in this event; for old rows during a load, "+
 			"give the table REPLICA IDENTITY FULL", setting, use.Column, use.member)
 	}
 }

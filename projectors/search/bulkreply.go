@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // bulkFilter selects the parts of a bulk answer that are read here.
@@ -20,7 +20,7 @@ type bulkItem struct {
 
 // outcome is the result of a bulk request.
 type outcome struct {
-	failures []projectors.Failure
+	failures []sink.Failure
 	newer    []int // documents that the index holds in a newer version
 	again    []int // documents to send again, which the cluster could not take
 	refused  error // the error of the last of them
@@ -80,8 +80,8 @@ func (o *outcome) sort(doc int, item bulkItem) error {
 		return nil
 	}
 	if item.Status == http.StatusBadRequest && err.kind != "index_closed_exception" {
-		err := projectors.Permanentf("elasticsearch refused the document: %w", err)
-		o.failures = append(o.failures, projectors.Failure{Index: doc, Err: err})
+		err := sink.Permanentf("elasticsearch refused the document: %w", err)
+		o.failures = append(o.failures, sink.Failure{Index: doc, Err: err})
 		return nil
 	}
 	return classify(err)

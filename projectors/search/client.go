@@ -15,7 +15,7 @@ import (
 	"github.com/elastic/elastic-transport-go/v8/elastictransport"
 
 	"github.com/lanternist/lanternist/internal/outgoing"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -25,7 +25,7 @@ type Client struct {
 	cfg       Config
 	nodes     *nodes
 	http      outgoing.Transport
-	size      *projectors.WriteSize
+	size      *sink.WriteSize
 	pushbacks atomic.Uint64 // times that the cluster had no room
 	outsizes  outsizes
 	buffers   sync.Pool // *chunk
@@ -65,7 +65,7 @@ func NewClient(cfg Config) (*Client, error) {
 	c := &Client{
 		cfg:  cfg,
 		http: connections, searches: query.NewShare(searchesMax),
-		size:    projectors.NewWriteSize(bulkBytesLeast, bulkBytesStart, cfg.BulkBytes),
+		size:    sink.NewWriteSize(bulkBytesLeast, bulkBytesStart, cfg.BulkBytes),
 		cursors: newCursorSet(cfg.MaxCursors), outsizePatience: outsizePatience, creating: make(chan struct{}, createAtOnce),
 	}
 	c.listings = &joiner[viewNames, map[string]indexState]{client: c, send: c.listIndices}

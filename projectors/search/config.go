@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Config configures how Elasticsearch is reached and written to. Secrets are given resolved; they are never part of an
@@ -57,7 +57,7 @@ type Config struct {
 
 	// Circuit is the circuit breaker of the projectors that write to the cluster. While it is open for readers, they
 	// are refused at once. Default: none.
-	Circuit *projectors.Circuit
+	Circuit *sink.Circuit
 
 	// CursorTTL is how long a cursor stays valid after each page: the keep-alive of its point in time. At most 10m.
 	// Default: 2m.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // createAtOnce is how many indices are created at the same time, over all views of a cluster. Elasticsearch creates
@@ -20,12 +20,12 @@ const createAtOnce = 16
 // errNotAcknowledged is returned if an index will exist soon, or exists on some nodes only.
 var errNotAcknowledged = errors.New("the cluster did not acknowledge the index in time")
 
-// Create implements projectors.Store. It creates index, mapping, identity and writers' alias in one step. If an earlier
+// Create implements sink.Store. It creates index, mapping, identity and writers' alias in one step. If an earlier
 // call timed out and Elasticsearch created the index later, a repeated call takes over that index.
 //
 // The creation of an index takes no condition. So a store with a term adds the alias in a second step, which does. A
 // process that is replaced between the two leaves an empty index, which its successor removes as half built.
-func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
+func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, error) {
 	if s.nameFail != nil {
 		return nil, s.nameFail
 	}
@@ -55,7 +55,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	return g, nil
 }
 
-func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
+func (s *Store) create(ctx context.Context, g *Generation, info sink.Info) error {
 	origin, about := s.origin(), meta{Format: indexFormat, View: s.view, Info: info}
 	about.Ranks = s.keys.extend(nil)
 	if origin != s.hash {
@@ -74,7 +74,7 @@ func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info)
 	if err == nil && sameInfo(there.Mappings.Meta.Lanternist.Info, info) {
 		return nil
 	}
-	if err != nil && !errors.Is(err, projectors.ErrNoGeneration) {
+	if err != nil && !errors.Is(err, sink.ErrNoGeneration) {
 		return err
 	}
 	if err := s.Retire(ctx, info.Number); err != nil { // a crash left it
@@ -96,7 +96,7 @@ func (c *Client) createIndex(ctx context.Context, index string, body any) error 
 
 // sameInfo reports whether two descriptions are of the same generation. They include the time of the request, to the
 // nanosecond.
-func sameInfo(a, b projectors.Info) bool {
+func sameInfo(a, b sink.Info) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)

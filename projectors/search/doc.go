@@ -1,6 +1,6 @@
 // Package search keeps documents of views in Elasticsearch and reads them.
 //
-// It implements projectors.Store and projectors.Generation for Elasticsearch, and translates the plans of package
+// It implements sink.Store and sink.Generation for Elasticsearch, and translates the plans of package
 // views/query into its searches.
 //
 // A generation of view v is the index <prefix>v-g<N>. Readers use the alias <prefix>v. Writers use the alias <index>-w

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Drop implements projectors.Store. An index is deleted with its aliases, in one step.
+// Drop implements sink.Store. An index is deleted with its aliases, in one step.
 func (s *Store) Drop(ctx context.Context) error {
 	if s.nameFail != nil {
 		return s.nameFail

@@ -5,18 +5,18 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
-var _ projectors.Overwriter = (*Generation)(nil)
+var _ sink.Overwriter = (*Generation)(nil)
 
-// Overwrite implements projectors.Overwriter. If a person writes or deletes a document without a version, Elasticsearch
+// Overwrite implements sink.Overwriter. If a person writes or deletes a document without a version, Elasticsearch
 // gives it the next version. It does not report the version of a deleted document, so versions are tried in steps that
 // double.
-func (g *Generation) Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+func (g *Generation) Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	defer g.store.visible.wrote(version)
-	var failures []projectors.Failure
+	var failures []sink.Failure
 	index := make([]int, len(docs)) // positions in docs of the documents left
 	for i := range index {
 		index[i] = i
@@ -28,7 +28,7 @@ func (g *Generation) Overwrite(ctx context.Context, version, last event.Offset, 
 			return nil, fmt.Errorf("write %d documents to %s: %w", len(left), g.names.index, err)
 		}
 		for _, f := range w.failures {
-			failures = append(failures, projectors.Failure{Index: index[f.Index], Err: f.Err})
+			failures = append(failures, sink.Failure{Index: index[f.Index], Err: f.Err})
 		}
 		if len(w.newer) == 0 || version >= last {
 			return failures, nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -24,7 +24,7 @@ func TestOverwrite(t *testing.T) {
 		raw(t, c, http.MethodPut, index+"1", map[string]any{"by": "hand"}, nil)
 		raw(t, c, http.MethodDelete, index+"2", nil, nil)
 		raw(t, c, http.MethodPut, index+"extra", map[string]any{"by": "hand"}, nil)
-		failures, err := g.(projectors.Overwriter).Overwrite(t.Context(), version, last, []views.Document{
+		failures, err := g.(sink.Overwriter).Overwrite(t.Context(), version, last, []views.Document{
 			doc("", `{}`), doc("1", `{"id":1}`), doc("2", `{"id":2}`), doc("3", `{"id":3}`), gone("extra"), doc("event", `{"id":8}`),
 		})
 		if err != nil || len(failures) != 1 || failures[0].Index != 0 || !strings.Contains(failures[0].Err.Error(), "empty") {

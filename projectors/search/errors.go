@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 var errNotElasticsearch = errors.New("the server is neither Elasticsearch 7.14 or later nor OpenSearch 2 or later")
@@ -31,11 +31,11 @@ func (e *statusError) Error() string {
 // fromElasticsearch reports whether the answer has an error object of Elasticsearch.
 func (e *statusError) fromElasticsearch() bool { return e.kind != "" && e.kind != kindProxy }
 
-// Is reports that the error is projectors.ErrUnanswered if the login was refused, or if a proxy answered that could not
+// Is reports that the error is sink.ErrUnanswered if the login was refused, or if a proxy answered that could not
 // reach Elasticsearch. A 403 may concern only one index or action.
 func (e *statusError) Is(target error) bool {
 	unreachable := e.kind == kindProxy && e.status >= http.StatusBadGateway
-	return target == projectors.ErrUnanswered && (unreachable || e.status == http.StatusUnauthorized)
+	return target == sink.ErrUnanswered && (unreachable || e.status == http.StatusUnauthorized)
 }
 
 // kindProxy is the kind of an answer that is not from Elasticsearch.
@@ -50,8 +50,8 @@ type unreachableError struct {
 func (e *unreachableError) Error() string { return fmt.Sprintf("reach %s: %v", e.nodes, e.err) }
 func (e *unreachableError) Unwrap() error { return e.err }
 
-// Is reports that there was no answer: the error is projectors.ErrUnanswered.
-func (e *unreachableError) Is(target error) bool { return target == projectors.ErrUnanswered }
+// Is reports that there was no answer: the error is sink.ErrUnanswered.
+func (e *unreachableError) Is(target error) bool { return target == sink.ErrUnanswered }
 
 // cause is an error object of Elasticsearch's answers.
 type cause struct {
@@ -142,7 +142,7 @@ func classify(err error) error {
 		return nil
 	}
 	if errors.Is(err, errNotElasticsearch) {
-		return projectors.Fatalf(hintURL, "%w", err)
+		return sink.Fatalf(hintURL, "%w", err)
 	}
 	var status *statusError
 	if !errors.As(err, &status) {
@@ -152,19 +152,19 @@ func classify(err error) error {
 	case status.kind == "cluster_block_exception": // temporary: set by a person, or while disks are full
 		return err
 	case status.status == http.StatusUnauthorized:
-		return projectors.Fatalf(hintCredentials, "%w", err)
+		return sink.Fatalf(hintCredentials, "%w", err)
 	case status.status == http.StatusForbidden && status.kind == kindProxy:
-		return projectors.Fatalf(hintCredentials+"; "+hintGateway, "%w", err)
+		return sink.Fatalf(hintCredentials+"; "+hintGateway, "%w", err)
 	case status.status == http.StatusForbidden:
-		return projectors.Fatalf(hintRights, "%w", err)
+		return sink.Fatalf(hintRights, "%w", err)
 	case status.kind == "index_not_found_exception", status.kind == "alias_not_found_exception":
-		return fmt.Errorf("%w: %w", projectors.ErrLost, err) // deleted by someone else: it is rebuilt
+		return fmt.Errorf("%w: %w", sink.ErrLost, err) // deleted by someone else: it is rebuilt
 	case status.kind == "index_closed_exception":
-		return projectors.Fatalf(hintIndexClosed, "%w", err)
+		return sink.Fatalf(hintIndexClosed, "%w", err)
 	case (status.status == http.StatusNotFound || status.status == http.StatusMethodNotAllowed) && !status.fromElasticsearch():
-		return projectors.Fatalf(hintURL, "%w", err)
+		return sink.Fatalf(hintURL, "%w", err)
 	case status.status == http.StatusBadRequest:
-		return projectors.Fatalf(hintRequest, "%w", err)
+		return sink.Fatalf(hintRequest, "%w", err)
 	}
 	return err
 }

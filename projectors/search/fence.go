@@ -11,7 +11,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Terms are stored in the names of aliases, because one request changes any number of aliases in one step:
@@ -30,12 +30,12 @@ const termsFormat = 1
 // changes them at the same time.
 const fenceAttempts = 8
 
-// UseTerm implements projectors.Store.
+// UseTerm implements sink.Store.
 func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
-// Fence implements projectors.Store. The calls of several views share their requests.
+// Fence implements sink.Store. The calls of several views share their requests.
 //
 // It succeeds only after it has listed the aliases and found its own term alone. Of two processes that add their terms at
 // the same time, at least one sees the other. The one with the lower term then gives up, or loses its aliases.
@@ -89,11 +89,11 @@ func (s *Store) fenceOnce(ctx context.Context, term uint64) (done bool, err erro
 	return false, nil
 }
 
-// storedTerms returns the terms of the view, in ascending order. It returns a *projectors.TermError if one is above term.
+// storedTerms returns the terms of the view, in ascending order. It returns a *sink.TermError if one is above term.
 func (s *Store) storedTerms(listed map[string]indexState, term uint64) (stored []uint64, err error) {
 	index, ok := listed[s.names.terms]
 	if m := index.Mappings.Meta.Lanternist; ok && (m == nil || m.Format != termsFormat) {
-		return nil, projectors.Fatalf("run the version that wrote it, or "+s.client.otherPrefix(),
+		return nil, sink.Fatalf("run the version that wrote it, or "+s.client.otherPrefix(),
 			"index %s was not made by this version of Lanternist, which reads format %d", s.names.terms, termsFormat)
 	}
 	for alias := range index.Aliases {
@@ -103,7 +103,7 @@ func (s *Store) storedTerms(listed map[string]indexState, term uint64) (stored [
 	}
 	slices.Sort(stored)
 	if n := len(stored); n > 0 && stored[n-1] > term {
-		return nil, &projectors.TermError{Term: term, Stored: stored[n-1]}
+		return nil, &sink.TermError{Term: term, Stored: stored[n-1]}
 	}
 	return stored, nil
 }
@@ -171,7 +171,7 @@ func (s *Store) checkTerm(ctx context.Context, term uint64) error {
 	return s.holds(listed, term)
 }
 
-// holds returns a *projectors.TermError if the view has a higher term. It returns projectors.ErrLost if the term is
+// holds returns a *sink.TermError if the view has a higher term. It returns sink.ErrLost if the term is
 // missing, so that the runner fences again.
 func (s *Store) holds(listed map[string]indexState, term uint64) error {
 	if term == 0 {
@@ -179,7 +179,7 @@ func (s *Store) holds(listed map[string]indexState, term uint64) error {
 	}
 	stored, err := s.storedTerms(listed, term)
 	if err == nil && !slices.Contains(stored, term) {
-		err = fmt.Errorf("term %d is not stored: %w", term, projectors.ErrLost)
+		err = fmt.Errorf("term %d is not stored: %w", term, sink.ErrLost)
 	}
 	return err
 }
@@ -187,7 +187,7 @@ func (s *Store) holds(listed map[string]indexState, term uint64) error {
 // explain classifies the error of a request for the writers' alias. That alias is missing after a loss, but also after
 // the Fence of a higher term.
 func (g *Generation) explain(ctx context.Context, err error) error {
-	if !errors.Is(err, projectors.ErrLost) {
+	if !errors.Is(err, sink.ErrLost) {
 		return err
 	}
 	if refusal := g.store.checkTerm(ctx, g.term); refusal != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -79,7 +79,7 @@ func TestFenceAfterLostTerms(t *testing.T) {
 	if _, exists, err := c.TermsIndex(ctx); err != nil || exists {
 		t.Errorf("deleted index of terms: %t, %v", exists, err)
 	}
-	if err := s.Promote(ctx, 1); !errors.Is(err, projectors.ErrLost) {
+	if err := s.Promote(ctx, 1); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("promote: %v", err)
 	}
 	if err := fenced(t, s, 1).Promote(ctx, 1); err != nil {

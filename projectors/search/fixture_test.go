@@ -14,7 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -76,14 +76,14 @@ func clientOf(t testing.TB, cfg Config) *Client {
 }
 
 // orders returns a store of orders with one live generation.
-func orders(t testing.TB, c *Client) (*Store, projectors.Generation) {
+func orders(t testing.TB, c *Client) (*Store, sink.Generation) {
 	t.Helper()
 	s := newStore(c, "orders", orderFields(), nil)
 	return s, live(t, s, 1)
 }
 
 // live creates and promotes a generation.
-func live(t testing.TB, s *Store, number int) projectors.Generation {
+func live(t testing.TB, s *Store, number int) sink.Generation {
 	t.Helper()
 	g := created(t, s, number)
 	if err := s.Promote(t.Context(), number); err != nil {
@@ -92,9 +92,9 @@ func live(t testing.TB, s *Store, number int) projectors.Generation {
 	return g
 }
 
-func created(t testing.TB, s *Store, number int) projectors.Generation {
+func created(t testing.TB, s *Store, number int) sink.Generation {
 	t.Helper()
-	g, err := s.Create(t.Context(), projectors.Info{Number: number, Hash: fmt.Sprintf("hash-%d", number), Epoch: "7000-1"})
+	g, err := s.Create(t.Context(), sink.Info{Number: number, Hash: fmt.Sprintf("hash-%d", number), Epoch: "7000-1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func doc(id, body string) views.Document { return views.Document{ID: id, Body: [
 func gone(id string) views.Document { return views.Document{ID: id} }
 
 // put writes documents, and fails the test if one is refused.
-func put(t testing.TB, g projectors.Generation, version event.Offset, docs ...views.Document) {
+func put(t testing.TB, g sink.Generation, version event.Offset, docs ...views.Document) {
 	t.Helper()
 	failures, err := g.Write(t.Context(), version, docs)
 	if err != nil {

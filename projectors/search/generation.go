@@ -8,11 +8,11 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
-// Generation is one index. It implements projectors.Generation.
+// Generation is one index. It implements sink.Generation.
 type Generation struct {
 	store *Store
 	names generationNames
@@ -43,29 +43,29 @@ func hideCheckpoint() map[string]any {
 
 // storedCheckpoint is the checkpoint document.
 type storedCheckpoint struct {
-	Checkpoint *projectors.Checkpoint `json:"lanternist_checkpoint"`
+	Checkpoint *sink.Checkpoint `json:"lanternist_checkpoint"`
 }
 
-// Checkpoint implements projectors.Generation. It reads what was saved last, refreshed or not.
-func (g *Generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, bool, error) {
+// Checkpoint implements sink.Generation. It reads what was saved last, refreshed or not.
+func (g *Generation) Checkpoint(ctx context.Context) (sink.Checkpoint, bool, error) {
 	doc, err := g.store.client.get(ctx, g.names.writer, checkpointID)
 	if err != nil {
-		return projectors.Checkpoint{}, false, fmt.Errorf("read checkpoint of %s: %w", g.names.index, g.explain(ctx, classify(err)))
+		return sink.Checkpoint{}, false, fmt.Errorf("read checkpoint of %s: %w", g.names.index, g.explain(ctx, classify(err)))
 	}
 	if !doc.Found {
-		return projectors.Checkpoint{}, false, nil
+		return sink.Checkpoint{}, false, nil
 	}
 	var stored storedCheckpoint
 	if err := jsonrecord.Decode(doc.Source, jsonrecord.First, &stored); err != nil || stored.Checkpoint == nil {
-		return projectors.Checkpoint{}, false, projectors.Fatalf("rebuild the view",
+		return sink.Checkpoint{}, false, sink.Fatalf("rebuild the view",
 			"checkpoint of %s cannot be read: %.200s", g.names.index, doc.Source)
 	}
 	return *stored.Checkpoint, true, nil
 }
 
-// SaveCheckpoint implements projectors.Generation. Like a document, a checkpoint with a smaller offset than the one
+// SaveCheckpoint implements sink.Generation. Like a document, a checkpoint with a smaller offset than the one
 // saved changes nothing.
-func (g *Generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoint) error {
+func (g *Generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	body, err := json.Marshal(storedCheckpoint{Checkpoint: &cp})
 	if err != nil {
 		return fmt.Errorf("encode checkpoint: %w", err)

@@ -17,8 +17,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -277,7 +277,7 @@ type idAndBody struct {
 // publish makes documents the live generation.
 func publish(t *testing.T, engine sinktest.Engine, view *views.View, list []idAndBody) {
 	t.Helper()
-	generation, err := engine.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
+	generation, err := engine.Store.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,14 +10,14 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Holding is an index that a deployment of Lanternist has in the cluster.
 type Holding struct {
 	Index string
 	View  string
-	projectors.Info
+	sink.Info
 }
 
 // Holdings lists the indices of views under the client's prefix, of all deployments, by name. Indices that Lanternist

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/projectors/sharedread"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -22,7 +22,7 @@ type sharedState struct {
 	promoting sync.Mutex
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
-	gets      sharedread.Group[string, string, stored]
+	gets      sink.SharedReads[string, string, stored]
 	unshared  atomic.Int64 // how many further calls of Get send a separate request, if positive
 	ranks     sync.Map     // of type ranks, by index
 	whole     sync.Map     // by field, visibility.changes when no document had an unindexed value in it

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -49,7 +49,7 @@ func TestPromotionBetweenAQueryAndItsSearch(t *testing.T) {
 			}
 			for number, definition := range []int{c.from, 1 - c.from} {
 				s := stores[definition]
-				g, err := s.Create(t.Context(), projectors.Info{Number: number + 1, Hash: s.hash, Epoch: "7000-1"})
+				g, err := s.Create(t.Context(), sink.Info{Number: number + 1, Hash: s.hash, Epoch: "7000-1"})
 				if err != nil {
 					t.Fatal(err)
 				}

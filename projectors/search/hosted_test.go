@@ -20,7 +20,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -103,7 +103,7 @@ func TestClusterWithThreeZones(t *testing.T) {
 		t.Errorf("%v replicas, want the view's 5", got)
 	}
 	wrong := newStore(c, "wrong", orderFields(), &views.SearchOptions{Settings: object{"number_of_replicas": 1}})
-	if _, err := wrong.Create(t.Context(), projectors.Info{Number: 1}); err == nil || !strings.Contains(err.Error(), "multiple of") {
+	if _, err := wrong.Create(t.Context(), sink.Info{Number: 1}); err == nil || !strings.Contains(err.Error(), "multiple of") {
 		t.Errorf("the view's own number is refused with %v", err)
 	}
 	err := c.PutTemplate(t.Context(), c.Index("events"), object{
@@ -224,8 +224,8 @@ func TestSignedRequests(t *testing.T) {
 	for region, want := range map[string]string{"": "anonymous is not authorized", "us-east-1": "signature does not match"} {
 		err := clientOf(t, Config{URLs: urls, AWSRegion: region}).Ping(t.Context())
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SESSION") ||
-			!strings.Contains(projectors.Hint(err), "aws_region") {
-			t.Errorf("region %q: %v, with the hint %q", region, err, projectors.Hint(err))
+			!strings.Contains(sink.Hint(err), "aws_region") {
+			t.Errorf("region %q: %v, with the hint %q", region, err, sink.Hint(err))
 		}
 	}
 }

@@ -14,7 +14,7 @@ const (
 	idsKeepAlive = 5 * time.Minute // between two pages, the caller's work on one of them included
 )
 
-// IDs implements projectors.Generation. It visits the documents that exist when it begins, from one point in time.
+// IDs implements sink.Generation. It visits the documents that exist when it begins, from one point in time.
 func (g *Generation) IDs(ctx context.Context, visit func(id string) error) error {
 	c := g.store.client
 	if err := c.refresh(ctx, g.names.index); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -24,7 +24,7 @@ func (c *Client) Send(ctx context.Context, r esapi.Request, reply any) error {
 	return classify(c.do(ctx, r, reply))
 }
 
-// SendRead is Send for a reader. While the cluster does not answer readers, it returns a projectors.OpenError.
+// SendRead is Send for a reader. While the cluster does not answer readers, it returns a sink.OpenError.
 func (c *Client) SendRead(ctx context.Context, r esapi.Request, reply any) error {
 	return c.cfg.Circuit.Read(ctx, func() error { return c.Send(ctx, r, reply) })
 }
@@ -50,8 +50,8 @@ func (c *Client) PutTemplate(ctx context.Context, name string, body map[string]a
 }
 
 // Put writes documents to an index. If the index does not exist, Elasticsearch creates it from its template. Version,
-// failures and error have the same meaning as for Write of projectors.Generation.
-func (c *Client) Put(ctx context.Context, index string, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+// failures and error have the same meaning as for Write of sink.Generation.
+func (c *Client) Put(ctx context.Context, index string, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	w := &write{client: c, target: index, creates: true, docs: docs, tail: appendTail(nil, version)}
 	if err := w.run(ctx); err != nil {
 		return nil, fmt.Errorf("write %d documents to %s: %w", len(docs), index, err)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -127,15 +127,15 @@ func (s *nameShop) must(err error) {
 
 // build creates and promotes a generation.
 func (s *nameShop) build(number int, names []string) {
-	g, err := s.Store.Create(s.Context(), projectors.Info{Number: number, Hash: s.view.Hash(), Epoch: "7-1"})
+	g, err := s.Store.Create(s.Context(), sink.Info{Number: number, Hash: s.view.Hash(), Epoch: "7-1"})
 	s.must(err)
 	s.write(g, names, 0)
-	s.must(s.Store.(projectors.Preparer).Prepare(s.Context(), number))
+	s.must(s.Store.(sink.Preparer).Prepare(s.Context(), number))
 	s.must(s.Store.Promote(s.Context(), number))
 }
 
 // write writes the names from an index on.
-func (s *nameShop) write(g projectors.Generation, names []string, from int) {
+func (s *nameShop) write(g sink.Generation, names []string, from int) {
 	var docs []views.Document
 	for i := from; i < len(names); i++ {
 		docs = append(docs, views.Document{ID: fmt.Sprint(i + 1), Body: fmt.Appendf(nil, `{"id":%d,"name":"%s","brand":"%[2]s"}`, i+1, names[i])})

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -53,7 +53,7 @@ func TestPausedWriteSendsNothing(t *testing.T) {
 	w.called.set(time.Now().Add(-sendWithin - time.Second))
 	chunk := c.chunk()
 	w.fill(chunk)
-	if err := w.finish(t.Context(), chunk); !errors.Is(err, errLate) || projectors.Class(err) != projectors.Transient || requests.Load() != 0 {
+	if err := w.finish(t.Context(), chunk); !errors.Is(err, errLate) || sink.Class(err) != sink.Transient || requests.Load() != 0 {
 		t.Errorf("a write that was paused: %v after %d requests, want a transient error and none", err, requests.Load())
 	}
 	body := newBulkBody([]byte("document"), nil)

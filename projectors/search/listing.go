@@ -10,7 +10,7 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // meta describes an index, in its _meta.
@@ -19,7 +19,7 @@ type meta struct {
 	View   string `json:"view"`
 	// Origin is the hash in the name of idField, if Relabel has made it differ from Hash.
 	Origin string `json:"origin,omitempty"`
-	projectors.Info
+	sink.Info
 	// Ranks has those of the labels of enums; see ranks.go.
 	Ranks ranks `json:"ranks,omitempty"`
 }
@@ -107,11 +107,11 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 		}
 		about := state.Mappings.Meta.Lanternist
 		if about == nil || about.View != s.view || about.Format < 1 {
-			return nil, projectors.Fatalf(s.client.otherPrefix(),
-				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
+			return nil, sink.Fatalf(s.client.otherPrefix(),
+				"%w: index %s was not made by this version of Lanternist for view %s", sink.ErrNameTaken, name, s.view)
 		}
 		if err := jsonrecord.Check(about.Format, indexFormat); err != nil { // only here, because views share a listing
-			return nil, projectors.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", projectors.ErrNameTaken, name, s.view, err)
+			return nil, sink.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", sink.ErrNameTaken, name, s.view, err)
 		}
 		s.saw(name, about.Hash)
 		if _, live := state.Aliases[s.names.alias]; live {

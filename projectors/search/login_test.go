@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/outgoingtest"
 )
 
@@ -44,7 +44,7 @@ func TestRotation(t *testing.T) {
 
 			s.Accept("fourth")
 			var stopped interface{ Corrected(context.Context) bool }
-			if err := send(); projectors.Class(err) != projectors.Fatal || !errors.As(err, &stopped) || stopped.Corrected(t.Context()) {
+			if err := send(); sink.Class(err) != sink.Fatal || !errors.As(err, &stopped) || stopped.Corrected(t.Context()) {
 				t.Fatalf("want a fatal error that is not corrected yet, got %v", err)
 			}
 			if s.Store("fourth"); !stopped.Corrected(t.Context()) {
@@ -59,11 +59,11 @@ func TestWhichRefusalsOpenTheCircuitOfReaders(t *testing.T) {
 	for name, test := range map[string]struct {
 		status int
 		body   string
-		want   projectors.CircuitState
+		want   sink.CircuitState
 	}{
-		"wrong password":            {http.StatusUnauthorized, refusal, projectors.CircuitOpen},
-		"wrong password at a proxy": {http.StatusUnauthorized, "Unauthorized", projectors.CircuitOpen},
-		"missing privilege":         {http.StatusForbidden, refusal, projectors.CircuitClosed},
+		"wrong password":            {http.StatusUnauthorized, refusal, sink.CircuitOpen},
+		"wrong password at a proxy": {http.StatusUnauthorized, "Unauthorized", sink.CircuitOpen},
+		"missing privilege":         {http.StatusForbidden, refusal, sink.CircuitClosed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -71,9 +71,9 @@ func TestWhichRefusalsOpenTheCircuitOfReaders(t *testing.T) {
 			}))
 			t.Cleanup(server.Close)
 			c := clientOf(t, Config{URLs: []string{server.URL}})
-			circuit := projectors.NewCircuit(projectors.CircuitConfig{Failures: 1})
+			circuit := sink.NewCircuit(sink.CircuitConfig{Failures: 1})
 			err := circuit.Read(t.Context(), func() error { return c.Ping(t.Context()) })
-			if got := circuit.Status().Reads; got != test.want || projectors.Class(err) != projectors.Fatal {
+			if got := circuit.Status().Reads; got != test.want || sink.Class(err) != sink.Fatal {
 				t.Errorf("the circuit is %s after %v; want %s after a fatal error", got, err, test.want)
 			}
 		})

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -34,8 +34,8 @@ func TestCreateTakesOverWhatComesLate(t *testing.T) {
 		return false
 	})
 	s := newStore(c, "orders", orderFields(), nil)
-	info := projectors.Info{Number: 1, Hash: "hash", Epoch: "7000-1", Created: time.Now().UTC()}
-	if _, err := s.Create(t.Context(), info); err == nil || projectors.Class(err) != projectors.Transient {
+	info := sink.Info{Number: 1, Hash: "hash", Epoch: "7000-1", Created: time.Now().UTC()}
+	if _, err := s.Create(t.Context(), info); err == nil || sink.Class(err) != sink.Transient {
 		t.Fatalf("the late creation: %v, want a transient error", err)
 	}
 	g, err := s.Create(t.Context(), info)
@@ -79,7 +79,7 @@ func TestManyViewsShareRequests(t *testing.T) {
 	for i := range stores {
 		stores[i] = newStore(c, fmt.Sprintf("view%d", i), orderFields(), nil)
 		group.Go(func() error {
-			_, err := stores[i].Create(t.Context(), projectors.Info{Number: 1, Hash: "hash"})
+			_, err := stores[i].Create(t.Context(), sink.Info{Number: 1, Hash: "hash"})
 			return err
 		})
 	}
@@ -94,7 +94,7 @@ func TestManyViewsShareRequests(t *testing.T) {
 	var failed atomic.Int64
 	promote := func(s *Store) error {
 		err := s.Promote(t.Context(), 1)
-		if s == stores[7] && projectors.Class(err) == projectors.Fatal {
+		if s == stores[7] && sink.Class(err) == sink.Fatal {
 			failed.Add(1)
 			return nil
 		}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -30,7 +30,7 @@ type testNodes struct {
 
 func startNodes(t *testing.T) *testNodes {
 	n := &testNodes{}
-	cfg := Config{Circuit: projectors.NewCircuit(projectors.CircuitConfig{Failures: 1})}
+	cfg := Config{Circuit: sink.NewCircuit(sink.CircuitConfig{Failures: 1})}
 	for i := range n.searches {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set(elasticHeader, "Elasticsearch")

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -91,17 +91,17 @@ func (w *write) outsize(ctx context.Context, doc, sent int, refused error) error
 	const hint = "raise the heap of Elasticsearch, or indexing_pressure.memory.limit, or leave fields out of the view"
 	size := len(w.docs[doc].Body)
 	if isPermanentRefusal(refused) {
-		return projectors.Permanentf("the document has %d bytes, more than Elasticsearch takes at once (%s): %w", size, hint, refused)
+		return sink.Permanentf("the document has %d bytes, more than Elasticsearch takes at once (%s): %w", size, hint, refused)
 	}
 	if !w.takesSmall(ctx) {
 		return nil
 	}
 	r := w.client.outsizes.note(w.target+"/"+w.docs[doc].ID, bulkAttempts)
 	if long := r.last.Sub(r.first); long >= w.client.outsizePatience {
-		return projectors.Permanentf("the document has %d bytes, for which Elasticsearch had no room %d times in %s, while it took small requests (%s): %w",
+		return sink.Permanentf("the document has %d bytes, for which Elasticsearch had no room %d times in %s, while it took small requests (%s): %w",
 			size, r.times, long.Round(time.Second), hint, refused)
 	}
-	return fmt.Errorf("%w: elasticsearch had no room for the document's %d bytes: %w", projectors.ErrOthersTaken, size, refused)
+	return fmt.Errorf("%w: elasticsearch had no room for the document's %d bytes: %w", sink.ErrOthersTaken, size, refused)
 }
 
 // takesSmall reports whether the cluster accepts a small write now. It sends one that changes nothing, because its

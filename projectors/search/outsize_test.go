@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -39,12 +39,12 @@ func TestFaultOneDocumentWithoutRoom(t *testing.T) {
 		name    string
 		least   int64 // requests from this size on are refused
 		patient bool
-		class   projectors.ErrorClass
+		class   sink.ErrorClass
 		others  bool // are taken
 	}{
-		{"for long", 1 << 20, false, projectors.Permanent, true},
-		{"not for long yet", 1 << 20, true, projectors.Transient, true},
-		{"and nothing else is taken", 0, false, projectors.Transient, false},
+		{"for long", 1 << 20, false, sink.Permanent, true},
+		{"not for long yet", 1 << 20, true, sink.Transient, true},
+		{"and nothing else is taken", 0, false, sink.Transient, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -65,7 +65,7 @@ func TestFaultOneDocumentWithoutRoom(t *testing.T) {
 			docs := append(many(5), large)
 			failures, err := g.Write(t.Context(), 5, docs)
 			if !tc.others {
-				if err == nil || projectors.Class(err) != tc.class || errors.Is(err, projectors.ErrOthersTaken) {
+				if err == nil || sink.Class(err) != tc.class || errors.Is(err, sink.ErrOthersTaken) {
 					t.Errorf("write: %v", err)
 				}
 				return
@@ -74,8 +74,8 @@ func TestFaultOneDocumentWithoutRoom(t *testing.T) {
 				t.Fatalf("write: %v, %v", failures, err)
 			}
 			refused := failures[0].Err
-			if projectors.Class(refused) != tc.class || errors.Is(refused, projectors.ErrOthersTaken) != tc.patient || !strings.Contains(refused.Error(), "2097165 bytes") {
-				t.Errorf("%v is %s", refused, projectors.Class(refused))
+			if sink.Class(refused) != tc.class || errors.Is(refused, sink.ErrOthersTaken) != tc.patient || !strings.Contains(refused.Error(), "2097165 bytes") {
+				t.Errorf("%v is %s", refused, sink.Class(refused))
 			}
 			if got := found(t, s, query.Query{After: 5}).Total; got != 5 {
 				t.Errorf("%d documents, want 5", got)

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -77,9 +77,9 @@ func succeed(b *testing.B, err error) {
 	}
 }
 
-func fillOrders(b *testing.B, store projectors.Store, view *views.View) {
+func fillOrders(b *testing.B, store sink.Store, view *views.View) {
 	b.Helper()
-	generation, err := store.Create(b.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
+	generation, err := store.Create(b.Context(), sink.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	succeed(b, err)
 	random := rand.New(rand.NewPCG(1, 0))
 	word := func() string {

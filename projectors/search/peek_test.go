@@ -3,7 +3,7 @@ package search
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func TestPeekCheckpoint(t *testing.T) {
@@ -14,7 +14,7 @@ func TestPeekCheckpoint(t *testing.T) {
 	if _, ok, err := reader.PeekCheckpoint(t.Context(), 1); ok || err != nil {
 		t.Fatalf("before the first checkpoint: %v, %v", ok, err)
 	}
-	if err := g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 7, LSN: 9}); err != nil {
+	if err := g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 7, LSN: 9}); err != nil {
 		t.Fatal(err)
 	}
 	if cp, ok, err := reader.PeekCheckpoint(t.Context(), 1); !ok || err != nil || cp.Offset != 7 || cp.LSN != 9 {

@@ -6,12 +6,12 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-var _ projectors.VectorHolder = (*Generation)(nil)
+var _ sink.VectorHolder = (*Generation)(nil)
 
-// Pending implements projectors.VectorHolder. The index is refreshed first.
+// Pending implements sink.VectorHolder. The index is refreshed first.
 func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]string, error) {
 	if g.store.fields.Embedding == nil {
 		return nil, nil
@@ -38,7 +38,7 @@ func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]st
 	return ids, nil
 }
 
-// ShowWrites implements projectors.VectorHolder.
+// ShowWrites implements sink.VectorHolder.
 func (g *Generation) ShowWrites(ctx context.Context) error {
 	if err := g.store.client.refresh(ctx, g.names.index); err != nil {
 		return fmt.Errorf("refresh %s: %w", g.names.index, g.explain(ctx, classify(err)))

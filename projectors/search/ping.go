@@ -13,10 +13,10 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/internal/outgoing"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// Ping asks the cluster for its health. Its error is for a person who checks a configuration: projectors.Hint returns
+// Ping asks the cluster for its health. Its error is for a person who checks a configuration: sink.Hint returns
 // what to do, also for errors that would be transient later.
 func (c *Client) Ping(ctx context.Context) error {
 	var health struct {
@@ -25,7 +25,7 @@ func (c *Client) Ping(ctx context.Context) error {
 	err := c.do(ctx, esapi.ClusterHealthRequest{Timeout: 5 * time.Second, FilterPath: []string{"status"}}, &health)
 	if err == nil {
 		if health.Status == "" {
-			return projectors.Fatalf(hintURL, "elasticsearch: %s: no health in the answer", c.nodes.names)
+			return sink.Fatalf(hintURL, "elasticsearch: %s: no health in the answer", c.nodes.names)
 		}
 		return nil
 	}
@@ -33,7 +33,7 @@ func (c *Client) Ping(ctx context.Context) error {
 		return nil
 	}
 	if hint := pingHint(err); hint != "" {
-		return projectors.Fatalf(hint, "elasticsearch: %w", err)
+		return sink.Fatalf(hint, "elasticsearch: %w", err)
 	}
 	return fmt.Errorf("elasticsearch: %w", classify(err))
 }

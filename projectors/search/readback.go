@@ -6,12 +6,12 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// Documents implements projectors.Generation. It reads what was written last, refreshed or not.
-func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.Held, error) {
-	held := make([]projectors.Held, len(ids))
+// Documents implements sink.Generation. It reads what was written last, refreshed or not.
+func (g *Generation) Documents(ctx context.Context, ids []string) ([]sink.Held, error) {
+	held := make([]sink.Held, len(ids))
 	var asked []string
 	var places []int
 	for i, id := range ids {
@@ -40,7 +40,7 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	return held, nil
 }
 
-// Count implements projectors.Generation. The index is refreshed first.
+// Count implements sink.Generation. The index is refreshed first.
 func (g *Generation) Count(ctx context.Context) (int64, bool, error) {
 	if err := g.store.client.refresh(ctx, g.names.index); err != nil {
 		return 0, false, fmt.Errorf("count documents of %s: refresh: %w", g.names.index, classify(err))

@@ -9,21 +9,21 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// Fits implements projectors.Store.
-func (s *Store) Fits(earlier projectors.Store) bool {
+// Fits implements sink.Store.
+func (s *Store) Fits(earlier sink.Store) bool {
 	other, ok := earlier.(*Store)
 	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash)) && s.keys.keepsOrder(other.keys)
 }
 
-// Relabel implements projectors.Store. It changes the index through the writers' alias, which a higher term
+// Relabel implements sink.Store. It changes the index through the writers' alias, which a higher term
 // removes.
-func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
+func (s *Store) Relabel(ctx context.Context, earlier sink.Store, info sink.Info) error {
 	state, err := s.state(ctx, info.Number)
-	if errors.Is(err, projectors.ErrNoGeneration) {
-		return fmt.Errorf("%w: %w", err, projectors.ErrLost)
+	if errors.Is(err, sink.ErrNoGeneration) {
+		return fmt.Errorf("%w: %w", err, sink.ErrLost)
 	} else if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -14,7 +14,7 @@ func TestSearchAfterRelabel(t *testing.T) {
 	const sections = "search: {}\naccess: prepared"
 	c, old, next := client(t), notesView(t, sections), notesView(t, sections+"\nwhere: doc.note != ''")
 	first := c.Store(old)
-	g, err := first.Create(t.Context(), projectors.Info{Number: 1, Hash: old.Hash()})
+	g, err := first.Create(t.Context(), sink.Info{Number: 1, Hash: old.Hash()})
 	if err := errors.Join(err, first.Promote(t.Context(), 1)); err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestSearchAfterRelabel(t *testing.T) {
 		t.Error("only the store with the same mapping must fit")
 	}
 	other := clientOf(t, c.cfg).Store(next)
-	relabeled := s.Relabel(t.Context(), first, projectors.Info{Number: 1, Hash: next.Hash()})
+	relabeled := s.Relabel(t.Context(), first, sink.Info{Number: 1, Hash: next.Hash()})
 	if _, err := other.Generations(t.Context()); err != nil || relabeled != nil {
 		t.Fatal(err, relabeled)
 	}

@@ -10,7 +10,7 @@ import (
 // deletions in memory only, and a shard loses them when it restarts or moves to another node.
 const remembersMax = 20 * time.Second
 
-// Remembers implements projectors.Store.
+// Remembers implements sink.Store.
 func (s *Store) Remembers() time.Duration { return min(s.gcDeletes(), remembersMax) }
 
 // gcDeletes returns index.gc_deletes, which the view's settings can set.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -83,7 +83,7 @@ func (r *repeats) putBack(d deletions) {
 
 // Maintain repeats the deletions of the first minute after a take-over, a minute later. They have their original
 // versions, so a document that was written again stays.
-func (s *Store) Maintain(ctx context.Context, _ func(live projectors.Info) error) error {
+func (s *Store) Maintain(ctx context.Context, _ func(live sink.Info) error) error {
 	return s.repeatDeletions(ctx, time.Now())
 }
 
@@ -99,9 +99,9 @@ func (s *Store) repeatDeletions(ctx context.Context, now time.Time) error {
 			err = w.failures[0].Err
 		}
 		switch {
-		case err == nil, errors.Is(err, projectors.ErrLost): // the generation was retired
+		case err == nil, errors.Is(err, sink.ErrLost): // the generation was retired
 			continue
-		case projectors.Class(err) == projectors.Transient:
+		case sink.Class(err) == sink.Transient:
 			s.repeats.putBack(d)
 		}
 		return fmt.Errorf("repeat %d deletions in %s: %w", len(d.docs), d.generation.names.index, err)

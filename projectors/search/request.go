@@ -14,7 +14,7 @@ import (
 	"github.com/elastic/elastic-transport-go/v8/elastictransport"
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // replyBytesMax bounds one answer: 10,000 hits of 25 KiB.
@@ -130,7 +130,7 @@ func (c *Client) exchange(ctx context.Context, r esapi.Request, reply *bytes.Buf
 	defer res.Body.Close()
 	n, err := reply.ReadFrom(io.LimitReader(res.Body, replyBytesMax+1))
 	if err != nil {
-		return projectors.Unanswered(fmt.Errorf("read answer: %w", err))
+		return sink.Unanswered(fmt.Errorf("read answer: %w", err))
 	}
 	if n > replyBytesMax {
 		return errAnswerSize

@@ -10,7 +10,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // hintRights lists every right that Lanternist uses, whichever of them is missing.
@@ -100,7 +100,7 @@ func (c *Client) checkRights(ctx context.Context, stores []*Store, audit string,
 		}
 	}
 	if len(lacks) > 0 {
-		return mayCheck, projectors.Fatalf(hintRights, "the user lacks rights: %s", strings.Join(lacks, "; "))
+		return mayCheck, sink.Fatalf(hintRights, "the user lacks rights: %s", strings.Join(lacks, "; "))
 	}
 	return mayCheck, nil
 }

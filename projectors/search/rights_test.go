@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // TestCheckRights: the error names each missing right, and the hint lists all that are needed.
@@ -45,8 +45,8 @@ func TestCheckRights(t *testing.T) {
 			continue
 		}
 		for _, right := range []string{"read", "write", "manage", "monitor", "manage_index_templates"} {
-			if projectors.Class(err) != projectors.Fatal || !strings.Contains(projectors.Hint(err), right) {
-				t.Errorf("%s with the hint %q, want fatal and a hint with %s", projectors.Class(err), projectors.Hint(err), right)
+			if sink.Class(err) != sink.Fatal || !strings.Contains(sink.Hint(err), right) {
+				t.Errorf("%s with the hint %q, want fatal and a hint with %s", sink.Class(err), sink.Hint(err), right)
 			}
 		}
 	}

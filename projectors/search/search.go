@@ -10,13 +10,13 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 	"github.com/lanternist/lanternist/views/typed"
 )
 
 // Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired, ErrNotReady or ErrNotPrepared
-// where these apply; others are classified like those of writes, or are a *projectors.OpenError.
+// where these apply; others are classified like those of writes, or are a *sink.OpenError.
 func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result, err error) {
 	search := func() error {
 		if result, err = s.find(ctx, q); errors.Is(err, errManyValues) {
@@ -67,7 +67,7 @@ func (s *Store) find(ctx context.Context, q query.Query) (*query.Result, error) 
 		if result != nil && result.Cursor != "" && q.Restriction == nil {
 			undone = s.giveUpCursor(ctx, result.Cursor)
 		}
-		if ctx.Err() != nil || undone != nil || errors.Is(err, projectors.ErrUnanswered) {
+		if ctx.Err() != nil || undone != nil || errors.Is(err, sink.ErrUnanswered) {
 			return nil, errors.Join(err, undone, ctx.Err())
 		}
 	}
@@ -170,7 +170,7 @@ func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*que
 	body["pit"] = object{"id": at.PIT, "keep_alive": duration(c.cfg.CursorTTL)}
 	answer, err := s.search(ctx, body)
 	if err != nil {
-		if p.Query.Cursor == "" || !errors.Is(err, projectors.ErrUnanswered) { // otherwise the cursor can be used again
+		if p.Query.Cursor == "" || !errors.Is(err, sink.ErrUnanswered) { // otherwise the cursor can be used again
 			c.release(ctx, at.PIT)
 		}
 		return nil, err

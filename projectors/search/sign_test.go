@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/awstest"
 )
 
@@ -52,7 +52,7 @@ func TestExpiredCredentialsAreRenewed(t *testing.T) {
 		t.Error(err)
 	}
 	awstest.Static(t)
-	if err := request(); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "is expired") {
-		t.Errorf("credentials that cannot be renewed: %v is %s, want a fatal error", err, projectors.Class(err))
+	if err := request(); sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "is expired") {
+		t.Errorf("credentials that cannot be renewed: %v is %s, want a fatal error", err, sink.Class(err))
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // Store stores the documents of one view in Elasticsearch, by one definition of the view (see Redefined). It implements
-// projectors.Store, and answers searches on the live generation. It is safe for concurrent use.
+// sink.Store, and answers searches on the live generation. It is safe for concurrent use.
 type Store struct {
 	client   *Client
 	view     string
@@ -44,8 +44,8 @@ type Store struct {
 }
 
 var (
-	_ projectors.Store      = (*Store)(nil)
-	_ projectors.Generation = (*Generation)(nil)
+	_ sink.Store      = (*Store)(nil)
+	_ sink.Generation = (*Generation)(nil)
 )
 
 func newStore(c *Client, view string, fields []views.Field, options *views.SearchOptions) *Store {
@@ -64,18 +64,18 @@ func newStore(c *Client, view string, fields []views.Field, options *views.Searc
 	markCompared(&s.fields.Index, fields)
 	s.sharedState = newHome(newVisibility(c, s.names.alias))
 	if !validIndexName.MatchString(view) {
-		s.nameFail = projectors.Fatalf("rename the view",
+		s.nameFail = sink.Fatalf("rename the view",
 			"view %q cannot be an index name: want lower case letters, digits, _ . and -", view)
 	}
 	return s
 }
 
-// Pushbacks implements projectors.Store: how often the cluster had no room for documents (429,
+// Pushbacks implements sink.Store: how often the cluster had no room for documents (429,
 // es_rejected_execution_exception, 503), in all stores of the client.
 func (s *Store) Pushbacks() uint64 { return s.client.pushbacks.Load() }
 
-// Generations implements projectors.Store.
-func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
+// Generations implements sink.Store.
+func (s *Store) Generations(ctx context.Context) ([]sink.Info, error) {
 	if s.nameFail != nil {
 		return nil, s.nameFail
 	}
@@ -90,13 +90,13 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	if err := s.aliasIsOurs(listed); err != nil {
 		return nil, err
 	}
-	infos := make([]projectors.Info, 0, len(states))
+	infos := make([]sink.Info, 0, len(states))
 	for _, state := range states {
 		info := state.Mappings.Meta.Lanternist.Info
 		_, info.Live = state.Aliases[s.names.alias]
 		infos = append(infos, info)
 	}
-	slices.SortFunc(infos, func(a, b projectors.Info) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(infos, func(a, b sink.Info) int { return cmp.Compare(a.Number, b.Number) })
 	return infos, nil
 }
 
@@ -117,7 +117,7 @@ func (s *Store) Check(ctx context.Context) error {
 		return s.client.do(ctx, esapi.IndicesSimulateTemplateRequest{Body: jsonBody{body}}, nil)
 	})
 	if status, ok := errors.AsType[*statusError](err); ok && status.status == http.StatusBadRequest {
-		return projectors.Fatalf(hintRequest, "search section of view %s: %s", s.view, cmp.Or(status.root, status.reason))
+		return sink.Fatalf(hintRequest, "search section of view %s: %s", s.view, cmp.Or(status.root, status.reason))
 	}
 	if err != nil {
 		return fmt.Errorf("check search section of view %s: %w", s.view, classify(err))
@@ -125,8 +125,8 @@ func (s *Store) Check(ctx context.Context) error {
 	return nil
 }
 
-// Open implements projectors.Store.
-func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, error) {
+// Open implements sink.Store.
+func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	state, err := s.state(ctx, number)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (s *Store) state(ctx context.Context, number int) (indexState, error) {
 	}
 	state, ok := states[s.names.generation(number).index]
 	if !ok {
-		return indexState{}, fmt.Errorf("open %s: %w", s.names.generation(number).index, projectors.ErrNoGeneration)
+		return indexState{}, fmt.Errorf("open %s: %w", s.names.generation(number).index, sink.ErrNoGeneration)
 	}
 	return state, nil
 }
@@ -165,7 +165,7 @@ func (s *Store) generation(number int) *Generation {
 	return g
 }
 
-// Prepare implements projectors.Preparer. A promotion then only has to refresh what was written since, and the index
+// Prepare implements sink.Preparer. A promotion then only has to refresh what was written since, and the index
 // has its replicas, as far as the cluster has nodes for them.
 func (s *Store) Prepare(ctx context.Context, number int) error {
 	g := s.generation(number)
@@ -201,7 +201,7 @@ func (s *Store) awaitCopies(ctx context.Context, g *Generation) error {
 	}
 }
 
-// Promote implements projectors.Store. The index is refreshed first, so that the first reader sees every document.
+// Promote implements sink.Store. The index is refreshed first, so that the first reader sees every document.
 func (s *Store) Promote(ctx context.Context, number int) error {
 	if s.nameFail != nil {
 		return s.nameFail
@@ -213,7 +213,7 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	g := s.generation(number)
 	state, ok := states[g.names.index]
 	if !ok {
-		return fmt.Errorf("promote %s: %w", g.names.index, projectors.ErrNoGeneration)
+		return fmt.Errorf("promote %s: %w", g.names.index, sink.ErrNoGeneration)
 	}
 	if s.prepared.Load() != int64(number) {
 		if err := s.goLive(ctx, g); err != nil {
@@ -244,10 +244,10 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	return nil
 }
 
-// Retire implements projectors.Store.
+// Retire implements sink.Store.
 func (s *Store) Retire(ctx context.Context, number int) error {
 	state, err := s.state(ctx, number)
-	if errors.Is(err, projectors.ErrNoGeneration) {
+	if errors.Is(err, sink.ErrNoGeneration) {
 		return nil
 	}
 	if err != nil {
@@ -255,7 +255,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	}
 	index := s.names.generation(number).index
 	if _, live := state.Aliases[s.names.alias]; live {
-		return projectors.Fatalf("promote another generation first", "retire %s: the generation is live", index)
+		return sink.Fatalf("promote another generation first", "retire %s: the generation is live", index)
 	}
 	if err := s.deleteIndex(ctx, index); err != nil {
 		return fmt.Errorf("retire %s: %w", index, err)

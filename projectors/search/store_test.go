@@ -18,7 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -34,10 +34,10 @@ func TestGenerations(t *testing.T) {
 	if list, err := s.Generations(ctx); err != nil || len(list) != 0 {
 		t.Fatalf("empty store: %v, %v", list, err)
 	}
-	if _, err := s.Open(ctx, 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if _, err := s.Open(ctx, 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Fatalf("open what is not there: %v", err)
 	}
-	if err := s.Promote(ctx, 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if err := s.Promote(ctx, 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Fatalf("promote what is not there: %v", err)
 	}
 	if _, err := s.Search(ctx, query.Query{}); !errors.Is(err, query.ErrNotReady) {
@@ -48,7 +48,7 @@ func TestGenerations(t *testing.T) {
 	}
 	when := time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC)
 	for _, n := range []int{2, 10, 1} {
-		if _, err := s.Create(ctx, projectors.Info{Number: n, Hash: "h", Epoch: "e", Created: when, Live: true}); err != nil {
+		if _, err := s.Create(ctx, sink.Info{Number: n, Hash: "h", Epoch: "e", Created: when, Live: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,7 +56,7 @@ func TestGenerations(t *testing.T) {
 		t.Fatal(err)
 	}
 	list, err := s.Generations(ctx)
-	want := []projectors.Info{{Number: 1}, {Number: 2, Live: true}, {Number: 10}}
+	want := []sink.Info{{Number: 1}, {Number: 2, Live: true}, {Number: 10}}
 	for i := range want {
 		want[i].Hash, want[i].Epoch, want[i].Created = "h", "e", when
 	}
@@ -66,7 +66,7 @@ func TestGenerations(t *testing.T) {
 	if err := s.Retire(ctx, 2); err == nil {
 		t.Error("the live generation was retired")
 	}
-	if _, err := s.Create(ctx, projectors.Info{Number: 2}); err == nil {
+	if _, err := s.Create(ctx, sink.Info{Number: 2}); err == nil {
 		t.Error("the live generation was created again")
 	}
 	for range 2 { // gone already is no error
@@ -119,8 +119,8 @@ func TestForeignIndexIsRefused(t *testing.T) {
 	c := client(t)
 	s := newStore(c, "orders", orderFields(), nil)
 	raw(t, c, http.MethodPut, "/"+s.names.generation(4).index, object{}, nil)
-	if _, err := s.Generations(t.Context()); projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" {
-		t.Errorf("%v is %s", err, projectors.Class(err))
+	if _, err := s.Generations(t.Context()); sink.Class(err) != sink.Fatal || sink.Hint(err) == "" {
+		t.Errorf("%v is %s", err, sink.Class(err))
 	}
 }
 
@@ -131,10 +131,10 @@ func TestIndexWithTheAliasNameIsFatal(t *testing.T) {
 	created(t, s, 1)
 	raw(t, c, http.MethodPut, "/"+s.names.alias, object{}, nil)
 	err := s.Promote(t.Context(), 1)
-	hint := projectors.Hint(err)
-	if !errors.Is(err, projectors.ErrNameTaken) || projectors.Class(err) != projectors.Fatal ||
+	hint := sink.Hint(err)
+	if !errors.Is(err, sink.ErrNameTaken) || sink.Class(err) != sink.Fatal ||
 		!strings.Contains(hint, "elasticsearch.prefix") || strings.Contains(strings.ToLower(hint), "delete") {
-		t.Errorf("%v is %s with hint %q, want fatal and another prefix", err, projectors.Class(err), hint)
+		t.Errorf("%v is %s with hint %q, want fatal and another prefix", err, sink.Class(err), hint)
 	}
 }
 
@@ -142,13 +142,13 @@ func TestWrongSettingsAreFatalAndSayWhy(t *testing.T) {
 	t.Parallel()
 	c := client(t)
 	s := newStore(c, "orders", orderFields(), &views.SearchOptions{Settings: map[string]any{"number_of_shardz": 1}})
-	_, err := s.Create(t.Context(), projectors.Info{Number: 1})
-	if projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "number_of_shardz") {
-		t.Errorf("%v is %s, want fatal that names the setting", err, projectors.Class(err))
+	_, err := s.Create(t.Context(), sink.Info{Number: 1})
+	if sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), "number_of_shardz") {
+		t.Errorf("%v is %s, want fatal that names the setting", err, sink.Class(err))
 	}
 	s = newStore(c, "Orders", orderFields(), nil)
-	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); projectors.Class(err) != projectors.Fatal {
-		t.Errorf("view name: %v is %s, want fatal", err, projectors.Class(err))
+	if _, err := s.Create(t.Context(), sink.Info{Number: 1}); sink.Class(err) != sink.Fatal {
+		t.Errorf("view name: %v is %s, want fatal", err, sink.Class(err))
 	}
 }
 
@@ -165,8 +165,8 @@ func TestCheckFindsMistakesWithoutCreatingAnything(t *testing.T) {
 		"lower case":       newStore(c, "Orders", orderFields(), nil),
 	} {
 		err := s.Check(t.Context())
-		if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" || !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%v is %s, hint %q; want fatal that names %s", err, projectors.Class(err), projectors.Hint(err), want)
+		if sink.Class(err) != sink.Fatal || sink.Hint(err) == "" || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%v is %s, hint %q; want fatal that names %s", err, sink.Class(err), sink.Hint(err), want)
 		}
 	}
 	var left map[string]any
@@ -258,7 +258,7 @@ func TestSettingsReachTheIndex(t *testing.T) {
 	if got := read()[index].Settings.Index; got.Refresh != "7s" || got.Expand != "0-1" {
 		t.Errorf("promoted: %+v", got)
 	}
-	if err := g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 3}); err != nil {
+	if err := g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 3}); err != nil {
 		t.Errorf("checkpoint in a strict index: %v", err)
 	}
 	put(t, g, 5, doc("1", `{"items":[{"sku":"123456789"}],"note":"Loud"}`))
@@ -277,11 +277,11 @@ func TestCheckpoint(t *testing.T) {
 	if _, ok, err := g.Checkpoint(ctx); ok || err != nil {
 		t.Fatalf("new generation: %t, %v", ok, err)
 	}
-	cp := projectors.Checkpoint{Offset: event.NewOffset(1<<46, 65535), LSN: 1<<64 - 1, JournalID: "j", Time: time.Now().UTC()}
+	cp := sink.Checkpoint{Offset: event.NewOffset(1<<46, 65535), LSN: 1<<64 - 1, JournalID: "j", Time: time.Now().UTC()}
 	older := cp
 	older.Offset--
 	older.JournalID = "older"
-	for _, save := range []projectors.Checkpoint{older, cp, older} {
+	for _, save := range []sink.Checkpoint{older, cp, older} {
 		if err := g.SaveCheckpoint(ctx, save); err != nil {
 			t.Fatal(err)
 		}
@@ -415,7 +415,7 @@ func TestPromotionDoesNotUndoARefresh(t *testing.T) {
 	c := client(t)
 	// Nothing else refreshes the index, so a write is visible only after a refresh on demand.
 	s := newStore(c, "orders", orderFields(), &views.SearchOptions{Settings: map[string]any{"refresh_interval": "-1"}})
-	generations := []projectors.Generation{live(t, s, 1), created(t, s, 2)}
+	generations := []sink.Generation{live(t, s, 1), created(t, s, 2)}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	rounds := make(chan struct{})
@@ -474,8 +474,8 @@ func TestPing(t *testing.T) {
 	pinged := func(c *Client, hint string) {
 		t.Helper()
 		err := c.Ping(t.Context())
-		if err == nil || projectors.Hint(err) != hint {
-			t.Errorf("%v: hint %q, want %q", err, projectors.Hint(err), hint)
+		if err == nil || sink.Hint(err) != hint {
+			t.Errorf("%v: hint %q, want %q", err, sink.Hint(err), hint)
 		}
 		if strings.Contains(fmt.Sprint(err), "s3cret") {
 			t.Errorf("a password is in %v", err)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/comparedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -36,7 +36,7 @@ text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "pu
 		sinktest.Column("id", "integer", row.Int), sinktest.Column("mail", "public.citext", row.String),
 	}})
 	s := open(t, view)
-	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash()})
+	g, err := s.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 // other terms and no companions.
 const indexFormat = 3
 
-// HasLayout implements projectors.Store.
+// HasLayout implements sink.Store.
 func (s *Store) HasLayout(ctx context.Context, number int) (bool, error) {
 	state, err := s.state(ctx, number)
 	if err != nil {

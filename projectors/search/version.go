@@ -9,7 +9,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // earlyDimensionsMax is the length of the longest vector that Elasticsearch indexes before 8.8.
@@ -47,17 +47,17 @@ func (about serverInfo) checkOpenSearch() error {
 	if enough {
 		return nil
 	}
-	return projectors.Fatalf("upgrade OpenSearch", "views need OpenSearch 2.12 or later; the server is OpenSearch %s", found)
+	return sink.Fatalf("upgrade OpenSearch", "views need OpenSearch 2.12 or later; the server is OpenSearch %s", found)
 }
 
 func (s *Store) checkVectorVersion(version string) error {
 	switch e := s.fields.Embedding; {
 	case e == nil:
 	case e.Dimensions > earlyDimensionsMax && !atLeast(version, 8, 8):
-		return projectors.Fatalf(fmt.Sprintf("upgrade Elasticsearch; from 8.4 on, it takes vectors of up to %d dimensions", earlyDimensionsMax),
+		return sink.Fatalf(fmt.Sprintf("upgrade Elasticsearch; from 8.4 on, it takes vectors of up to %d dimensions", earlyDimensionsMax),
 			"view %s needs Elasticsearch 8.8 or later for vectors of %d dimensions; the server has %s", s.view, e.Dimensions, version)
 	case !atLeast(version, 8, 4): // knn in _search
-		return projectors.Fatalf("upgrade Elasticsearch, or remove the section",
+		return sink.Fatalf("upgrade Elasticsearch, or remove the section",
 			"view %s needs Elasticsearch 8.4 or later for its embedding section; the server has %s", s.view, version)
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -45,14 +45,14 @@ type write struct {
 	tail       []byte
 	mu         sync.Mutex
 	next       int // first document that is in no chunk yet
-	failures   []projectors.Failure
+	failures   []sink.Failure
 	newer      []int  // documents that the index holds in a newer version
 	answered   []bool // by document, when there is more than one request: applied, or named in failures
 	called     stopwatch
 }
 
-// Write implements projectors.Generation.
-func (g *Generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
+// Write implements sink.Generation.
+func (g *Generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
 	if g.term != 0 {
 		g.store.repeats.record(time.Now(), g, version, docs)
 	}
@@ -94,7 +94,7 @@ func (w *write) run(ctx context.Context) error {
 // reportUnanswered adds the documents without an answer to the failures, if others have one and the error is transient.
 // Without this, a cluster so slow that each Write has an unanswered request would get the same documents for ever.
 func (w *write) reportUnanswered(err error) bool {
-	if projectors.Class(err) != projectors.Transient || !slices.Contains(w.answered, true) {
+	if sink.Class(err) != sink.Transient || !slices.Contains(w.answered, true) {
 		return false
 	}
 	for _, f := range w.failures {
@@ -102,7 +102,7 @@ func (w *write) reportUnanswered(err error) bool {
 	}
 	for i, answered := range w.answered {
 		if !answered {
-			w.failures = append(w.failures, projectors.Failure{Index: i, Err: err})
+			w.failures = append(w.failures, sink.Failure{Index: i, Err: err})
 		}
 	}
 	return true
@@ -154,7 +154,7 @@ func (w *write) fill(c *chunk) {
 			continue // the index cannot have it, so there is nothing to delete
 		}
 		if err := unsendable(d); err != nil {
-			w.failures = append(w.failures, projectors.Failure{Index: w.next, Err: err})
+			w.failures = append(w.failures, sink.Failure{Index: w.next, Err: err})
 			continue
 		}
 		size += sizeOf(d) + w.terms.size(d) + w.keys.size(d) + w.companions.size(d)
@@ -168,7 +168,7 @@ func (w *write) fill(c *chunk) {
 // unsendable returns an error if the document would make a whole request fail, or replace another one.
 func unsendable(d *views.Document) error {
 	if bytes.IndexByte(d.Body, '\n') >= 0 {
-		return projectors.Permanentf("the document is not on one line")
+		return sink.Permanentf("the document is not on one line")
 	}
 	return checkID(d.ID)
 }
@@ -177,11 +177,11 @@ func unsendable(d *views.Document) error {
 func checkID(id string) error {
 	switch {
 	case id == "":
-		return projectors.Permanentf("the document id is empty: Elasticsearch has no such id")
+		return sink.Permanentf("the document id is empty: Elasticsearch has no such id")
 	case len(id) > idBytesMax:
-		return projectors.Permanentf("the document id has %d bytes: Elasticsearch takes at most %d", len(id), idBytesMax)
+		return sink.Permanentf("the document id has %d bytes: Elasticsearch takes at most %d", len(id), idBytesMax)
 	case !utf8.ValidString(id):
-		return projectors.Permanentf("the document id %q is not UTF-8, which Elasticsearch requires: convert the row's key", id)
+		return sink.Permanentf("the document id %q is not UTF-8, which Elasticsearch requires: convert the row's key", id)
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (w *write) finish(ctx context.Context, c *chunk) error {
 		w.client.pushbacks.Add(1)
 		if len(c.index) == 1 && (attempt == bulkAttempts || isPermanentRefusal(out.refused)) {
 			if outsize := w.outsize(ctx, c.index[0], sent, out.refused); outsize != nil {
-				w.name([]projectors.Failure{{Index: c.index[0], Err: outsize}})
+				w.name([]sink.Failure{{Index: c.index[0], Err: outsize}})
 				w.took(c, nil)
 				return nil
 			}
@@ -256,7 +256,7 @@ func (w *write) forget(c *chunk, sent int) {
 func (w *write) split(ctx context.Context, c *chunk, tooLarge error) error {
 	if len(c.index) == 1 {
 		doc := c.index[0]
-		w.name([]projectors.Failure{{Index: doc, Err: projectors.Permanentf(
+		w.name([]sink.Failure{{Index: doc, Err: sink.Permanentf(
 			"the document has %d bytes, more than Elasticsearch takes in one request (http.max_content_length): %w",
 			len(w.docs[doc].Body), tooLarge)}})
 		return nil
@@ -364,7 +364,7 @@ func (b *bulkBody) Close() error {
 	return nil
 }
 
-func (w *write) name(failures []projectors.Failure) {
+func (w *write) name(failures []sink.Failure) {
 	if len(failures) == 0 {
 		return
 	}
@@ -383,9 +383,9 @@ func (w *write) outdated(docs []int) {
 }
 
 func (w *write) nameAll(docs []int, err error) {
-	failures := make([]projectors.Failure, len(docs))
+	failures := make([]sink.Failure, len(docs))
 	for i, doc := range docs {
-		failures[i] = projectors.Failure{Index: doc, Err: fmt.Errorf("elasticsearch had no room for the document: %w", err)}
+		failures[i] = sink.Failure{Index: doc, Err: fmt.Errorf("elasticsearch had no room for the document: %w", err)}
 	}
 	w.name(failures)
 }

@@ -17,7 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -47,8 +47,8 @@ func TestWriteNamesOnlyWhatWasRefused(t *testing.T) {
 	}
 	refused := map[int]string{}
 	for _, f := range failures {
-		if projectors.Class(f.Err) != projectors.Permanent {
-			t.Errorf("document %d: %v is %s, want permanent", f.Index, f.Err, projectors.Class(f.Err))
+		if sink.Class(f.Err) != sink.Permanent {
+			t.Errorf("document %d: %v is %s, want permanent", f.Index, f.Err, sink.Class(f.Err))
 		}
 		refused[f.Index] = f.Err.Error()
 	}
@@ -107,20 +107,20 @@ func TestIndexDeletedUnderUsIsLostAndNotMadeAgain(t *testing.T) {
 	_, g := orders(t, c)
 	raw(t, c, http.MethodDelete, "/"+c.cfg.Prefix+"orders-g1", nil, nil)
 	_, err := g.Write(t.Context(), 5, []views.Document{doc("1", `{}`)})
-	if !errors.Is(err, projectors.ErrLost) {
+	if !errors.Is(err, sink.ErrLost) {
 		t.Errorf("write: %v; want ErrLost", err)
 	}
-	if _, err = g.Write(t.Context(), 6, []views.Document{gone("1")}); !errors.Is(err, projectors.ErrLost) {
+	if _, err = g.Write(t.Context(), 6, []views.Document{gone("1")}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("delete: %v; want ErrLost", err)
 	}
-	err = g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 5})
-	if !errors.Is(err, projectors.ErrLost) {
+	err = g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 5})
+	if !errors.Is(err, sink.ErrLost) {
 		t.Errorf("save checkpoint: %v; want ErrLost", err)
 	}
-	if _, _, err = g.Checkpoint(t.Context()); !errors.Is(err, projectors.ErrLost) {
+	if _, _, err = g.Checkpoint(t.Context()); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("checkpoint: %v; want ErrLost", err)
 	}
-	if err = g.IDs(t.Context(), func(string) error { return nil }); !errors.Is(err, projectors.ErrLost) {
+	if err = g.IDs(t.Context(), func(string) error { return nil }); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("ids: %v; want ErrLost", err)
 	}
 	var indices map[string]any
@@ -136,8 +136,8 @@ func TestClosedIndexIsFatal(t *testing.T) {
 	_, g := orders(t, c)
 	raw(t, c, http.MethodPost, "/"+c.cfg.Prefix+"orders-g1/_close", nil, nil)
 	_, err := g.Write(t.Context(), 5, []views.Document{doc("1", `{}`), doc("2", `{}`)})
-	if projectors.Class(err) != projectors.Fatal {
-		t.Errorf("%v is %s, want fatal", err, projectors.Class(err))
+	if sink.Class(err) != sink.Fatal {
+		t.Errorf("%v is %s, want fatal", err, sink.Class(err))
 	}
 }
 
@@ -169,7 +169,7 @@ func TestBulkFaults(t *testing.T) {
 		name  string
 		times int64 // how often the fault happens
 		fault func(w http.ResponseWriter, r *http.Request)
-		class projectors.ErrorClass
+		class sink.ErrorClass
 		err   bool // of the whole call
 		named bool // each document
 	}{
@@ -182,11 +182,11 @@ func TestBulkFaults(t *testing.T) {
 		{name: "cut answer", times: 1, fault: cut, err: true},
 		{name: "connection closed", times: 1, fault: hangUp, err: true},
 		{name: "gateway error", times: 1, fault: status(502), err: true},
-		{name: "wrong password", times: 1, fault: status(401), err: true, class: projectors.Fatal},
-		{name: "no right to write", times: 1, fault: status(403), err: true, class: projectors.Fatal},
-		{name: "no right to index", times: 1, fault: items(403), err: true, class: projectors.Fatal},
-		{name: "another server", times: 1, fault: status(404), err: true, class: projectors.Fatal},
-		{name: "another kind of server", times: 1, fault: status(200), err: true, class: projectors.Fatal},
+		{name: "wrong password", times: 1, fault: status(401), err: true, class: sink.Fatal},
+		{name: "no right to write", times: 1, fault: status(403), err: true, class: sink.Fatal},
+		{name: "no right to index", times: 1, fault: items(403), err: true, class: sink.Fatal},
+		{name: "another server", times: 1, fault: status(404), err: true, class: sink.Fatal},
+		{name: "another kind of server", times: 1, fault: status(200), err: true, class: sink.Fatal},
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
@@ -202,15 +202,15 @@ func TestBulkFaults(t *testing.T) {
 			s, g := orders(t, c)
 			docs := many(20)
 			failures, err := g.Write(t.Context(), 5, docs)
-			if (err != nil) != tc.err || (err != nil && projectors.Class(err) != tc.class) {
-				t.Fatalf("write: %v is %s, want error %t of class %s", err, projectors.Class(err), tc.err, tc.class)
+			if (err != nil) != tc.err || (err != nil && sink.Class(err) != tc.class) {
+				t.Fatalf("write: %v is %s, want error %t of class %s", err, sink.Class(err), tc.err, tc.class)
 			}
 			if want := map[bool]int{true: len(docs), false: 0}[tc.named]; len(failures) != want {
 				t.Fatalf("%d failures, want %d", len(failures), want)
 			}
 			for _, f := range failures {
-				if projectors.Class(f.Err) != projectors.Transient {
-					t.Fatalf("document %d: %v is %s, want transient", f.Index, f.Err, projectors.Class(f.Err))
+				if sink.Class(f.Err) != sink.Transient {
+					t.Fatalf("document %d: %v is %s, want transient", f.Index, f.Err, sink.Class(f.Err))
 				}
 			}
 			limit.calls.Store(tc.times) // the fault is over
@@ -239,7 +239,7 @@ func TestTooLargeRequestsAreSplit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(failures) != 1 || failures[0].Index != 300 || projectors.Class(failures[0].Err) != projectors.Permanent {
+	if len(failures) != 1 || failures[0].Index != 300 || sink.Class(failures[0].Err) != sink.Permanent {
 		t.Fatalf("failures %v, want document 300 only, permanent", failures)
 	}
 	if got := found(t, s, query.Query{After: 5}).Total; got != 300 {
@@ -282,7 +282,7 @@ func TestLargeWriteKeepsItsBounds(t *testing.T) {
 		return false
 	})
 	c.cfg.BulkWorkers = workers
-	c.size = projectors.NewWriteSize(4<<10, 4<<10, 64<<10)
+	c.size = sink.NewWriteSize(4<<10, 4<<10, 64<<10)
 	s, g := orders(t, c)
 	docs := many(20_000)
 	put(t, g, 5, docs...)

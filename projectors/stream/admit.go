@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // admitInterval is how often Config.Admit is called for an event that it has not admitted.
@@ -19,7 +20,7 @@ func (e *unadmittedError) Error() string { return e.cause.Error() }
 
 // Unwrap returns a fatal error, so that a replay ends.
 func (e *unadmittedError) Unwrap() error {
-	return projectors.Fatalf(projectors.Hint(e.cause), "%w", e.cause)
+	return sink.Fatalf(sink.Hint(e.cause), "%w", e.cause)
 }
 
 // admit returns an *unadmittedError if the reader must stay before an event.
@@ -47,7 +48,7 @@ func (p *Projector) awaitAdmission(ctx context.Context, r *Reader, why *unadmitt
 	p.mu.Unlock()
 	if began {
 		p.handlingSince(r.since)
-		p.log.Error("projector waits", "reason", why.cause, "hint", projectors.Hint(why.cause))
+		p.log.Error("projector waits", "reason", why.cause, "hint", sink.Hint(why.cause))
 	}
 	return backoff.Sleep(ctx, admitInterval)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -23,7 +24,7 @@ func TestWaitsBeforeAnEventThatIsNotAdmitted(t *testing.T) {
 		c.CheckpointInterval = time.Hour
 		c.Admit = func(ev *event.Event) error {
 			if ev.Schema == items && !corrected.Load() {
-				return projectors.Fatalf("correct it", "items have changed")
+				return sink.Fatalf("correct it", "items have changed")
 			}
 			return nil
 		}
@@ -49,7 +50,7 @@ func TestWaitsBeforeAnEventThatIsNotAdmitted(t *testing.T) {
 	}
 	p, _ := start()
 	same(t, "before the correction", f.reach(t, 2), all[:2])
-	if _, err := p.Replay(t.Context(), projectors.ReplayRange{}, nil); projectors.Hint(err) != "correct it" {
+	if _, err := p.Replay(t.Context(), projectors.ReplayRange{}, nil); sink.Hint(err) != "correct it" {
 		t.Errorf("replay: %v", err)
 	}
 	corrected.Store(true)

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -147,7 +148,7 @@ func TestReplayMeetsADamagedFile(t *testing.T) {
 	same(t, "after the damage", again, all[len(all)-len(again):])
 	// A live projector also stops at the damage, with an error that names the file.
 	err = p.Run(t.Context())
-	if projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), filepath.Base(damaged)) {
+	if sink.Class(err) != sink.Fatal || !strings.Contains(err.Error(), filepath.Base(damaged)) {
 		t.Errorf("it ran into the damage: %v", err)
 	}
 }

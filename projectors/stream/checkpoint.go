@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -40,7 +40,7 @@ func LoadCheckpoint(ctx context.Context, store control.Store, name string) (cp C
 		return Checkpoint{}, false, nil
 	}
 	if err := jsonrecord.Decode(value, jsonrecord.First, &cp); err != nil {
-		return Checkpoint{}, false, projectors.Fatalf(restartHint, "read checkpoint of %s: %w", name, err)
+		return Checkpoint{}, false, sink.Fatalf(restartHint, "read checkpoint of %s: %w", name, err)
 	}
 	return cp, true, nil
 }
@@ -70,11 +70,11 @@ func (p *Projector) resume(ctx context.Context) (Checkpoint, error) {
 		return cp, p.put(ctx, cp) // so that it begins at the same place if it ends before its first event
 	}
 	if id := j.Identity(); cp.JournalID != id {
-		return Checkpoint{}, projectors.Fatalf(restartHint,
+		return Checkpoint{}, sink.Fatalf(restartHint,
 			"the checkpoint is of journal %s, not of %s: its offset means nothing here", cp.JournalID, id)
 	}
 	if head := j.Head().Offset; cp.Offset > head {
-		return Checkpoint{}, projectors.Fatalf("restore the newer journal, or "+restartHint,
+		return Checkpoint{}, sink.Fatalf("restore the newer journal, or "+restartHint,
 			"the journal ends at %s, before the checkpoint at %s: it is an older copy", head, cp.Offset)
 	}
 	if err := j.Retains(cp.Offset + 1); err != nil && !p.cfg.GapAtExpiry {

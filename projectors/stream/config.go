@@ -31,7 +31,7 @@ type Config struct {
 	Select func() func(*event.Event) bool
 	// Admit returns an error for a selected event that cannot be handled as long as the configuration or a table stays as
 	// it is. The projector finishes the earlier events, and waits before this one until Admit returns nil. The status has
-	// the error and its projectors.Hint. A replay ends with it. Admit must be safe for concurrent use. Default: none.
+	// the error and its sink.Hint. A replay ends with it. Admit must be safe for concurrent use. Default: none.
 	Admit func(*event.Event) error
 	// Existing supplies rows of tables that are handed on between the events of the journal. Default: none.
 	Existing ExistingRows

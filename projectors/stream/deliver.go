@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -88,7 +88,7 @@ func (p *Projector) deliverFree(ctx context.Context, events []event.Event) (pend
 		err = p.resolve(ctx, events)
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case projectors.Class(err) == projectors.Permanent:
+	case sink.Class(err) == sink.Permanent:
 		parked, err = p.deliverRefused(ctx, events, err, attempts)
 	}
 	return pending, parked, err
@@ -98,7 +98,7 @@ func (p *Projector) deliverFree(ctx context.Context, events []event.Event) (pend
 func (p *Projector) deliverRefused(ctx context.Context, events []event.Event, refusal error, attempts int) (parked int64, err error) {
 	switch {
 	case p.cfg.OnRefusal == Stop:
-		return 0, projectors.Fatalf("correct what the events are handed to, and start the projector again; it goes on with them",
+		return 0, sink.Fatalf("correct what the events are handed to, and start the projector again; it goes on with them",
 			"events %s to %s were refused: %w", events[0].Offset, events[len(events)-1].Offset, refusal)
 	case len(events) == 1:
 		return 1, p.park(ctx, &events[0], refusal, attempts)
@@ -151,7 +151,7 @@ func (p *Projector) offer(ctx context.Context, attempts int, handle func() error
 	waits := backoff.New(p.cfg.Backoff)
 	for {
 		err := p.repeat(ctx, handle)
-		if err == nil || projectors.Class(err) != projectors.Permanent {
+		if err == nil || sink.Class(err) != sink.Permanent {
 			return err
 		}
 		if refused++; refused >= attempts {
@@ -185,7 +185,7 @@ func (p *Projector) park(ctx context.Context, ev *event.Event, reason error, att
 	if err != nil {
 		return err
 	}
-	letter.Reason, letter.Class, letter.Attempts = reason.Error(), projectors.Class(reason).String(), attempts
+	letter.Reason, letter.Class, letter.Attempts = reason.Error(), sink.Class(reason).String(), attempts
 	p.cfg.Retry.schedule(&letter, reason, time.Now())
 	if err := p.keep(ctx, letter); err != nil {
 		return err
@@ -214,7 +214,7 @@ func (p *Projector) letter(ctx context.Context, ev *event.Event) (deadletter.Let
 // returns ErrHoldFull.
 func (p *Projector) keep(ctx context.Context, l deadletter.Letter) error {
 	if p.cfg.OnRefusal == Hold && p.held.events >= p.cfg.HoldEvents {
-		return projectors.Fatalf("lanternist deadletters redrive --projector "+p.cfg.Name+", or discard what is not needed; it goes on with this event then",
+		return sink.Fatalf("lanternist deadletters redrive --projector "+p.cfg.Name+", or discard what is not needed; it goes on with this event then",
 			"%w: %d events are held, refused or waiting behind one that was, which is the bound; event %s is not handed on", ErrHoldFull, p.held.events, l.Offset)
 	}
 	if err := p.repeat(ctx, func() error { return p.parts.Letters.Park(ctx, l) }); err != nil {
@@ -265,7 +265,7 @@ func (p *Projector) repeat(ctx context.Context, do func() error) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case projectors.Class(err) != projectors.Transient:
+		case sink.Class(err) != sink.Transient:
 			return err
 		}
 		p.failed(err, !failing)

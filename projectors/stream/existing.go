@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -66,7 +66,7 @@ type feedKey struct{}
 // checkChunk returns an error that ends all attempts if the chunk that is being handed on is stale.
 func checkChunk(ctx context.Context) error {
 	if f, ok := ctx.Value(feedKey{}).(*rowFeed); ok && f.chunk.Stale() {
-		return projectors.Fatalf("", "%w", errStaleChunk)
+		return sink.Fatalf("", "%w", errStaleChunk)
 	}
 	return nil
 }

@@ -5,14 +5,14 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Handler handles events. Its calls never overlap.
 type Handler interface {
 	// Handle handles consecutive events of the journal. If it returns nil, all of them are handled, durably if that
 	// matters, because they may never be handed on again. If it returns an error, none need be handled, and all are
-	// handed on again. projectors.Class determines what an error means: after a transient one, the same events are
+	// handed on again. sink.Class determines what an error means: after a transient one, the same events are
 	// repeated until they are handled. After a PartialError or a PendingError, only the events that it names are handed
 	// on again. The slice is valid only during the call. Its events and their rows stay valid, and must not be changed.
 	Handle(ctx context.Context, events []event.Event) error
@@ -42,7 +42,7 @@ func (e *PartialError) Error() string {
 }
 
 // Unwrap returns a permanent error.
-func (e *PartialError) Unwrap() error { return projectors.Permanentf("%w", e.Refused[0].Err) }
+func (e *PartialError) Unwrap() error { return sink.Permanentf("%w", e.Refused[0].Err) }
 
 // HandlerFunc is a function that is a Handler.
 type HandlerFunc func(ctx context.Context, events []event.Event) error

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -225,7 +225,7 @@ func (p *Projector) load(ctx context.Context) error {
 // checkReadable returns an error for a damaged letter, because it is unknown which events must wait for it.
 func checkReadable(l *deadletter.Letter) error {
 	if l.Class == deadletter.Damaged {
-		return projectors.Fatalf("lanternist deadletters discard "+l.ID, "dead letter %s is damaged: which events wait for it is not known", l.ID)
+		return sink.Fatalf("lanternist deadletters discard "+l.ID, "dead letter %s is damaged: which events wait for it is not known", l.ID)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/faults"
@@ -58,7 +59,7 @@ func (r *receiver) Handle(_ context.Context, events []event.Event) error {
 	}
 	for i := range events {
 		if r.refusing[byIndex(&events[i])] {
-			return projectors.Permanentf("key %s is refused", byIndex(&events[i]))
+			return sink.Permanentf("key %s is refused", byIndex(&events[i]))
 		}
 	}
 	for i := range events {
@@ -263,7 +264,7 @@ func TestDamagedLetterHoldsEverything(t *testing.T) {
 	id := w.lettersOf(t)[0].ID
 	must(t, w.control.Put(t.Context(), "letters/letter/"+strings.Replace(id, ".", "/", 1), []byte("{")))
 	p := w.holding(f)
-	if err := p.Run(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(projectors.Hint(err), id) {
+	if err := p.Run(t.Context()); sink.Class(err) != sink.Fatal || !strings.Contains(sink.Hint(err), id) {
 		t.Fatalf("Run: %v", err)
 	}
 	if live, _ := f.has(t); len(live) > 0 {
@@ -287,7 +288,7 @@ func TestDiscardReleases(t *testing.T) {
 			all := w.offsets(everything)
 			f.handle = func(events []event.Event) error {
 				if slices.ContainsFunc(events, func(e event.Event) bool { return e.Offset == all[0] }) {
-					return projectors.Permanentf("no")
+					return sink.Permanentf("no")
 				}
 				return nil
 			}
@@ -333,7 +334,7 @@ func TestParkedEventIsRedriven(t *testing.T) {
 	f := newFile()
 	f.handle = func(events []event.Event) error {
 		if refusing.Load() && events[0].Ordinal%2 == 1 {
-			return projectors.Permanentf("no")
+			return sink.Permanentf("no")
 		}
 		return nil
 	}

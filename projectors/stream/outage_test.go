@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -83,7 +83,7 @@ func TestRepeatedRedriveHasNoErasedValue(t *testing.T) {
 	p.parts.Schemas = journal.WithSealer(tables{}, sealer)
 	w.run(p)
 	<-g.offered
-	g.answers <- projectors.Permanentf("refused")
+	g.answers <- sink.Permanentf("refused")
 	eventually(t, func() error {
 		if len(w.lettersOf(t)) == 0 {
 			return errors.New("there is no dead letter")

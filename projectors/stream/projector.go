@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -132,7 +133,7 @@ func (p *Projector) Run(ctx context.Context) error {
 		return err
 	}
 	p.enter(projectors.StateStopped, err)
-	p.log.Error("projector stopped", "error", err, "hint", projectors.Hint(err))
+	p.log.Error("projector stopped", "error", err, "hint", sink.Hint(err))
 	return err
 }
 
@@ -308,17 +309,17 @@ func (p *Projector) saveLast(ctx context.Context) error {
 // lasting makes an error of the journal fatal if repeating the operation cannot succeed.
 func lasting(err error) error {
 	if _, gone := errors.AsType[*projectors.NotRetainedError](err); gone {
-		return projectors.Fatalf(restartHint, "%w", err)
+		return sink.Fatalf(restartHint, "%w", err)
 	}
 	if errors.Is(err, journal.ErrCorrupt) || errors.Is(err, journal.ErrUnknownSchema) {
-		return projectors.Fatalf("restore the damaged batches, or have the projector begin after them", "%w", err)
+		return sink.Fatalf("restore the damaged batches, or have the projector begin after them", "%w", err)
 	}
 	if errors.Is(err, journal.ErrNewer) {
-		return projectors.Fatalf("run the version of Lanternist that wrote the journal, or a later one", "%w", err)
+		return sink.Fatalf("run the version of Lanternist that wrote the journal, or a later one", "%w", err)
 	}
 	for _, sentinel := range []error{journal.ErrTrimmed, journal.ErrClosed, journal.ErrBehind} {
 		if errors.Is(err, sentinel) {
-			return projectors.Fatalf("", "%w", err)
+			return sink.Fatalf("", "%w", err)
 		}
 	}
 	return err

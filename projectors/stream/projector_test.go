@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -192,7 +193,7 @@ func TestStartInWhatIsGone(t *testing.T) {
 		p := w.projector(f, func(c *Config) { c.Start = start })
 		err := p.Run(t.Context())
 		var gone *projectors.NotRetainedError
-		if !errors.As(err, &gone) || !strings.Contains(err.Error(), oldest.String()) || projectors.Hint(err) == "" {
+		if !errors.As(err, &gone) || !strings.Contains(err.Error(), oldest.String()) || sink.Hint(err) == "" {
 			t.Errorf("%s: %v", start, err)
 		}
 		if s := p.Status(); s.State != projectors.StateStopped || s.Error == "" {
@@ -272,13 +273,13 @@ func TestRefusedEventStops(t *testing.T) {
 	f := newFile()
 	f.handle = func(events []event.Event) error {
 		if refusing.Load() && slices.ContainsFunc(events, func(e event.Event) bool { return e.Offset == all[3] }) {
-			return projectors.Permanentf("no")
+			return sink.Permanentf("no")
 		}
 		return nil
 	}
 	p := w.projector(f)
 	err := p.Run(t.Context())
-	if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" || !strings.Contains(err.Error(), all[3].String()) {
+	if sink.Class(err) != sink.Fatal || sink.Hint(err) == "" || !strings.Contains(err.Error(), all[3].String()) {
 		t.Errorf("got %v", err)
 	}
 	live, _ := f.has(t)
@@ -300,7 +301,7 @@ func TestRefusedEventIsParked(t *testing.T) {
 	f.handle = func(events []event.Event) error {
 		for i := range events {
 			if refusing.Load() && slices.Contains(refused, events[i].Offset) {
-				return projectors.Permanentf("no %s", events[i].Offset)
+				return sink.Permanentf("no %s", events[i].Offset)
 			}
 		}
 		return nil
@@ -366,7 +367,7 @@ func TestForeignCheckpoint(t *testing.T) {
 			cp.JournalID = w.journal.Identity()
 		}
 		must(t, p.put(t.Context(), cp))
-		if err := p.Run(t.Context()); projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" {
+		if err := p.Run(t.Context()); sink.Class(err) != sink.Fatal || sink.Hint(err) == "" {
 			t.Errorf("%+v: %v", cp, err)
 		}
 	}

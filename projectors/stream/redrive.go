@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -141,13 +141,13 @@ func (p *Projector) settle(ctx context.Context, l *deadletter.Letter, result err
 		return true, nil
 	case ctx.Err() != nil:
 		return false, context.Cause(ctx)
-	case projectors.Class(result) != projectors.Permanent:
+	case sink.Class(result) != sink.Permanent:
 		return false, result
 	}
 	return false, p.repeat(ctx, func() error {
 		_, err := p.parts.Letters.Update(ctx, l.ID, func(l *deadletter.Letter) {
 			l.Attempts += attempts
-			l.Reason, l.Class, l.Last = result.Error(), projectors.Permanent.String(), time.Now().UTC().Truncate(time.Microsecond)
+			l.Reason, l.Class, l.Last = result.Error(), sink.Permanent.String(), time.Now().UTC().Truncate(time.Microsecond)
 			p.cfg.Retry.schedule(l, result, l.Last)
 		})
 		return err
@@ -169,7 +169,7 @@ func (p *Projector) eventOf(ctx context.Context, l *deadletter.Letter) (event.Ev
 	if l.Event != nil && p.parts.Schemas != nil {
 		ev, err := journal.ReadEvent(l.Event, p.parts.Schemas)
 		if err != nil {
-			return ev, projectors.Fatalf("lanternist deadletters discard "+l.ID, "%w; if it cannot be had again, discard it: lanternist deadletters discard %s", err, l.ID)
+			return ev, sink.Fatalf("lanternist deadletters discard "+l.ID, "%w; if it cannot be had again, discard it: lanternist deadletters discard %s", err, l.ID)
 		}
 		return ev, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -24,7 +24,7 @@ func TestLaterStateReplacesLetter(t *testing.T) {
 		send := func(_ context.Context, ev *event.Event) error {
 			state := string(ev.After.Column(0).Text)
 			if slices.Contains([]string{"1.0", "1.1", "3.1", "4.1", "5.1"}, state) {
-				return projectors.Permanentf("%s is refused", state)
+				return sink.Permanentf("%s is refused", state)
 			}
 			mu.Lock()
 			defer mu.Unlock()

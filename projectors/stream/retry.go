@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -161,12 +161,12 @@ func (p *Projector) retryLetter(ctx context.Context, id string) (taken bool, err
 	}
 	ev, result := p.eventOf(ctx, &l)
 	if result == nil {
-		if result = p.cfg.Retry.Send(ctx, &ev); result != nil && projectors.Class(result) == projectors.Fatal {
+		if result = p.cfg.Retry.Send(ctx, &ev); result != nil && sink.Class(result) == sink.Fatal {
 			return false, result
 		}
 	}
 	if result != nil {
-		result = projectors.Permanentf("%w", result)
+		result = sink.Permanentf("%w", result)
 	}
 	done, err := p.inOrder(ctx)
 	if err != nil {

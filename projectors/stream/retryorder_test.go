@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -57,7 +57,7 @@ func TestRetryBesideRepeatedEventsEndsWithTheNewest(t *testing.T) {
 	}}
 	p, err = New(Config{Name: "p", OnRefusal: Hold, MaxAttempts: 1, Retry: retry}, HandlerFunc(func(_ context.Context, some []event.Event) error {
 		if got == nil {
-			return projectors.Permanentf("500")
+			return sink.Permanentf("500")
 		}
 		got = append(got, some[0].Ordinal)
 		return nil

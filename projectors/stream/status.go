@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -55,7 +56,7 @@ func (p *Projector) Status() projectors.Status {
 	switch {
 	case p.state == projectors.StateStopped, p.state == projectors.StateWaiting:
 		if p.cause != nil {
-			s.Error, s.Hint = p.cause.Error(), projectors.Hint(p.cause)
+			s.Error, s.Hint = p.cause.Error(), sink.Hint(p.cause)
 		}
 	case p.retrying > 0:
 		s.State, s.RetryingSince, s.Error = projectors.StateRetrying, p.since, p.reason.Error()

@@ -23,7 +23,7 @@ type Sink struct {
 // Documents reads what a sink holds of a view, in its live generation. It is called from several goroutines.
 type Documents interface {
 	Get(ctx context.Context, id string) (Held, error)
-	// IDs visits the id of every document; see projectors.Generation.
+	// IDs visits the id of every document; see sink.Generation.
 	IDs(ctx context.Context, visit func(id string) error) error
 }
 

@@ -6,12 +6,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
 // tenanted is a Projector whose watermark may leave out some tenants.
 type tenanted interface {
-	Stale() projectors.Stale
+	Stale() sink.Stale
 	Watermark() (mirror.Progress, <-chan struct{})
 }
 

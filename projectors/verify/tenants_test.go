@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
 type pausedTenant struct{ *shelf }
 
-func (pausedTenant) Stale() projectors.Stale {
-	return projectors.Stale{Branches: []string{"acme"}, Paused: map[string]string{"acme": "no key"}}
+func (pausedTenant) Stale() sink.Stale {
+	return sink.Stale{Branches: []string{"acme"}, Paused: map[string]string{"acme": "no key"}}
 }
 
 func (pausedTenant) Watermark() (mirror.Progress, <-chan struct{}) { return mirror.Progress{}, nil }

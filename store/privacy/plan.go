@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 var (
@@ -141,7 +140,7 @@ type appliedEntry struct {
 func (r Rules) appliedTo(kind, name string, tables []*row.Schema, versions Versions) (applied []appliedEntry) {
 	only := Rules{kind: {name: r[kind][name]}}
 	for _, s := range tables {
-		if other, listed := r.named(kind, schemas.NameOf(s)); listed && other != name && !tablename.Match(name, s.Namespace, s.Name) {
+		if other, listed := r.named(kind, row.NameOf(s)); listed && other != name && !tablename.Match(name, s.Namespace, s.Name) {
 			continue // it was renamed, and has an entry of its own
 		}
 		if e, ok := only.of(kind, s, versions); ok {

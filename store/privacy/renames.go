@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 // entry is the part of the rules that applies to a definition, with the names that its columns have there.
@@ -19,8 +18,8 @@ type entry struct {
 }
 
 // renamesOf returns the renames of all tables, if versions knows them.
-func renamesOf(versions Versions) []schemas.Rename {
-	if all, ok := versions.(interface{ Renames() []schemas.Rename }); ok {
+func renamesOf(versions Versions) []row.Rename {
+	if all, ok := versions.(interface{ Renames() []row.Rename }); ok {
 		return all.Renames()
 	}
 	return nil
@@ -39,11 +38,11 @@ func (r Rules) of(kind string, s *row.Schema, versions Versions) (e entry, ok bo
 	if !ok {
 		return e, false
 	}
-	var renames []schemas.Rename
+	var renames []row.Rename
 	for _, rename := range renamesOf(versions) {
 		// Before a rename, the new name may have meant another column. Definitions without numbers are not in order.
 		later := rename.OID == s.OID && s.ID != 0 && s.Width > 0 && rename.ID > s.ID
-		if !later && slices.ContainsFunc(names, func(n schemas.TableName) bool { return r.sameTable(kind, n, rename.To) }) {
+		if !later && slices.ContainsFunc(names, func(n row.TableName) bool { return r.sameTable(kind, n, rename.To) }) {
 			renames = append(renames, rename)
 		}
 	}
@@ -57,20 +56,20 @@ func (r Rules) of(kind string, s *row.Schema, versions Versions) (e entry, ok bo
 }
 
 // namesOf returns the name of a definition, the other names of its table, and the names that were renamed to those.
-func (r Rules) namesOf(kind string, s *row.Schema, versions Versions) []schemas.TableName {
-	names := []schemas.TableName{schemas.NameOf(s)}
+func (r Rules) namesOf(kind string, s *row.Schema, versions Versions) []row.TableName {
+	names := []row.TableName{row.NameOf(s)}
 	if versions == nil {
 		return names
 	}
 	for _, other := range slices.Backward(versions.Versions(s.OID)) {
-		names = appendNew(names, schemas.NameOf(other))
+		names = appendNew(names, row.NameOf(other))
 	}
 	for _, rename := range slices.Backward(renamesOf(versions)) {
 		for _, n := range names {
 			if n == rename.To {
 				names = appendNew(names, rename.From)
 			} else if r.sameTable(kind, n, rename.To) {
-				names = appendNew(names, schemas.TableName{Namespace: n.Namespace, Name: rename.From.Name})
+				names = appendNew(names, row.TableName{Namespace: n.Namespace, Name: rename.From.Name})
 			}
 		}
 	}
@@ -78,7 +77,7 @@ func (r Rules) namesOf(kind string, s *row.Schema, versions Versions) []schemas.
 }
 
 // sameTable reports whether two names are equal, or differ only in the tenant.
-func (r Rules) sameTable(kind string, a, b schemas.TableName) bool {
+func (r Rules) sameTable(kind string, a, b row.TableName) bool {
 	if a.Name != b.Name {
 		return false
 	}
@@ -92,7 +91,7 @@ func (r Rules) sameTable(kind string, a, b schemas.TableName) bool {
 }
 
 // named returns the entry of the rules that is the name of a table, or a pattern for it.
-func (r Rules) named(kind string, table schemas.TableName) (string, bool) {
+func (r Rules) named(kind string, table row.TableName) (string, bool) {
 	qualified := table.Namespace + "." + table.Name
 	if _, ok := r[kind][qualified]; ok {
 		return qualified, true
@@ -106,7 +105,7 @@ func (r Rules) named(kind string, table schemas.TableName) (string, bool) {
 }
 
 // laterNames returns the name of a column, followed by the names that renames have given it.
-func laterNames(column string, renames []schemas.Rename) []string {
+func laterNames(column string, renames []row.Rename) []string {
 	names := []string{column}
 	for _, rename := range renames {
 		for _, name := range names {

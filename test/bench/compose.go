@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // measureCompose measures how many joined documents are composed per second of CPU time. The limit is a query in
@@ -72,7 +73,7 @@ func compose(ctx context.Context, t task) (r report, err error) {
 	if err != nil {
 		return r, err
 	}
-	filled, err := projectors.Fill(ctx, cfg, view, &discardStore{}, snapshot, projectors.Checkpoint{JournalID: p.journal.Identity()}, p.journal, letters, p.log, nil)
+	filled, err := projectors.Fill(ctx, cfg, view, &discardStore{}, snapshot, sink.Checkpoint{JournalID: p.journal.Identity()}, p.journal, letters, p.log, nil)
 	if err != nil {
 		return r, err
 	}

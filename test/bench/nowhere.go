@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
 )
@@ -16,30 +17,30 @@ import (
 // discardStore is a sink without cost: it accepts every document and stores none. So the measured work ends before the sink.
 // It has at most one generation.
 type discardStore struct {
-	projectors.Store // nil: a runner without a lease, repairs or new definitions calls no other methods
+	sink.Store // nil: a runner without a lease, repairs or new definitions calls no other methods
 
 	mu         sync.Mutex
-	info       projectors.Info
-	checkpoint projectors.Checkpoint
+	info       sink.Info
+	checkpoint sink.Checkpoint
 }
 
-func (n *discardStore) Generations(context.Context) ([]projectors.Info, error) {
+func (n *discardStore) Generations(context.Context) ([]sink.Info, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.info.Number == 0 {
 		return nil, nil
 	}
-	return []projectors.Info{n.info}, nil
+	return []sink.Info{n.info}, nil
 }
 
-func (n *discardStore) Create(_ context.Context, info projectors.Info) (projectors.Generation, error) {
+func (n *discardStore) Create(_ context.Context, info sink.Info) (sink.Generation, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.info = info
 	return n, nil
 }
 
-func (n *discardStore) Open(context.Context, int) (projectors.Generation, error) { return n, nil }
+func (n *discardStore) Open(context.Context, int) (sink.Generation, error) { return n, nil }
 
 func (n *discardStore) Promote(context.Context, int) error {
 	n.mu.Lock()
@@ -52,17 +53,17 @@ func (n *discardStore) Retire(context.Context, int) error {
 	return errors.New("there is one generation")
 }
 
-func (n *discardStore) Write(context.Context, event.Offset, []views.Document) ([]projectors.Failure, error) {
+func (n *discardStore) Write(context.Context, event.Offset, []views.Document) ([]sink.Failure, error) {
 	return nil, nil
 }
 
-func (n *discardStore) Checkpoint(context.Context) (projectors.Checkpoint, bool, error) {
+func (n *discardStore) Checkpoint(context.Context) (sink.Checkpoint, bool, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.checkpoint, n.checkpoint.JournalID != "", nil
 }
 
-func (n *discardStore) SaveCheckpoint(_ context.Context, cp projectors.Checkpoint) error {
+func (n *discardStore) SaveCheckpoint(_ context.Context, cp sink.Checkpoint) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.checkpoint = cp
@@ -76,8 +77,8 @@ func (*discardStore) Pushbacks() uint64        { return 0 }
 
 func (*discardStore) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 
-func (*discardStore) Documents(_ context.Context, ids []string) ([]projectors.Held, error) {
-	return make([]projectors.Held, len(ids)), nil
+func (*discardStore) Documents(_ context.Context, ids []string) ([]sink.Held, error) {
+	return make([]sink.Held, len(ids)), nil
 }
 
 // compile compiles the view of a subject with the table definitions of the mirror.
@@ -97,7 +98,7 @@ func (p *path) compile(what subject) (*views.View, error) {
 func (p *path) projectors(ctx context.Context) (projectors.Config, *deadletter.Store, error) {
 	letters, err := deadletter.Open(ctx, p.control)
 	return projectors.Config{
-		Sink: "nowhere", VerifySample: -1, Congestion: &projectors.Congestion{}, Circuit: projectors.NewCircuit(projectors.CircuitConfig{}), Memory: projectors.NewMemory(64 << 20),
+		Sink: "nowhere", VerifySample: -1, Congestion: &projectors.Congestion{}, Circuit: sink.NewCircuit(sink.CircuitConfig{}), Memory: projectors.NewMemory(64 << 20),
 	}, letters, err
 }
 

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -87,7 +87,7 @@ func createIndex(ctx context.Context, t task) error {
 }
 
 // openIndex is createIndex for callers that write to the index as the daemon does. They must close the client.
-func openIndex(ctx context.Context, t task) (projectors.Generation, *search.Client, error) {
+func openIndex(ctx context.Context, t task) (sink.Generation, *search.Client, error) {
 	tables, err := catalog(ctx, t.Source, t.Subject.Tables...)
 	if err != nil {
 		return nil, nil, err
@@ -105,7 +105,7 @@ func openIndex(ctx context.Context, t task) (projectors.Generation, *search.Clie
 		return nil, nil, err
 	}
 	store := client.Store(compiled[0])
-	generation, err := store.Create(ctx, projectors.Info{Number: 1})
+	generation, err := store.Create(ctx, sink.Info{Number: 1})
 	if err == nil {
 		err = store.Promote(ctx, 1)
 	}

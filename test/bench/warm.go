@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -55,7 +55,7 @@ func (r *round) warm(ctx context.Context) (err error) {
 }
 
 // warmPass writes documents as the daemon does, with several concurrent requests.
-func (r *round) warmPass(ctx context.Context, to projectors.Generation, version event.Offset, documents []views.Document) error {
+func (r *round) warmPass(ctx context.Context, to sink.Generation, version event.Offset, documents []views.Document) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(slices.Max(rawWriters))
 	for some := range slices.Chunk(documents, warmRequest) {

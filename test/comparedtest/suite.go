@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/httpapi/live"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -166,10 +166,10 @@ func everything(string) bool { return true }
 
 // newLabel writes the documents. Those with the label "normal" come after the generation has got a definition with it.
 func (s *suite) newLabel(t *testing.T) {
-	info := projectors.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"}
+	info := sink.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"}
 	g, err := s.engine.Store.Create(t.Context(), info)
 	must(t, err)
-	write := func(g projectors.Generation, docs []views.Document) {
+	write := func(g sink.Generation, docs []views.Document) {
 		failures, err := g.Write(t.Context(), 5, docs)
 		if must(t, err); len(failures) > 0 {
 			t.Fatal(failures[0].Err)

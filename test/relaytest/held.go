@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -43,7 +43,7 @@ func holds(t *testing.T, s Service) {
 	if len(refused) != 1 || len(waiting) != 3 {
 		t.Fatalf("%d events are refused and %d wait, want 1 and 3: %+v", len(refused), len(waiting), refused)
 	}
-	if l := refused[0]; l.Class != projectors.Permanent.String() || !strings.Contains(l.Reason, s.Reason) || s.Reason == "" {
+	if l := refused[0]; l.Class != sink.Permanent.String() || !strings.Contains(l.Reason, s.Reason) || s.Reason == "" {
 		t.Errorf("the dead letter has the class %s and the reason %q, want %q in it", l.Class, l.Reason, s.Reason)
 	}
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -94,7 +94,7 @@ func send(t *testing.T, s Service, messages ...relay.Message) {
 	waits := backoff.New(backoff.Config{})
 	for len(messages) > 0 {
 		rejected, err := s.Target.Send(t.Context(), messages)
-		if err != nil && projectors.Class(err) != projectors.Transient {
+		if err != nil && sink.Class(err) != sink.Transient {
 			t.Fatal(err)
 		}
 		if err != nil {
@@ -105,7 +105,7 @@ func send(t *testing.T, s Service, messages ...relay.Message) {
 		}
 		var again []relay.Message
 		for _, r := range rejected {
-			if projectors.Class(r.Err) != projectors.Transient {
+			if sink.Class(r.Err) != sink.Transient {
 				t.Fatal(r.Err)
 			}
 			again = append(again, messages[r.Index])
@@ -230,7 +230,7 @@ func rejects(t *testing.T, s Service) {
 		messages[1].Topic = "missing"
 	}
 	rejected, err := s.Target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Fatalf("rejected %v (error %v), want only message 1, permanently", rejected, err)
 	}
 	if got := received(t, s, 2); len(got) != 2 {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -89,7 +89,7 @@ func compile(t *testing.T, text string) *views.View {
 // shop is a store with a live generation, and a member of the tenant acme who owns the orders of owners 1 and 2.
 type shop struct {
 	sinktest.Engine
-	generation projectors.Generation
+	generation sink.Generation
 	grant      *rules.Grant
 }
 
@@ -101,7 +101,7 @@ func newShop(t *testing.T, open Open, text string, orders []order) *shop {
 	s := &shop{Engine: open(t, view)}
 	// The columns cannot hold the last id.
 	s.grant, _ = rules.New(defs[0].Rules()).Grant(view, map[string]any{"tenant": "acme", "ids": []any{2, int64(1) << 40}})
-	s.generation, err = s.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
+	s.generation, err = s.Store.Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	must(t, err)
 	s.write(t, orders)
 	must(t, s.Store.Promote(t.Context(), 1))

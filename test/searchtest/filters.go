@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -47,9 +47,9 @@ func filters(t *testing.T, open Open) {
 	s.Engine = open(t, s.view)
 	s.box.Engine = s.Searcher.Search
 	var err error
-	s.generation, err = s.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"})
+	s.generation, err = s.Store.Create(t.Context(), sink.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"})
 	must(t, err)
-	must(t, s.Store.(projectors.Preparer).Prepare(t.Context(), 1))
+	must(t, s.Store.(sink.Preparer).Prepare(t.Context(), 1))
 	must(t, s.Store.Promote(t.Context(), 1))
 	s.putRecords(t, exampleShirts)
 	t.Run("examples", s.filterExamples)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/embedding"
@@ -30,7 +30,7 @@ func vectors(t *testing.T, open Open) {
 	s := newShop(t, open, textSection+embeddingSection, all)
 	t.Run("documents", s.documents)
 	t.Run("boost", func(t *testing.T) { s.wantBoosted(t, meaning("leather", 0.5), all) })
-	holder := s.generation.(projectors.VectorHolder)
+	holder := s.generation.(sink.VectorHolder)
 	wantState := func(what, best string, pending ...string) {
 		t.Helper()
 		ids, err := holder.Pending(t.Context(), "", 10)

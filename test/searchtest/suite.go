@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -102,7 +102,7 @@ func View(t *testing.T, sections string) *views.View {
 type shop struct {
 	sinktest.Engine
 	view       *views.View
-	generation projectors.Generation
+	generation sink.Generation
 	box        searchbox.Box
 	version    event.Offset // of the last write
 }
@@ -114,10 +114,10 @@ func newShop(t *testing.T, open Open, sections string, all []product) *shop {
 	defs, err := views.Parse("products.yaml", []byte(products+sections))
 	must(t, err)
 	s.box = searchbox.Box{Engine: s.Searcher.Search, Tuning: searchbox.NewTuning(defs[0].Tuning()), Embed: embed}
-	s.generation, err = s.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"})
+	s.generation, err = s.Store.Create(t.Context(), sink.Info{Number: 1, Hash: s.view.Hash(), Epoch: "7-1"})
 	must(t, err)
 	s.put(t, all...)
-	must(t, s.Store.(projectors.Preparer).Prepare(t.Context(), 1))
+	must(t, s.Store.(sink.Preparer).Prepare(t.Context(), 1))
 	must(t, s.Store.Promote(t.Context(), 1))
 	return s
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/httpapi/live"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -218,7 +218,7 @@ func valuesAt(doc views.Document, path string) (values []string) {
 type Lookup func(ctx context.Context, lookup, value string, limit int) (ids []string, err error)
 
 // RunLookups checks that the filter of a live lookup selects what the sink finds. open returns an empty store.
-func RunLookups(t *testing.T, open func(t *testing.T, view *views.View) (projectors.Store, Lookup)) {
+func RunLookups(t *testing.T, open func(t *testing.T, view *views.View) (sink.Store, Lookup)) {
 	o := newOddThings(t)
 	store, lookUp := open(t, o.view)
 	o.fill(t, store)

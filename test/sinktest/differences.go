@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -21,7 +21,7 @@ const DifferencesVariable = "LANTERNIST_ENGINES_DIR"
 // no failures.
 func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, Shop(t))
-	g, err := e.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: "h", Epoch: "7-1"})
+	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
 	must(t, err)
 	put(t, g, 5, shopDocuments()...)
 	must(t, e.Store.Promote(t.Context(), 1))
@@ -58,7 +58,7 @@ func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *v
 }
 
 // cursorMoves reports whether the second page of a cursor has a document that came after the first.
-func (e Engine) cursorMoves(t *testing.T, g projectors.Generation) bool {
+func (e Engine) cursorMoves(t *testing.T, g sink.Generation) bool {
 	t.Helper()
 	q := query.Query{Size: 5, Sort: []query.Sort{{Field: "id"}}}
 	first, err := e.Searcher.Search(t.Context(), q)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
 )
@@ -41,14 +41,14 @@ func holder(t *testing.T, s Sink, term uint64) Sink {
 	return s
 }
 
-func opened(t *testing.T, s Sink, number int) projectors.Generation {
+func opened(t *testing.T, s Sink, number int) sink.Generation {
 	t.Helper()
 	g, err := s.Store.Open(t.Context(), number)
 	must(t, err)
 	return g
 }
 
-func write(t *testing.T, g projectors.Generation, version event.Offset, docs ...views.Document) error {
+func write(t *testing.T, g sink.Generation, version event.Offset, docs ...views.Document) error {
 	failures, err := g.Write(t.Context(), version, docs)
 	if len(failures) > 0 {
 		return fmt.Errorf("a single document was refused: %v", failures[0].Err) //nolint:errorlint // it must not count as a refused term
@@ -56,10 +56,10 @@ func write(t *testing.T, g projectors.Generation, version event.Offset, docs ...
 	return err
 }
 
-func wantRefused(t *testing.T, change string, err error, want projectors.TermError) {
+func wantRefused(t *testing.T, change string, err error, want sink.TermError) {
 	t.Helper()
-	got, ok := errors.AsType[*projectors.TermError](err)
-	if !ok || *got != want || !errors.Is(err, journal.ErrFenced) || errors.Is(err, projectors.ErrLost) || projectors.Class(err) != projectors.Fatal {
+	got, ok := errors.AsType[*sink.TermError](err)
+	if !ok || *got != want || !errors.Is(err, journal.ErrFenced) || errors.Is(err, sink.ErrLost) || sink.Class(err) != sink.Fatal {
 		t.Errorf("%s: got %v, want: %v", change, err, &want)
 	}
 }
@@ -77,7 +77,7 @@ func wantGenerations(t *testing.T, s Sink, want string) {
 	}
 }
 
-func wantCheckpoint(t *testing.T, g projectors.Generation, want event.Offset) {
+func wantCheckpoint(t *testing.T, g sink.Generation, want event.Offset) {
 	t.Helper()
 	if cp, found, err := g.Checkpoint(t.Context()); err != nil || !found || cp.Offset != want {
 		t.Errorf("checkpoint %v, %t, %v; want offset %v", cp.Offset, found, err, want)
@@ -85,11 +85,11 @@ func wantCheckpoint(t *testing.T, g projectors.Generation, want event.Offset) {
 }
 
 func olderTerm(t *testing.T, process func() Sink) {
-	ctx, refusal := t.Context(), projectors.TermError{Term: 9, Stored: 10}
+	ctx, refusal := t.Context(), sink.TermError{Term: 9, Stored: 10}
 	old := holder(t, process(), 9)
 	first, second := promoted(t, old, 1), created(t, old, 2)
 	put(t, first, 5, Order(1, "7", "old"))
-	must(t, first.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 5}))
+	must(t, first.SaveCheckpoint(ctx, sink.Checkpoint{Offset: 5}))
 
 	now := holder(t, process(), 10)
 	must(t, fence(t, now, 10)) // changes nothing
@@ -101,8 +101,8 @@ func olderTerm(t *testing.T, process func() Sink) {
 	wantRefused(t, "write", write(t, first, 8, Order(1, "7", "late"), Order(2, "7", "late")), refusal)
 	wantRefused(t, "delete", write(t, first, 8, gone("1")), refusal)
 	wantRefused(t, "write to a generation that is being built", write(t, second, 8, Order(1, "7", "late")), refusal)
-	wantRefused(t, "checkpoint", first.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 8}), refusal)
-	_, err := old.Store.Create(ctx, projectors.Info{Number: 3})
+	wantRefused(t, "checkpoint", first.SaveCheckpoint(ctx, sink.Checkpoint{Offset: 8}), refusal)
+	_, err := old.Store.Create(ctx, sink.Info{Number: 3})
 	wantRefused(t, "create", err, refusal)
 	wantRefused(t, "promote", old.Store.Promote(ctx, 2), refusal)
 	wantRefused(t, "retire", old.Store.Retire(ctx, 2), refusal)
@@ -116,7 +116,7 @@ func olderTerm(t *testing.T, process func() Sink) {
 
 	must(t, now.Store.Retire(ctx, 2))
 	must(t, now.Store.Drop(ctx))
-	_, err = old.Store.Create(ctx, projectors.Info{Number: 1})
+	_, err = old.Store.Create(ctx, sink.Info{Number: 1})
 	wantRefused(t, "create after the view was dropped", err, refusal)
 	wantGenerations(t, now, "")
 }
@@ -125,7 +125,7 @@ func enterAndLeave(t *testing.T, process func() Sink) {
 	ctx := t.Context()
 	g := promoted(t, process(), 1)
 	put(t, g, 1, Order(1, "7", "one"))
-	must(t, g.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: 1}))
+	must(t, g.SaveCheckpoint(ctx, sink.Checkpoint{Offset: 1}))
 	for i, term := range []uint64{4, 0, 5} {
 		s, at := process(), event.Offset(i+2)
 		if term != 0 {
@@ -134,7 +134,7 @@ func enterAndLeave(t *testing.T, process func() Sink) {
 		g := opened(t, s, 1)
 		wantCheckpoint(t, g, at-1)
 		put(t, g, at, Order(int(at), "7", "one"))
-		must(t, g.SaveCheckpoint(ctx, projectors.Checkpoint{Offset: at}))
+		must(t, g.SaveCheckpoint(ctx, sink.Checkpoint{Offset: at}))
 		for id := 1; id <= int(at); id++ {
 			s.want(t, fmt.Sprint(id), string(Order(id, "7", "one").Body))
 		}
@@ -164,7 +164,7 @@ func busyWriter(t *testing.T, process func() Sink) {
 			for version := event.Offset(1); ; version++ {
 				late := fenced.Load()
 				if err := write(t, g, version, Order(id, "7", "old")); err != nil || late {
-					wantRefused(t, "write", err, projectors.TermError{Term: 1, Stored: 2})
+					wantRefused(t, "write", err, sink.TermError{Term: 1, Stored: 2})
 					return
 				}
 				start()

@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -109,8 +109,8 @@ func (o *oddThings) asked(path string) []string {
 }
 
 // fill makes the documents the live generation of a store.
-func (o *oddThings) fill(t *testing.T, store projectors.Store) {
-	g, err := store.Create(t.Context(), projectors.Info{Number: 1, Hash: o.view.Hash(), Epoch: "7-1"})
+func (o *oddThings) fill(t *testing.T, store sink.Store) {
+	g, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: o.view.Hash(), Epoch: "7-1"})
 	must(t, err)
 	put(t, g, 5, o.docs...)
 	must(t, store.Promote(t.Context(), 1))

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // relabel tests Store.Relabel.
@@ -25,7 +25,7 @@ func relabel(t *testing.T, s Sink) {
 	put(t, g, 2, second)
 	s.want(t, "1", string(first.Body))
 	s.want(t, "2", string(second.Body))
-	if err := store.Relabel(t.Context(), s.Store, projectors.Info{Number: 2}); !errors.Is(err, projectors.ErrLost) {
+	if err := store.Relabel(t.Context(), s.Store, sink.Info{Number: 2}); !errors.Is(err, sink.ErrLost) {
 		t.Errorf("a generation that does not exist: %v", err)
 	}
 	if !store.Fits(s.Store) {
@@ -33,10 +33,10 @@ func relabel(t *testing.T, s Sink) {
 	}
 }
 
-// idsWithPrefix tests a generation that is a projectors.PrefixLister. Any other one passes.
+// idsWithPrefix tests a generation that is a sink.PrefixLister. Any other one passes.
 func idsWithPrefix(t *testing.T, s Sink) {
 	g := promoted(t, s, 1)
-	lister, ok := g.(projectors.PrefixLister)
+	lister, ok := g.(sink.PrefixLister)
 	if !ok {
 		return
 	}

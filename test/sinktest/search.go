@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -23,7 +23,7 @@ type Searcher interface {
 
 // Engine is an empty, searchable store of the view that Shop returns.
 type Engine struct {
-	Store    projectors.Store
+	Store    sink.Store
 	Searcher Searcher
 }
 
@@ -31,7 +31,7 @@ type Engine struct {
 // relevance, are left to the engines' own tests.
 func RunSearch(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, Shop(t))
-	g, err := e.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: "h", Epoch: "7-1"})
+	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
 	must(t, err)
 	put(t, g, 5, shopDocuments()...)
 	must(t, e.Store.Promote(t.Context(), 1))
@@ -181,7 +181,7 @@ func (e Engine) text(t *testing.T) {
 
 // missingLast checks that a document without a value also comes after those with the greatest and the least integer.
 func (e Engine) missingLast(t *testing.T) {
-	g, err := e.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: "h", Epoch: "7-1"})
+	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
 	must(t, err)
 	var docs []views.Document
 	for i, items := range []string{``, `{"qty":2147483647}`, `{"qty":-2147483648}`, `{"qty":1},{"qty":3}`, `{"qty":1},{"qty":5}`} {

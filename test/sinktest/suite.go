@@ -1,4 +1,4 @@
-// Package sinktest is the conformance suite of projectors.Store: it tests what every sink must do. A sink's own tests
+// Package sinktest is the conformance suite of sink.Store: it tests what every sink must do. A sink's own tests
 // call Run, and test what only some sinks can do.
 package sinktest
 
@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // Sink is an empty store of the view that View returns.
 type Sink struct {
-	Store projectors.Store
+	Store sink.Store
 	// Read returns what readers see under an id, and whether there is a document.
 	Read func(t *testing.T, id string) (body string, ok bool)
 }
@@ -47,16 +47,16 @@ func Run(t *testing.T, open func(t *testing.T, view *views.View) Sink) {
 }
 
 // promoted creates and promotes a generation.
-func promoted(t *testing.T, s Sink, number int) projectors.Generation {
+func promoted(t *testing.T, s Sink, number int) sink.Generation {
 	t.Helper()
 	g := created(t, s, number)
 	must(t, s.Store.Promote(t.Context(), number))
 	return g
 }
 
-func created(t *testing.T, s Sink, number int) projectors.Generation {
+func created(t *testing.T, s Sink, number int) sink.Generation {
 	t.Helper()
-	g, err := s.Store.Create(t.Context(), projectors.Info{Number: number, Hash: fmt.Sprintf("h%d", number), Epoch: "7-1"})
+	g, err := s.Store.Create(t.Context(), sink.Info{Number: number, Hash: fmt.Sprintf("h%d", number), Epoch: "7-1"})
 	must(t, err)
 	return g
 }
@@ -69,7 +69,7 @@ func must(t *testing.T, err error) {
 }
 
 // put writes documents, all of which must be accepted.
-func put(t *testing.T, g projectors.Generation, version event.Offset, docs ...views.Document) {
+func put(t *testing.T, g sink.Generation, version event.Offset, docs ...views.Document) {
 	t.Helper()
 	failures, err := g.Write(t.Context(), version, docs)
 	must(t, err)
@@ -102,10 +102,10 @@ func empty(t *testing.T, s Sink) {
 	if infos, err := s.Store.Generations(t.Context()); err != nil || len(infos) != 0 {
 		t.Errorf("generations: %v, %v", infos, err)
 	}
-	if _, err := s.Store.Open(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if _, err := s.Store.Open(t.Context(), 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Errorf("open: %v", err)
 	}
-	if err := s.Store.Promote(t.Context(), 1); !errors.Is(err, projectors.ErrNoGeneration) {
+	if err := s.Store.Promote(t.Context(), 1); !errors.Is(err, sink.ErrNoGeneration) {
 		t.Errorf("promote: %v", err)
 	}
 	if err := s.Store.Retire(t.Context(), 1); err != nil {
@@ -117,7 +117,7 @@ func generations(t *testing.T, s Sink) {
 	first, tenth := Order(1, "7", "one"), Order(1, "7", "ten")
 	g1 := promoted(t, s, 1)
 	put(t, g1, 5, first)
-	info := projectors.Info{
+	info := sink.Info{
 		Number: 10, Hash: "h10", Binding: "b10", Definition: "view: orders", Epoch: "7-2", Deployment: "shop", Created: time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC),
 	}
 	g10, err := s.Store.Create(t.Context(), info)
@@ -140,7 +140,7 @@ func generations(t *testing.T, s Sink) {
 func retire(t *testing.T, s Sink) {
 	g1 := promoted(t, s, 1)
 	put(t, g1, 5, Order(1, "7", "old"))
-	if err := s.Store.Retire(t.Context(), 1); projectors.Class(err) != projectors.Fatal {
+	if err := s.Store.Retire(t.Context(), 1); sink.Class(err) != sink.Fatal {
 		t.Errorf("retire the live generation: %v", err)
 	}
 	g2 := created(t, s, 2)
@@ -162,7 +162,7 @@ func createReplaces(t *testing.T, s Sink) {
 	promoted(t, s, 1)
 	crashed := created(t, s, 2)
 	put(t, crashed, 6, Order(1, "7", "old"))
-	must(t, crashed.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 6}))
+	must(t, crashed.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 6}))
 	g := created(t, s, 2)
 	if _, ok, err := g.Checkpoint(t.Context()); ok || err != nil {
 		t.Errorf("checkpoint of a new generation: %v, %v", ok, err)
@@ -177,10 +177,10 @@ func checkpoint(t *testing.T, s Sink) {
 	if _, ok, err := g.Checkpoint(t.Context()); ok || err != nil {
 		t.Fatalf("checkpoint of a new generation: %v, %v", ok, err)
 	}
-	want := projectors.Checkpoint{
+	want := sink.Checkpoint{
 		Offset: 1<<62 + 1, Round: 1<<62 + 3, LSN: 1<<60 + 1, JournalID: "j", Served: true, Time: time.Date(2026, 11, 20, 23, 4, 12, 5, time.UTC),
 	}
-	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 1}))
+	must(t, g.SaveCheckpoint(t.Context(), sink.Checkpoint{Offset: 1}))
 	must(t, g.SaveCheckpoint(t.Context(), want))
 	again, err := s.Store.Open(t.Context(), 1)
 	must(t, err)
@@ -246,7 +246,7 @@ func ids(t *testing.T, s Sink) {
 }
 
 // idsOf lists all ids, sorted, each once.
-func idsOf(t *testing.T, g projectors.Generation) []string {
+func idsOf(t *testing.T, g sink.Generation) []string {
 	t.Helper()
 	var list []string
 	must(t, g.IDs(t.Context(), func(id string) error {

@@ -4,11 +4,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
 // UpgradeFilled checks that the store's generation 1 lacks the present layout, and replaces it by a copy.
-func UpgradeFilled(t *testing.T, view *views.View, store projectors.Store) {
+func UpgradeFilled(t *testing.T, view *views.View, store sink.Store) {
 	t.Helper()
 	if has, err := store.HasLayout(t.Context(), 1); has || err != nil {
 		t.Fatalf("the earlier generation has the present layout: %t, %v", has, err)

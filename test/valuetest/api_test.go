@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
@@ -115,9 +116,9 @@ func (idleProjector) Watermark() (mirror.Progress, <-chan struct{}) {
 }
 
 // fill makes a generation with the documents the live one.
-func (a *api) fill(store projectors.Store, v *views.View, docs []views.Document) {
+func (a *api) fill(store sink.Store, v *views.View, docs []views.Document) {
 	t, ctx := a.t, a.t.Context()
-	g, err := store.Create(ctx, projectors.Info{Number: 1, Hash: v.Hash(), Epoch: epoch})
+	g, err := store.Create(ctx, sink.Info{Number: 1, Hash: v.Hash(), Epoch: epoch})
 	must(t, err)
 	failures, err := g.Write(ctx, written, docs)
 	must(t, err)

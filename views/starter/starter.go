@@ -1,5 +1,5 @@
-// Package starter has the settings that `lanternist init` writes.
-// It also has the guesses about fields that init shares with the console's designer.
+// Package starter guesses what a new deployment needs: the settings and the views that `lanternist init` writes, the
+// fields that the console's designer proposes, and the columns that look like secrets.
 package starter
 
 import (

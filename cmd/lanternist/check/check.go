@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // check examines configuration, views, source and sinks. It returns the tables that it found and, if the configuration
@@ -89,13 +89,13 @@ func checkSinks(ctx context.Context, cfg *config.Config) []kind.Problem {
 	if cfg.Elasticsearch != nil && !cfg.Elasticsearch.URL.IsZero() {
 		if err := pingSearch(ctx, cfg); err != nil {
 			problems = append(problems, kind.Problem{Where: "elasticsearch", What: err.Error(),
-				Fix: cmp.Or(projectors.Hint(err), "see that elasticsearch.url is right") + "; try: curl " + cfg.Elasticsearch.URL.String() + "/_cluster/health"})
+				Fix: cmp.Or(sink.Hint(err), "see that elasticsearch.url is right") + "; try: curl " + cfg.Elasticsearch.URL.String() + "/_cluster/health"})
 		}
 	}
 	if cfg.Redis != nil && !cfg.Redis.URL.IsZero() {
 		if err := pingCache(ctx, cfg); err != nil {
 			problems = append(problems, kind.Problem{Where: "redis", What: err.Error(),
-				Fix: cmp.Or(projectors.Hint(err), "see that redis.url is right and that it runs: redis-cli -u "+cfg.Redis.URL.String()+" ping")})
+				Fix: cmp.Or(sink.Hint(err), "see that redis.url is right and that it runs: redis-cli -u "+cfg.Redis.URL.String()+" ping")})
 		}
 	}
 	if cfg.Postgres != nil && !cfg.Postgres.URL.IsZero() {
@@ -104,7 +104,7 @@ func checkSinks(ctx context.Context, cfg *config.Config) []kind.Problem {
 			problems = append(problems, kind.Problem{Where: "postgres", What: warning, Warning: true})
 		}
 		if err != nil {
-			problems = append(problems, kind.Problem{Where: "postgres", What: err.Error(), Fix: cmp.Or(projectors.Hint(err), "see that postgres.url is right and that the server runs")})
+			problems = append(problems, kind.Problem{Where: "postgres", What: err.Error(), Fix: cmp.Or(sink.Hint(err), "see that postgres.url is right and that the server runs")})
 		}
 	}
 	return problems

@@ -7,8 +7,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -75,7 +75,7 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 // indexWarnings names the mapped fields that live indices lack. Maintain only reads, because these stores write nothing.
 func indexWarnings(ctx context.Context, stores []*search.Store) (problems []kind.Problem) {
 	for _, s := range stores {
-		if err := s.Maintain(ctx, nil); err != nil && !errors.Is(err, projectors.ErrNameTaken) { // see checkOwners
+		if err := s.Maintain(ctx, nil); err != nil && !errors.Is(err, sink.ErrNameTaken) { // see checkOwners
 			problems = append(problems, searchProblem("elasticsearch", err))
 		}
 		for _, warning := range s.Warnings() {
@@ -86,5 +86,5 @@ func indexWarnings(ctx context.Context, stores []*search.Store) (problems []kind
 }
 
 func searchProblem(where string, err error) kind.Problem {
-	return kind.Problem{Where: where, What: err.Error(), Fix: projectors.Hint(err)}
+	return kind.Problem{Where: where, What: err.Error(), Fix: sink.Hint(err)}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views"
 )
@@ -82,10 +83,10 @@ func (c *ownerCheck) checkObjects(ctx context.Context, tables *postgres.Store) {
 }
 
 // checkSink adds the problems of the views that a sink holds, and that of its copies.
-func (c *ownerCheck) checkSink(ctx context.Context, sink *sinks.OpenSink, held []*views.View, copies []postgres.Holding) error {
+func (c *ownerCheck) checkSink(ctx context.Context, target *sinks.OpenSink, held []*views.View, copies []postgres.Holding) error {
 	stopped := false // by a copy
 	for _, v := range held {
-		store := sink.Store(v)
+		store := target.Store(v)
 		tables, inPostgres := store.(*postgres.Store)
 		if inPostgres {
 			c.checkObjects(ctx, tables)
@@ -94,11 +95,11 @@ func (c *ownerCheck) checkSink(ctx context.Context, sink *sinks.OpenSink, held [
 		if inPostgres && problem == nil {
 			problem = tables.CheckNames(ctx)
 		}
-		if problem != nil && !errors.Is(problem, projectors.ErrNameTaken) {
+		if problem != nil && !errors.Is(problem, sink.ErrNameTaken) {
 			break
 		}
 		switch live, ok := sinks.LiveGeneration(infos); {
-		case problem != nil, !ok, c.follows(v.Name() + "." + sink.Name):
+		case problem != nil, !ok, c.follows(v.Name() + "." + target.Name):
 		case postgres.Holds(copies, v.Name(), live.Number):
 			stopped = true
 		default:
@@ -106,11 +107,11 @@ func (c *ownerCheck) checkSink(ctx context.Context, sink *sinks.OpenSink, held [
 			if err != nil {
 				return err
 			}
-			problem = projectors.Owned(live, v.Name(), sink.Name, names)
+			problem = projectors.Owned(live, v.Name(), target.Name, names)
 		}
 		if problem != nil {
 			c.problems = append(c.problems, kind.Problem{
-				Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[sink.Name], problem), Fix: projectors.Hint(problem),
+				Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[target.Name], problem), Fix: sink.Hint(problem),
 			})
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/test/sinktest"
@@ -48,8 +48,8 @@ func TestSQLLetsTheRoleUsePgvector(t *testing.T) {
 		if !strings.Contains(fmt.Sprintf("%+v", r.Problems), fix) {
 			t.Errorf("got %+v, want the fix %s", r.Problems, fix)
 		}
-		if err := createEmbedded(t, address.String()); !strings.Contains(projectors.Hint(err), fix) {
-			t.Errorf("the daemon gets %v with the hint %q, want %s", err, projectors.Hint(err), fix)
+		if err := createEmbedded(t, address.String()); !strings.Contains(sink.Hint(err), fix) {
+			t.Errorf("the daemon gets %v with the hint %q, want %s", err, sink.Hint(err), fix)
 		}
 		db.Exec(r.SQL, r.SQL)
 		if problems, err := run().Problems, createEmbedded(t, address.String()); len(problems) > 0 || err != nil {
@@ -66,7 +66,7 @@ func createEmbedded(t *testing.T, address string) error {
 	}
 	defer client.Close()
 	view := embeddedView(t, 2)
-	_, err = client.Store(view).Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
+	_, err = client.Store(view).Create(t.Context(), sink.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	return err
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // lookViews finds the deployment's views in Postgres.
@@ -52,7 +52,7 @@ func (r *Remover) lookViews(ctx context.Context) error {
 // lookView finds the generations of a view that belong to this deployment, and returns descriptions of the others.
 func (r *Remover) lookView(h postgres.Holding) (others []string) {
 	client, name := r.sinks.Postgres(), r.cfg.Postgres.Schema+"."+h.View
-	var ours []projectors.Info
+	var ours []sink.Info
 	for _, g := range h.Generations {
 		if r.owns(g.Deployment, g.Epoch, h.View) {
 			ours = append(ours, g)

@@ -7,10 +7,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -22,7 +22,7 @@ func KnownTables(h *kind.Host, applied []*row.Schema) consumers.Tables {
 // AdmitNames returns the error with which a projector waits before a change that lacks a name of its file, or nil.
 func AdmitNames(names *consumers.Names, ev *event.Event) error {
 	if _, err := names.Table(ev); err != nil {
-		return projectors.Fatalf("correct the file, and run `lanternist apply`; it then continues with this change, and misses none",
+		return sink.Fatalf("correct the file, and run `lanternist apply`; it then continues with this change, and misses none",
 			"it waits at the change %s: %w", ev.Offset, err)
 	}
 	return nil

@@ -15,10 +15,10 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/queue"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
@@ -326,7 +326,7 @@ func (c *consumerObjects) finished(ctx context.Context, projector string) (event
 // checkpoint returns the checkpoint of a relay or a queue. A damaged one is found, and belongs to no journal.
 func (c *consumerObjects) checkpoint(ctx context.Context, projector string) (stream.Checkpoint, bool, error) {
 	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector)
-	if projectors.Class(err) == projectors.Fatal {
+	if sink.Class(err) == sink.Fatal {
 		return stream.Checkpoint{}, true, nil
 	}
 	return cp, found, err

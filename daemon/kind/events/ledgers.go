@@ -15,9 +15,9 @@ import (
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -141,7 +141,7 @@ func (l *viewLedger) advance(ctx context.Context) (more bool) {
 	if l.checked = time.Now(); more {
 		l.checked = time.Time{}
 	}
-	if errors.Is(err, projectors.ErrNoGeneration) || ctx.Err() != nil {
+	if errors.Is(err, sink.ErrNoGeneration) || ctx.Err() != nil {
 		l.checked = time.Time{}
 		return false
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -173,7 +174,7 @@ func checkRelays(ctx context.Context, cfg *config.Config) (problems []kind.Probl
 		if checked, ok := target.(interface{ Check(context.Context) error }); ok {
 			limited, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 			if err := checked.Check(limited); err != nil {
-				problems = append(problems, kind.Problem{Where: "relays", What: at + ".to: " + err.Error(), Fix: projectors.Hint(err)})
+				problems = append(problems, kind.Problem{Where: "relays", What: at + ".to: " + err.Error(), Fix: sink.Hint(err)})
 			}
 			cancel()
 		}

@@ -24,8 +24,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/awstest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/natstest"
@@ -142,7 +142,7 @@ func TestRotationAtRedis(t *testing.T) {
 func deliver(t *testing.T, target relay.Target, number int) {
 	devstack.Eventually(t, time.Minute, func() error {
 		err := send(t, target, number)
-		if err != nil && projectors.Class(err) != projectors.Transient {
+		if err != nil && sink.Class(err) != sink.Transient {
 			t.Fatal(err)
 		}
 		return err

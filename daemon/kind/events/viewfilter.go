@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 )
@@ -90,7 +91,7 @@ func (r *viewReader) addTo(s projectors.Status) projectors.Status {
 	}
 	view, live := r.status(), r.Live()
 	if _, served := r.compiled(); served != nil && live.Number != view.Generation { // the ledger learns of a promotion later
-		live = projectors.Info{Hash: served.Hash()}
+		live = sink.Info{Hash: served.Hash()}
 	}
 	s.LagSeconds = max(s.LagSeconds, view.LagSeconds)
 	switch problem, unfit := r.problem(), r.check(live); {
@@ -105,7 +106,7 @@ func (r *viewReader) addTo(s projectors.Status) projectors.Status {
 }
 
 // check returns an error that wraps consumers.ErrUnfitFilter if the filter does not fit a generation.
-func (r *viewReader) check(generation projectors.Info) error {
+func (r *viewReader) check(generation sink.Info) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// An apply that changes only the view does not replace the consumer.

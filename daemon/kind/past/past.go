@@ -23,6 +23,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/history"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 	"github.com/lanternist/lanternist/store/privacy"
@@ -173,12 +174,12 @@ func MirrorSiblingDir(cfg *config.Config, what string) string {
 
 // frozenStores returns the function that finds the stores of a view as of a moment, by sink. If in is empty, it uses
 // the sinks of the present view.
-func frozenStores(open *sinks.Set) func(v *views.View, in []string) (map[string]projectors.Store, error) {
-	return func(v *views.View, in []string) (map[string]projectors.Store, error) {
+func frozenStores(open *sinks.Set) func(v *views.View, in []string) (map[string]sink.Store, error) {
+	return func(v *views.View, in []string) (map[string]sink.Store, error) {
 		if len(in) == 0 {
 			in = open.Names().Of(v)
 		}
-		bySink := map[string]projectors.Store{}
+		bySink := map[string]sink.Store{}
 		for _, name := range in {
 			s := open.Find(name)
 			if s == nil {

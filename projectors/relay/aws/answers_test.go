@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -55,14 +55,14 @@ func TestSomeAreRefused(t *testing.T) {
 			t.Errorf("%s: %v, %v", service.id, rejected, err)
 			continue
 		}
-		want := projectors.Permanent
+		want := sink.Permanent
 		if service.id == "Kinesis" { // it refuses no single record for its contents
-			want = projectors.Transient
+			want = sink.Transient
 		}
-		if got := projectors.Class(rejected[0].Err); got != want || !strings.Contains(rejected[0].Err.Error(), "why") {
+		if got := sink.Class(rejected[0].Err); got != want || !strings.Contains(rejected[0].Err.Error(), "why") {
 			t.Errorf("%s: the second message: %s, %v", service.id, got, rejected[0].Err)
 		}
-		if got := projectors.Class(rejected[1].Err); got != projectors.Transient {
+		if got := sink.Class(rejected[1].Err); got != sink.Transient {
 			t.Errorf("%s: the third message: %s, %v", service.id, got, rejected[1].Err)
 		}
 	}
@@ -74,7 +74,7 @@ func TestUnclearAnswers(t *testing.T) {
 	for _, service := range all {
 		for _, answer := range []string{"", "{}", "<html/>", `{"Successful":[],"Failed":[],"Records":[],"Entries":[]}`} {
 			target := openAt(t, service.open, service.example, fixedAnswers(t, service.kind, http.StatusOK, answer).URL)
-			if rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); projectors.Class(err) != projectors.Transient || err == nil {
+			if rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); sink.Class(err) != sink.Transient || err == nil {
 				t.Errorf("%s: answer %q: %v, %v", service.id, answer, rejected, err)
 			}
 		}
@@ -86,20 +86,20 @@ func TestErrorClasses(t *testing.T) {
 	for _, test := range []struct {
 		status int
 		code   string
-		class  projectors.ErrorClass
+		class  sink.ErrorClass
 		hint   string
 	}{
-		{500, "InternalFailure", projectors.Transient, ""}, {503, "", projectors.Transient, ""}, {429, "", projectors.Transient, ""},
-		{400, "ThrottlingException", projectors.Transient, ""}, {403, "RequestThrottled", projectors.Transient, ""},
-		{400, "KMSThrottlingException", projectors.Transient, ""}, {400, "ProvisionedThroughputExceededException", projectors.Transient, ""},
-		{400, "InvalidMessageContents", projectors.Permanent, ""}, {400, "ValidationException", projectors.Permanent, ""}, {413, "", projectors.Permanent, ""},
-		{400, "com.amazonaws.sqs#QueueDoesNotExist", projectors.Fatal, "Create the"}, {404, "NotFound", projectors.Fatal, "Create the"},
-		{400, "ResourceNotFoundException", projectors.Fatal, "Create the"},
-		{403, "AccessDenied", projectors.Fatal, "Allow the user"}, {400, "AccessDeniedException", projectors.Fatal, "Allow the user"},
-		{403, "AuthorizationError", projectors.Fatal, "Allow the user"}, {400, "KMSDisabledException", projectors.Fatal, "KMS key"},
-		{400, "KMSNotFoundException", projectors.Fatal, "KMS key"},
-		{403, "InvalidClientTokenId", projectors.Fatal, "credentials"}, {400, "UnrecognizedClientException", projectors.Fatal, "credentials"},
-		{403, "SignatureDoesNotMatch", projectors.Fatal, "clock"}, {301, "", projectors.Fatal, "region"}, {404, "", projectors.Fatal, "Create the"},
+		{500, "InternalFailure", sink.Transient, ""}, {503, "", sink.Transient, ""}, {429, "", sink.Transient, ""},
+		{400, "ThrottlingException", sink.Transient, ""}, {403, "RequestThrottled", sink.Transient, ""},
+		{400, "KMSThrottlingException", sink.Transient, ""}, {400, "ProvisionedThroughputExceededException", sink.Transient, ""},
+		{400, "InvalidMessageContents", sink.Permanent, ""}, {400, "ValidationException", sink.Permanent, ""}, {413, "", sink.Permanent, ""},
+		{400, "com.amazonaws.sqs#QueueDoesNotExist", sink.Fatal, "Create the"}, {404, "NotFound", sink.Fatal, "Create the"},
+		{400, "ResourceNotFoundException", sink.Fatal, "Create the"},
+		{403, "AccessDenied", sink.Fatal, "Allow the user"}, {400, "AccessDeniedException", sink.Fatal, "Allow the user"},
+		{403, "AuthorizationError", sink.Fatal, "Allow the user"}, {400, "KMSDisabledException", sink.Fatal, "KMS key"},
+		{400, "KMSNotFoundException", sink.Fatal, "KMS key"},
+		{403, "InvalidClientTokenId", sink.Fatal, "credentials"}, {400, "UnrecognizedClientException", sink.Fatal, "credentials"},
+		{403, "SignatureDoesNotMatch", sink.Fatal, "clock"}, {301, "", sink.Fatal, "region"}, {404, "", sink.Fatal, "Create the"},
 	} {
 		for _, service := range all {
 			answer := fmt.Sprintf(`{"__type":%q,"message":"why"}`, test.code)
@@ -111,8 +111,8 @@ func TestErrorClasses(t *testing.T) {
 			if len(rejected) == 1 {
 				err = rejected[0].Err
 			}
-			if err == nil || projectors.Class(err) != test.class || !strings.Contains(projectors.Hint(err), test.hint) || !strings.Contains(err.Error(), "why") {
-				t.Errorf("%s: status %d, %q: %s, %v (hint %q)", service.id, test.status, test.code, projectors.Class(err), err, projectors.Hint(err))
+			if err == nil || sink.Class(err) != test.class || !strings.Contains(sink.Hint(err), test.hint) || !strings.Contains(err.Error(), "why") {
+				t.Errorf("%s: status %d, %q: %s, %v (hint %q)", service.id, test.status, test.code, sink.Class(err), err, sink.Hint(err))
 			}
 			if strings.Contains(err.Error(), "secret") {
 				t.Errorf("the error contains the secret key: %v", err)
@@ -152,7 +152,7 @@ func TestOneSpoilsTheRequest(t *testing.T) {
 		messages = append(messages, relaytest.Message(target, key, i))
 	}
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 3 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 3 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 	if want := "a b c d e " + relay.Digest(messages[6].Key); strings.Join(stored, " ") != want {
@@ -167,7 +167,7 @@ func TestOtherNames(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(target, "a", 0), relaytest.Message(target, "b", 1), relaytest.Message(target, "c", 2)}
 	messages[1].Topic, messages[2].Topic = "invoices", "../999999999999/orders"
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 2 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 2 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 }
@@ -183,7 +183,7 @@ func TestDeniedNames(t *testing.T) {
 		target := openAt(t, service.open, service.example, fixedAnswers(t, service.kind, http.StatusForbidden, answer).URL)
 		message := relaytest.Message(target, "a", 0)
 		message.Topic = "invoices"
-		if rejected, err := target.Send(t.Context(), []relay.Message{message}); err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+		if rejected, err := target.Send(t.Context(), []relay.Message{message}); err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 			t.Errorf("%s: rejected %v, %v", service.id, rejected, err)
 		}
 	}
@@ -208,11 +208,11 @@ func TestMissingBus(t *testing.T) {
 	defer server.Close()
 	target := openAt(t, OpenEventBridge, eventBridgeKind.example, server.URL)
 	message := []relay.Message{relaytest.Message(target, "a", 0)}
-	if _, err := target.Send(t.Context(), message); projectors.Class(err) != projectors.Fatal || !strings.Contains(projectors.Hint(err), "Create the event bus") {
+	if _, err := target.Send(t.Context(), message); sink.Class(err) != sink.Fatal || !strings.Contains(sink.Hint(err), "Create the event bus") {
 		t.Errorf("a missing bus: %v", err)
 	}
 	message[0].Topic = "invoices"
-	if rejected, err := target.Send(t.Context(), message); err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent || stored > 0 {
+	if rejected, err := target.Send(t.Context(), message); err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Permanent || stored > 0 {
 		t.Errorf("a missing bus that the message names: %v, %v, %d stored", rejected, err, stored)
 	}
 	described = 0

@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // decode reads the body of an error: JSON, or XML from SNS.
@@ -83,17 +83,17 @@ func (c *client) classify(topic, code string, status int, err error) error {
 	case has(expiredCodes) && cloudauth.DiscardAWSCredentials(c.config.Credentials):
 		return fmt.Errorf("%s: %w", path, err)
 	case strings.HasPrefix(strings.ToLower(code), "kms"):
-		return projectors.Fatalf("Check the KMS key that encrypts the "+c.noun+", and the permission to use it.", "%s: %w", path, err)
+		return sink.Fatalf("Check the KMS key that encrypts the "+c.noun+", and the permission to use it.", "%s: %w", path, err)
 	case topic != "" && (has(missingCodes) || has(deniedCodes) || code == "" && status == http.StatusNotFound):
-		return projectors.Permanentf("%s, which the message names: %w", path, err)
+		return sink.Permanentf("%s, which the message names: %w", path, err)
 	case has(missingCodes), code == "" && status == http.StatusNotFound:
-		return projectors.Fatalf("Create the "+c.noun+", or correct the address.", "%s: %w", path, err)
+		return sink.Fatalf("Create the "+c.noun+", or correct the address.", "%s: %w", path, err)
 	case has(deniedCodes):
-		return projectors.Fatalf("Allow the user or role to send to this "+c.noun+".", "%s: %w", path, err)
+		return sink.Fatalf("Allow the user or role to send to this "+c.noun+".", "%s: %w", path, err)
 	case has(loginCodes), status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return projectors.Fatalf("Check the credentials for AWS, and the clock of this machine.", "%s: %w", path, err)
+		return sink.Fatalf("Check the credentials for AWS, and the clock of this machine.", "%s: %w", path, err)
 	case status != http.StatusBadRequest && status != http.StatusRequestEntityTooLarge:
-		return projectors.Fatalf("Check the address and the region of the "+c.noun+".", "%s: %w", path, err)
+		return sink.Fatalf("Check the address and the region of the "+c.noun+".", "%s: %w", path, err)
 	}
-	return projectors.Permanentf("%s: %w", path, err)
+	return sink.Permanentf("%s: %w", path, err)
 }

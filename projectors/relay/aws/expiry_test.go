@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/awstest"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
@@ -36,16 +36,16 @@ func TestExpiredCredentials(t *testing.T) {
 			awstest.Static(t)
 		}
 		target := openAt(t, OpenSQS, sqsKind.example+options, server.URL)
-		if err := send(target); err == nil || projectors.Class(err) != projectors.Transient {
-			t.Errorf("%s: %v is %s, want a transient error", name, err, projectors.Class(err))
+		if err := send(target); err == nil || sink.Class(err) != sink.Transient {
+			t.Errorf("%s: %v is %s, want a transient error", name, err, sink.Class(err))
 		}
 		if err := send(target); err != nil {
 			t.Errorf("%s: the second attempt: %v", name, err)
 		}
 	}
 	awstest.Static(t)
-	if err := send(openAt(t, OpenSQS, sqsKind.example, server.URL)); projectors.Class(err) != projectors.Fatal {
-		t.Errorf("credentials that cannot be renewed: %v is %s, want a fatal error", err, projectors.Class(err))
+	if err := send(openAt(t, OpenSQS, sqsKind.example, server.URL)); sink.Class(err) != sink.Fatal {
+		t.Errorf("credentials that cannot be renewed: %v is %s, want a fatal error", err, sink.Class(err))
 	}
 }
 

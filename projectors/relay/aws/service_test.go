@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -136,7 +136,7 @@ func refusesOne(t *testing.T, server string) {
 	messages := []relay.Message{relaytest.Message(q, "a", 0), relaytest.Message(q, "b", 1), relaytest.Message(q, "c", 2)}
 	messages[1].ContentType, messages[1].Body = "text/plain", []byte("\x01")
 	rejected, err := q.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 	if all, err := q.received(t.Context()); err != nil || len(all) != 2 {
@@ -152,14 +152,14 @@ func checkFinds(t *testing.T, existing *target) {
 	}
 	existing.target = "absent"
 	message := []relay.Message{relaytest.Message(existing, "a", 1)}
-	if err := existing.Check(t.Context()); projectors.Class(err) != projectors.Fatal || projectors.Hint(err) == "" {
+	if err := existing.Check(t.Context()); sink.Class(err) != sink.Fatal || sink.Hint(err) == "" {
 		t.Errorf("a check without a target: %v", err)
 	}
-	if _, err := existing.Send(t.Context(), message); projectors.Class(err) != projectors.Fatal {
+	if _, err := existing.Send(t.Context(), message); sink.Class(err) != sink.Fatal {
 		t.Errorf("sent without a target: %v", err)
 	}
 	message[0].Topic = "absent"
-	if rejected, err := existing.Send(t.Context(), message); err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if rejected, err := existing.Send(t.Context(), message); err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("sent to another target that does not exist: %v, %v", rejected, err)
 	}
 }

@@ -3,8 +3,8 @@ package aws
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // service is what differs between the four services.
@@ -52,7 +52,7 @@ func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 	return relay.SendBatches(ctx, messages, t.limits, t.size, func(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
 		// Another form of name could lead to another account.
 		if topic := messages[0].Topic; topic != "" && !t.names.MatchString(topic) {
-			return nil, projectors.Permanentf("%q is not the name of a %s", topic, t.noun)
+			return nil, sink.Permanentf("%q is not the name of a %s", topic, t.noun)
 		}
 		return t.send(ctx, messages)
 	})

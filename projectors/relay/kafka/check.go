@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Check returns an error if no broker answers, if the brokers refuse the login, or if the topic does not exist or the
-// user may not write to it. It is for a person who checks a configuration: projectors.Hint returns what to do.
+// user may not write to it. It is for a person who checks a configuration: sink.Hint returns what to do.
 func (t *Target) Check(ctx context.Context) error {
 	client, err := t.newClient()
 	if err != nil {
@@ -21,8 +21,8 @@ func (t *Target) Check(ctx context.Context) error {
 	}
 	defer client.Close()
 	err = t.inspect(ctx, client)
-	if err != nil && projectors.Class(err) == projectors.Transient {
-		return projectors.Fatalf(hintRunning, "%w", err)
+	if err != nil && sink.Class(err) == sink.Transient {
+		return sink.Fatalf(hintRunning, "%w", err)
 	}
 	return err
 }
@@ -48,7 +48,7 @@ func (t *Target) inspect(ctx context.Context, client *kgo.Client) error {
 			return t.classify(fmt.Errorf("topic %s: %w", topic, err), "")
 		}
 		if !mayWrite(found.AuthorizedOperations) {
-			return projectors.Fatalf(hintRights, "kafka: topic %s: the user may not write to it", topic)
+			return sink.Fatalf(hintRights, "kafka: topic %s: the user may not write to it", topic)
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // may returns a right of a user on the topic orders.
@@ -54,8 +54,8 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			err := target(t, test.brokers, test.login, test.rest).Check(t.Context())
-			if (err == nil) != (test.hint == "") || projectors.Hint(err) != test.hint {
-				t.Errorf("error %v, hint %q, want %q", err, projectors.Hint(err), test.hint)
+			if (err == nil) != (test.hint == "") || sink.Hint(err) != test.hint {
+				t.Errorf("error %v, hint %q, want %q", err, sink.Hint(err), test.hint)
 			}
 			if err != nil && strings.Contains(err.Error(), "hunter") {
 				t.Errorf("the error has the password: %v", err)

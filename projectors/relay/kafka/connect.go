@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -68,7 +68,7 @@ func (t *Target) failed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	t.outdated = projectors.Class(err) != projectors.Transient
+	t.outdated = sink.Class(err) != sink.Transient
 	return err
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -54,12 +54,12 @@ func (t *Target) classify(err error, named string) error {
 	case err == nil:
 		return nil
 	case slices.Contains(batchErrors, code):
-		return projectors.Permanentf("kafka: %w", err)
+		return sink.Permanentf("kafka: %w", err)
 	case named != "" && slices.Contains(topicErrors, code):
-		return projectors.Permanentf("kafka: topic %s, which the message names: %w", named, err)
+		return sink.Permanentf("kafka: topic %s, which the message names: %w", named, err)
 	}
 	if hint, fatal := fatalHints[code]; fatal {
-		return projectors.Fatalf(hint, "kafka: %w", err)
+		return sink.Fatalf(hint, "kafka: %w", err)
 	}
 	return fmt.Errorf("kafka: %w", err)
 }

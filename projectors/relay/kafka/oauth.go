@@ -18,8 +18,8 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/lanternist/lanternist/internal/outgoing"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -161,7 +161,7 @@ func tokenError(err error) error {
 	status := refusal.Response.StatusCode
 	err = fmt.Errorf("token_url answers with status %d %q", status, refusal.ErrorCode)
 	if status == http.StatusBadRequest || status == http.StatusUnauthorized {
-		return projectors.Fatalf(hintClient, "%w", err)
+		return sink.Fatalf(hintClient, "%w", err)
 	}
 	return err
 }

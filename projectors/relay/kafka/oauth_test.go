@@ -18,8 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 )
 
@@ -73,8 +73,8 @@ func TestTokenEndpoint(t *testing.T) {
 	}
 	for login, hint := range map[string]string{"shop:hunter2@": hintLogin, "shop:hunter3@": hintClient} {
 		to := target(t, c.ListenAddrs(), login, rest)
-		if _, err := to.Send(t.Context(), numbered(to, 0, 1)); projectors.Hint(err) != hint || strings.Contains(err.Error(), "hunter") {
-			t.Errorf("%s: %v, with the hint %q; want %q", login, err, projectors.Hint(err), hint)
+		if _, err := to.Send(t.Context(), numbered(to, 0, 1)); sink.Hint(err) != hint || strings.Contains(err.Error(), "hunter") {
+			t.Errorf("%s: %v, with the hint %q; want %q", login, err, sink.Hint(err), hint)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func TestTokenFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(test.token), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := to.Check(t.Context()); projectors.Hint(err) != test.hint || (err == nil) != (test.hint == "") {
+		if err := to.Check(t.Context()); sink.Hint(err) != test.hint || (err == nil) != (test.hint == "") {
 			t.Errorf("token %q: %v", test.token, err)
 		}
 	}
@@ -110,8 +110,8 @@ func checkOAuthLogin(t *testing.T, address string) {
 		})
 		tokens.Start()
 		err := target(t, []string{u.Host}, "shop:hunter2@", "?sasl=oauthbearer&token_url="+tokens.URL).Check(t.Context())
-		if projectors.Hint(err) != hint || (err == nil) != (hint == "") {
-			t.Errorf("a token that ends in %s: %v, with the hint %q", life, err, projectors.Hint(err))
+		if sink.Hint(err) != hint || (err == nil) != (hint == "") {
+			t.Errorf("a token that ends in %s: %v, with the hint %q", life, err, sink.Hint(err))
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Send implements relay.Target. If the brokers refuse credentials that can expire, it tries once more with new ones.
@@ -57,7 +57,7 @@ func (t *Target) checkTopic(m *relay.Message) error {
 	case named == "" && t.address.topic == "":
 		return relay.NoTopic(m, "add the topic to the address: "+form, errors.New("kafka: neither the address nor the message names a topic"))
 	case named != "" && !isTopic(named):
-		return projectors.Permanentf("kafka: %q %s", named, noTopic)
+		return sink.Permanentf("kafka: %q %s", named, noTopic)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -38,21 +38,21 @@ func TestErrorClasses(t *testing.T) {
 	c := cluster(t)
 	for _, test := range []struct {
 		err   *kerr.Error
-		class projectors.ErrorClass
+		class sink.ErrorClass
 		hint  string
 	}{
-		{kerr.InvalidRecord, projectors.Permanent, ""},
-		{kerr.InvalidTimestamp, projectors.Permanent, ""},
-		{kerr.MessageTooLarge, projectors.Permanent, ""},
-		{kerr.TopicAuthorizationFailed, projectors.Fatal, hintRights},
-		{kerr.PolicyViolation, projectors.Fatal, hintPolicy},
-		{kerr.UnsupportedForMessageFormat, projectors.Fatal, hintCompression},
-		{kerr.UnknownServerError, projectors.Transient, ""},
+		{kerr.InvalidRecord, sink.Permanent, ""},
+		{kerr.InvalidTimestamp, sink.Permanent, ""},
+		{kerr.MessageTooLarge, sink.Permanent, ""},
+		{kerr.TopicAuthorizationFailed, sink.Fatal, hintRights},
+		{kerr.PolicyViolation, sink.Fatal, hintPolicy},
+		{kerr.UnsupportedForMessageFormat, sink.Fatal, hintCompression},
+		{kerr.UnknownServerError, sink.Transient, ""},
 	} {
 		to := target(t, c.ListenAddrs(), "", "/orders")
 		fault := c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: test.err, Count: -1})
 		rejected, err := to.Send(t.Context(), numbered(to, 0, 1))
-		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != test.class || projectors.Hint(rejected[0].Err) != test.hint {
+		if err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != test.class || sink.Hint(rejected[0].Err) != test.hint {
 			t.Errorf("%v: rejected %v, error %v; want class %s and hint %q", test.err, rejected, err, test.class, test.hint)
 		} else if !strings.Contains(rejected[0].Err.Error(), test.err.Message) {
 			t.Errorf("%v: the error does not have Kafka's code: %v", test.err, rejected[0].Err)
@@ -98,8 +98,8 @@ func TestUnknownTopic(t *testing.T) {
 	c := cluster(t)
 	to := target(t, c.ListenAddrs(), "", "/missing")
 	for _, err := range []error{to.Check(t.Context()), second(to.Send(t.Context(), numbered(to, 0, 1)))} {
-		if projectors.Class(err) != projectors.Fatal || projectors.Hint(err) != hintTopic || !strings.Contains(err.Error(), "UNKNOWN_TOPIC") {
-			t.Errorf("topic of the address: %v (%s), want a fatal error", err, projectors.Class(err))
+		if sink.Class(err) != sink.Fatal || sink.Hint(err) != hintTopic || !strings.Contains(err.Error(), "UNKNOWN_TOPIC") {
+			t.Errorf("topic of the address: %v (%s), want a fatal error", err, sink.Class(err))
 		}
 	}
 	to = target(t, c.ListenAddrs(), "", "/orders")
@@ -110,8 +110,8 @@ func TestUnknownTopic(t *testing.T) {
 		t.Fatalf("rejected %v, error %v; want messages 0 and 1", rejected, err)
 	}
 	for _, r := range rejected {
-		if projectors.Class(r.Err) != projectors.Permanent {
-			t.Errorf("topic of a message: %v (%s), want a permanent error", r.Err, projectors.Class(r.Err))
+		if sink.Class(r.Err) != sink.Permanent {
+			t.Errorf("topic of a message: %v (%s), want a permanent error", r.Err, sink.Class(r.Err))
 		}
 	}
 	if err := c.CreateTopic("missing", 1, nil); err != nil {
@@ -121,7 +121,7 @@ func TestUnknownTopic(t *testing.T) {
 		t.Errorf("after the topic was created: rejected %v, error %v", rejected, err)
 	}
 	to = target(t, c.ListenAddrs(), "", "")
-	if rejected, err := to.Send(t.Context(), messages[2:]); err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Fatal {
+	if rejected, err := to.Send(t.Context(), messages[2:]); err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Fatal {
 		t.Errorf("a message without a topic: rejected %v, error %v; want a fatal error", rejected, err)
 	}
 }
@@ -144,7 +144,7 @@ func TestUnconfirmed(t *testing.T) {
 	})
 	to.patience = 100 * time.Millisecond
 	rejected, err := to.Send(t.Context(), numbered(to, 1, 1))
-	if err == nil || projectors.Class(err) != projectors.Transient || len(rejected) > 0 {
+	if err == nil || sink.Class(err) != sink.Transient || len(rejected) > 0 {
 		t.Fatalf("rejected %v, error %v; want a transient error", rejected, err)
 	}
 	lost.Store(false)
@@ -211,7 +211,7 @@ func checkTombstone(t *testing.T, brokers []string, topic string) {
 func TestGapWithoutTopic(t *testing.T) {
 	to := target(t, cluster(t).ListenAddrs(), "", "")
 	rejected, err := to.Send(t.Context(), []relay.Message{{Key: "a", Type: "gap"}, {Key: "b", Type: "order.placed"}})
-	if err != nil || len(rejected) != 2 || projectors.Class(rejected[0].Err) != projectors.Permanent || projectors.Class(rejected[1].Err) != projectors.Fatal {
+	if err != nil || len(rejected) != 2 || sink.Class(rejected[0].Err) != sink.Permanent || sink.Class(rejected[1].Err) != sink.Fatal {
 		t.Errorf("rejected %v, %v; want a permanent error for the gap, and a fatal one for the event", rejected, err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -73,8 +73,8 @@ func checkLogin(t *testing.T, address string) {
 			t.Fatal(err)
 		}
 		err = to.Check(t.Context())
-		if projectors.Hint(err) != test.hint || err != nil && (!strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), test.password)) {
-			t.Errorf("%s: %v, hint %q; want %q, hint %q", test.rest, err, projectors.Hint(err), test.want, test.hint)
+		if sink.Hint(err) != test.hint || err != nil && (!strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), test.password)) {
+			t.Errorf("%s: %v, hint %q; want %q, hint %q", test.rest, err, sink.Hint(err), test.want, test.hint)
 		}
 	}
 }

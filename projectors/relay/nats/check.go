@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Check returns an error if no server answers, the credentials are refused, or no stream has the subject. It does not
@@ -27,9 +27,9 @@ func (t *target) Check(ctx context.Context) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return projectors.Fatalf("add the subject to a stream", "nats subject %q: no stream has it: %w", t.subject, err)
+		return sink.Fatalf("add the subject to a stream", "nats subject %q: no stream has it: %w", t.subject, err)
 	case errors.Is(err, jetstream.ErrJetStreamNotEnabled), errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount):
-		return projectors.Fatalf("enable JetStream", "nats: %w", err)
+		return sink.Fatalf("enable JetStream", "nats: %w", err)
 	}
 	return fmt.Errorf("nats: %w", err)
 }

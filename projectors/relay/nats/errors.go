@@ -9,8 +9,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/internal/natsconn"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Codes of JetStream that the client does not name.
@@ -23,7 +23,7 @@ const (
 // connectError returns the error of a connection with its class.
 func connectError(err error) error {
 	if natsconn.LoginRefused(err) {
-		return projectors.Fatalf("check the user and password in the URL, or its creds_file", "%w", err)
+		return sink.Fatalf("check the user and password in the URL, or its creds_file", "%w", err)
 	}
 	return err
 }
@@ -53,14 +53,14 @@ func (t *target) classify(ctx context.Context, m *relay.Message, err error) erro
 	case errors.Is(err, jetstream.ErrInvalidJSAck):
 		return wrongTopic(m, "another program answers the messages of this subject: choose another subject", err)
 	case errors.Is(err, nats.ErrHeadersNotSupported):
-		return projectors.Fatalf("use NATS 2.2 or later", "%w", err)
+		return sink.Fatalf("use NATS 2.2 or later", "%w", err)
 	case errors.Is(err, nats.ErrMaxPayload):
-		return projectors.Permanentf("%w: the message has %d bytes and its headers, and max_payload is %d", err, len(m.Body), t.maxPayload())
+		return sink.Permanentf("%w: the message has %d bytes and its headers, and max_payload is %d", err, len(m.Body), t.maxPayload())
 	case code == jetstream.JSErrCodeStreamMessageExceedsMaximum, code == headerTooLarge:
-		return projectors.Permanentf("%w: the message has %d bytes and its headers", err, len(m.Body))
+		return sink.Permanentf("%w: the message has %d bytes and its headers", err, len(m.Body))
 	}
 	if api, ok := errors.AsType[*jetstream.APIError](err); ok && api.Code == 400 && code != accountLimits {
-		return projectors.Permanentf("%w", err)
+		return sink.Permanentf("%w", err)
 	}
 	return err
 }
@@ -68,9 +68,9 @@ func (t *target) classify(ctx context.Context, m *relay.Message, err error) erro
 // wrongTopic returns a permanent error if the message names the subject, and a fatal one if the address does.
 func wrongTopic(m *relay.Message, hint string, err error) error {
 	if m.Topic != "" {
-		return projectors.Permanentf("%w", err)
+		return sink.Permanentf("%w", err)
 	}
-	return projectors.Fatalf(hint, "%w", err)
+	return sink.Fatalf(hint, "%w", err)
 }
 
 // explain returns ErrStreamNotFound if no stream has the subject. The server gives the same answer if the stream has no

@@ -7,8 +7,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/natstest"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
@@ -28,12 +28,12 @@ func refused(t *testing.T, target *target, topic string, size int) error {
 	return rejected[0].Err
 }
 
-func wantClass(t *testing.T, err error, want projectors.ErrorClass, text string) {
+func wantClass(t *testing.T, err error, want sink.ErrorClass, text string) {
 	t.Helper()
-	if err == nil || projectors.Class(err) != want || !strings.Contains(err.Error(), text) {
-		t.Errorf("%v is %v, want %v with %q", err, projectors.Class(err), want, text)
+	if err == nil || sink.Class(err) != want || !strings.Contains(err.Error(), text) {
+		t.Errorf("%v is %v, want %v with %q", err, sink.Class(err), want, text)
 	}
-	if want == projectors.Fatal && projectors.Hint(err) == "" {
+	if want == sink.Fatal && sink.Hint(err) == "" {
 		t.Errorf("%v has no hint", err)
 	}
 }
@@ -44,27 +44,27 @@ func TestErrorClasses(t *testing.T) {
 	r := newStream(t, s.URL(), config)
 
 	target := open(t, s.URL()+"/orders")
-	wantClass(t, refused(t, target, "", 1000), projectors.Permanent, "10054")
-	wantClass(t, refused(t, target, "", 1<<20), projectors.Permanent, "max_payload is 1048576")
-	wantClass(t, refused(t, target, "payments", 0), projectors.Permanent, "no stream has it")
-	wantClass(t, refused(t, target, "orders..placed", 0), projectors.Permanent, "empty")
-	wantClass(t, refused(t, target, "$JS.API.INFO", 0), projectors.Permanent, "begins with $")
-	wantClass(t, refused(t, target, strings.Repeat("a", 5000), 0), projectors.Permanent, "5000 bytes")
+	wantClass(t, refused(t, target, "", 1000), sink.Permanent, "10054")
+	wantClass(t, refused(t, target, "", 1<<20), sink.Permanent, "max_payload is 1048576")
+	wantClass(t, refused(t, target, "payments", 0), sink.Permanent, "no stream has it")
+	wantClass(t, refused(t, target, "orders..placed", 0), sink.Permanent, "empty")
+	wantClass(t, refused(t, target, "$JS.API.INFO", 0), sink.Permanent, "begins with $")
+	wantClass(t, refused(t, target, strings.Repeat("a", 5000), 0), sink.Permanent, "5000 bytes")
 
 	if _, err := r.js.Publish(t.Context(), "orders", nil); err != nil {
 		t.Fatal(err)
 	}
-	wantClass(t, refused(t, target, "", 0), projectors.Transient, "10077") // the stream is full
+	wantClass(t, refused(t, target, "", 0), sink.Transient, "10077") // the stream is full
 	config.Sealed = true
 	if _, err := r.js.UpdateStream(t.Context(), config); err != nil {
 		t.Fatal(err)
 	}
-	wantClass(t, refused(t, target, "", 0), projectors.Fatal, "10109")
+	wantClass(t, refused(t, target, "", 0), sink.Fatal, "10109")
 
-	wantClass(t, refused(t, open(t, s.URL()+"/payments"), "", 0), projectors.Fatal, "no stream has it")
-	wantClass(t, refused(t, open(t, s.URL()), "", 0), projectors.Fatal, "subject")
+	wantClass(t, refused(t, open(t, s.URL()+"/payments"), "", 0), sink.Fatal, "no stream has it")
+	wantClass(t, refused(t, open(t, s.URL()), "", 0), sink.Fatal, "subject")
 	s.Stop()
-	wantClass(t, refused(t, target, "", 0), projectors.Transient, "")
+	wantClass(t, refused(t, target, "", 0), sink.Transient, "")
 }
 
 func TestPermissions(t *testing.T) {
@@ -82,15 +82,15 @@ func TestPermissions(t *testing.T) {
 	if rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 1)}); err != nil || len(rejected) > 0 {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
-	wantClass(t, refused(t, target, "orders.shipped", 0), projectors.Permanent, "permissions violation")
-	wantClass(t, refused(t, open(t, as("relay:right")+"/orders.shipped"), "", 0), projectors.Fatal, "permissions violation")
+	wantClass(t, refused(t, target, "orders.shipped", 0), sink.Permanent, "permissions violation")
+	wantClass(t, refused(t, open(t, as("relay:right")+"/orders.shipped"), "", 0), sink.Fatal, "permissions violation")
 	deaf := open(t, as("deaf:right")+"/orders.placed")
 	for range 2 {
-		wantClass(t, refused(t, deaf, "", 0), projectors.Fatal, "permissions violation")
+		wantClass(t, refused(t, deaf, "", 0), sink.Fatal, "permissions violation")
 	}
 	wrong := open(t, as("relay:hidden")+"/orders.placed")
 	for _, err := range []error{refused(t, wrong, "", 0), wrong.Check(t.Context())} {
-		wantClass(t, err, projectors.Fatal, "Authorization Violation")
+		wantClass(t, err, sink.Fatal, "Authorization Violation")
 		if strings.Contains(err.Error(), "hidden") {
 			t.Errorf("the password is in the error: %v", err)
 		}
@@ -105,10 +105,10 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%q: %v", path, err)
 		}
 	}
-	wantClass(t, open(t, s.URL()+"/payments").Check(t.Context()), projectors.Fatal, "no stream has it")
+	wantClass(t, open(t, s.URL()+"/payments").Check(t.Context()), sink.Fatal, "no stream has it")
 	without := natstest.StartWith(t, server.Options{})
-	wantClass(t, open(t, without.ClientURL()).Check(t.Context()), projectors.Fatal, "jetstream not enabled")
+	wantClass(t, open(t, without.ClientURL()).Check(t.Context()), sink.Fatal, "jetstream not enabled")
 	stopped := open(t, s.URL()+"/orders.placed")
 	s.Stop()
-	wantClass(t, stopped.Check(t.Context()), projectors.Transient, "no servers available")
+	wantClass(t, stopped.Check(t.Context()), sink.Transient, "no servers available")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/test/natstest"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -40,13 +40,13 @@ func TestCertificates(t *testing.T) {
 	url := "tls://" + s.Addr().String() + "/orders"
 	cert, key := ca.Issue("relay")
 	deliver(t, open(t, url+"?ca_file="+ca.File+"&cert_file="+cert+"&key_file="+key))
-	wantClass(t, open(t, url+"?cert_file="+cert+"&key_file="+key).Check(t.Context()), projectors.Transient, "certificate")
-	wantClass(t, open(t, url+"?ca_file="+ca.File).Check(t.Context()), projectors.Transient, "")
+	wantClass(t, open(t, url+"?cert_file="+cert+"&key_file="+key).Check(t.Context()), sink.Transient, "certificate")
+	wantClass(t, open(t, url+"?ca_file="+ca.File).Check(t.Context()), sink.Transient, "")
 
 	// A renewed certificate is used without a restart.
 	oldCert, oldKey := tlsproxy.NewAuthority(t).Issue("relay")
 	renewed := open(t, url+"?ca_file="+ca.File+"&cert_file="+oldCert+"&key_file="+oldKey)
-	wantClass(t, renewed.Check(t.Context()), projectors.Transient, "")
+	wantClass(t, renewed.Check(t.Context()), sink.Transient, "")
 	for from, to := range map[string]string{cert: oldCert, key: oldKey} {
 		if err := os.Rename(from, to); err != nil {
 			t.Fatal(err)
@@ -62,8 +62,8 @@ func TestCredentialsFile(t *testing.T) {
 	own, other := natstest.RequireCredentials(t, &options), natstest.RequireCredentials(t, &server.Options{})
 	url := natstest.StartWith(t, options).ClientURL() + "/orders"
 	deliver(t, open(t, url+"?creds_file="+own))
-	wantClass(t, open(t, url+"?creds_file="+other).Check(t.Context()), projectors.Fatal, "Authorization Violation")
-	wantClass(t, open(t, url).Check(t.Context()), projectors.Fatal, "Authorization Violation")
+	wantClass(t, open(t, url+"?creds_file="+other).Check(t.Context()), sink.Fatal, "Authorization Violation")
+	wantClass(t, open(t, url).Check(t.Context()), sink.Fatal, "Authorization Violation")
 }
 
 func TestWrongFiles(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // decode reads the body of an error.
@@ -33,19 +33,19 @@ func (t *target) failure(topic string, err error) error {
 	case e.Status >= 499, e.Status == http.StatusRequestTimeout, e.Status == http.StatusConflict, e.Status == http.StatusTooManyRequests:
 		return fmt.Errorf("%s: %w", path, err)
 	case topic != "" && (e.Status == http.StatusNotFound || e.Status == http.StatusForbidden): // also if it does not exist
-		return projectors.Permanentf("%s, which the message names: %w", path, err)
+		return sink.Permanentf("%s, which the message names: %w", path, err)
 	case e.Status == http.StatusNotFound:
-		return projectors.Fatalf("Create the topic, or correct the address.", "%s: %w", path, err)
+		return sink.Fatalf("Create the topic, or correct the address.", "%s: %w", path, err)
 	case e.Status == http.StatusUnauthorized:
-		return projectors.Fatalf("Check the credentials for Google Cloud, and the clock of this machine.", "%s: %w", path, err)
+		return sink.Fatalf("Check the credentials for Google Cloud, and the clock of this machine.", "%s: %w", path, err)
 	case e.Status == http.StatusForbidden:
-		return projectors.Fatalf("Give the account the role Pub/Sub Publisher for this topic.", "%s: %w", path, err)
+		return sink.Fatalf("Give the account the role Pub/Sub Publisher for this topic.", "%s: %w", path, err)
 	case e.Code == "FAILED_PRECONDITION":
-		return projectors.Fatalf("Check the settings of the topic, such as its key and its regions.", "%s: %w", path, err)
+		return sink.Fatalf("Check the settings of the topic, such as its key and its regions.", "%s: %w", path, err)
 	case e.Status != http.StatusBadRequest && e.Status != http.StatusRequestEntityTooLarge:
-		return projectors.Fatalf("Check the endpoint.", "%s: %w", path, err)
+		return sink.Fatalf("Check the endpoint.", "%s: %w", path, err)
 	}
-	return projectors.Permanentf("%s: %w", path, err)
+	return sink.Permanentf("%s: %w", path, err)
 }
 
 // isUnauthenticated reports whether the service has refused the token of a request.

@@ -15,8 +15,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -39,7 +39,7 @@ func TestLimits(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(target, strings.Repeat("long", 300), 0), relaytest.Message(target, "b", 1), relaytest.Message(target, "c", 2)}
 	messages[1].Headers = append(messages[1].Headers, relay.Header{Name: "ce-subject", Value: strings.Repeat("long", 300)})
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 	if len(f.messages) != 2 {
@@ -53,10 +53,10 @@ func TestTopicsOfMessages(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(target, "a", 0), relaytest.Message(target, "b", 1), relaytest.Message(target, "c", 2)}
 	messages[0].Topic, messages[1].Topic, messages[2].Topic = "orders", "invoices", "../../other/topics/orders"
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 2 || projectors.Class(rejected[0].Err) != projectors.Permanent || projectors.Class(rejected[1].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 2 || sink.Class(rejected[0].Err) != sink.Permanent || sink.Class(rejected[1].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
-	if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); projectors.Class(err) != projectors.Fatal {
+	if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); sink.Class(err) != sink.Fatal {
 		t.Errorf("sent to a topic that does not exist: %v", err)
 	}
 }
@@ -65,13 +65,13 @@ func TestErrorClasses(t *testing.T) {
 	for _, test := range []struct {
 		status int
 		code   string
-		class  projectors.ErrorClass
+		class  sink.ErrorClass
 	}{
-		{400, "INVALID_ARGUMENT", projectors.Permanent}, {413, "", projectors.Permanent}, {400, "FAILED_PRECONDITION", projectors.Fatal},
-		{401, "UNAUTHENTICATED", projectors.Fatal}, {403, "PERMISSION_DENIED", projectors.Fatal}, {404, "NOT_FOUND", projectors.Fatal}, {302, "", projectors.Fatal},
-		{409, "ABORTED", projectors.Transient}, {429, "RESOURCE_EXHAUSTED", projectors.Transient}, {499, "CANCELLED", projectors.Transient},
-		{500, "INTERNAL", projectors.Transient}, {503, "UNAVAILABLE", projectors.Transient}, {504, "DEADLINE_EXCEEDED", projectors.Transient},
-		{200, "", projectors.Transient}, // there is no id
+		{400, "INVALID_ARGUMENT", sink.Permanent}, {413, "", sink.Permanent}, {400, "FAILED_PRECONDITION", sink.Fatal},
+		{401, "UNAUTHENTICATED", sink.Fatal}, {403, "PERMISSION_DENIED", sink.Fatal}, {404, "NOT_FOUND", sink.Fatal}, {302, "", sink.Fatal},
+		{409, "ABORTED", sink.Transient}, {429, "RESOURCE_EXHAUSTED", sink.Transient}, {499, "CANCELLED", sink.Transient},
+		{500, "INTERNAL", sink.Transient}, {503, "UNAVAILABLE", sink.Transient}, {504, "DEADLINE_EXCEEDED", sink.Transient},
+		{200, "", sink.Transient}, // there is no id
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fail(w, test.status, test.code, "why") }))
 		target := openAt(t, relay.Address{URL: example}, server)
@@ -79,8 +79,8 @@ func TestErrorClasses(t *testing.T) {
 		if len(rejected) == 1 {
 			err = rejected[0].Err
 		}
-		if err == nil || projectors.Class(err) != test.class || (projectors.Hint(err) != "") != (test.class == projectors.Fatal) {
-			t.Errorf("status %d, %s: %s, %v", test.status, test.code, projectors.Class(err), err)
+		if err == nil || sink.Class(err) != test.class || (sink.Hint(err) != "") != (test.class == sink.Fatal) {
+			t.Errorf("status %d, %s: %s, %v", test.status, test.code, sink.Class(err), err)
 		}
 		if test.status != 200 && !strings.Contains(err.Error(), "why") {
 			t.Errorf("status %d: the error has no text of the service: %v", test.status, err)
@@ -99,7 +99,7 @@ func TestDeniedTopic(t *testing.T) {
 	message := relaytest.Message(target, "a", 0)
 	message.Topic = "invoices"
 	rejected, err := target.Send(t.Context(), []relay.Message{message})
-	if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 }
@@ -145,11 +145,11 @@ func TestServiceAccount(t *testing.T) {
 		t.Error(err)
 	}
 	f.allowed = false
-	if err := target.Check(t.Context()); projectors.Class(err) != projectors.Fatal {
+	if err := target.Check(t.Context()); sink.Class(err) != sink.Fatal {
 		t.Errorf("without the permission: %v", err)
 	}
 	f.authorize = "other"
-	if err := target.Check(t.Context()); projectors.Class(err) != projectors.Fatal {
+	if err := target.Check(t.Context()); sink.Class(err) != sink.Fatal {
 		t.Errorf("with credentials that are not accepted: %v", err)
 	}
 }
@@ -176,7 +176,7 @@ func TestCheckOfAnEmulator(t *testing.T) {
 	if err := openAt(t, relay.Address{URL: example}, f.Server).Check(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := openAt(t, relay.Address{URL: "projects/shop/topics/absent"}, f.Server).Check(t.Context()); projectors.Class(err) != projectors.Fatal {
+	if err := openAt(t, relay.Address{URL: "projects/shop/topics/absent"}, f.Server).Check(t.Context()); sink.Class(err) != sink.Fatal {
 		t.Errorf("a topic that does not exist: %v", err)
 	}
 }

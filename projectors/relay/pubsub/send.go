@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -64,7 +64,7 @@ type pubsubMessage struct {
 // publish sends one message.
 func (t *target) publish(ctx context.Context, m *relay.Message) error {
 	if m.Topic != "" && !isTopic(m.Topic) {
-		return projectors.Permanentf("%q is not the name of a topic", m.Topic)
+		return sink.Permanentf("%q is not the name of a topic", m.Topic)
 	}
 	sent := pubsubMessage{Data: m.Body, OrderingKey: orderingKey(m.Key), Attributes: map[string]string{}}
 	for _, h := range m.Headers {
@@ -105,7 +105,7 @@ func (t *target) Check(ctx context.Context) error {
 		return t.failure("", err)
 	}
 	if len(answer.Permissions) == 0 {
-		return projectors.Fatalf("Create the topic, or give the account the role Pub/Sub Publisher for it.",
+		return sink.Fatalf("Create the topic, or give the account the role Pub/Sub Publisher for it.",
 			"%s: the topic does not exist, or the account has no permission %s", t.path(""), permission)
 	}
 	return nil

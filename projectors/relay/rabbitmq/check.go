@@ -3,19 +3,19 @@ package rabbitmq
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Check returns an error if the server does not answer or refuses the login, or if the exchange or queue does not exist.
-// It is for a person who checks a configuration: projectors.Hint returns what to do. It does not know whether the user
+// It is for a person who checks a configuration: sink.Hint returns what to do. It does not know whether the user
 // may write to the exchange.
 func (t *Target) Check(ctx context.Context) error {
 	err := t.inspect(ctx)
 	if err == nil {
 		return nil
 	}
-	if err = t.classify(err); projectors.Class(err) == projectors.Transient {
-		return projectors.Fatalf(hintRunning, "%w", err)
+	if err = t.classify(err); sink.Class(err) == sink.Transient {
+		return sink.Fatalf(hintRunning, "%w", err)
 	}
 	return err
 }

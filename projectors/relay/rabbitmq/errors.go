@@ -8,8 +8,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -31,13 +31,13 @@ func isTooLarge(err error) bool {
 // unroutable returns the error of a message that the server has returned.
 func (t *Target) unroutable(m *relay.Message, r *amqp.Return) error {
 	if r.Exchange != "" {
-		return projectors.Permanentf("rabbitmq: %d %s: no queue is bound to the exchange %s for the routing key %q; with mandatory=false in the address, such messages are dropped",
+		return sink.Permanentf("rabbitmq: %d %s: no queue is bound to the exchange %s for the routing key %q; with mandatory=false in the address, such messages are dropped",
 			r.ReplyCode, r.ReplyText, r.Exchange, r.RoutingKey)
 	}
 	if m.Topic != "" {
-		return projectors.Permanentf("rabbitmq: %d %s: there is no queue %q, which the message names", r.ReplyCode, r.ReplyText, r.RoutingKey)
+		return sink.Permanentf("rabbitmq: %d %s: there is no queue %q, which the message names", r.ReplyCode, r.ReplyText, r.RoutingKey)
 	}
-	return projectors.Fatalf(hintQueue, "rabbitmq: %d %s: there is no queue %q", r.ReplyCode, r.ReplyText, r.RoutingKey)
+	return sink.Fatalf(hintQueue, "rabbitmq: %d %s: there is no queue %q", r.ReplyCode, r.ReplyText, r.RoutingKey)
 }
 
 // classify adds class and hint to an error. Errors that can end by themselves are transient.
@@ -49,15 +49,15 @@ func (t *Target) classify(err error) error {
 	}
 	switch {
 	case errors.Is(err, amqp.ErrCredentials), errors.Is(err, amqp.ErrSASL), strings.Contains(e.Reason, "Login was refused"):
-		return projectors.Fatalf(hintLogin, "%w", err)
+		return sink.Fatalf(hintLogin, "%w", err)
 	case errors.Is(err, amqp.ErrVhost), e.Code == amqp.NotAllowed && !strings.Contains(e.Reason, "limit"):
-		return projectors.Fatalf(hintVhost, "%w", err)
+		return sink.Fatalf(hintVhost, "%w", err)
 	case e.Code == amqp.AccessRefused:
-		return projectors.Fatalf(hintRights, "%w", err)
+		return sink.Fatalf(hintRights, "%w", err)
 	case e.Code == amqp.NotFound && t.address.exchange != "":
-		return projectors.Fatalf(hintExchange, "%w", err)
+		return sink.Fatalf(hintExchange, "%w", err)
 	case e.Code == amqp.NotFound:
-		return projectors.Fatalf(hintQueue, "%w", err)
+		return sink.Fatalf(hintQueue, "%w", err)
 	}
 	return err
 }

@@ -10,8 +10,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func TestErrorClasses(t *testing.T) {
@@ -22,20 +22,20 @@ func TestErrorClasses(t *testing.T) {
 	for _, test := range []struct {
 		code   int
 		reason string
-		class  projectors.ErrorClass
+		class  sink.ErrorClass
 		hint   string
 	}{
-		{amqp.NotFound, "NOT_FOUND - no exchange 'events' in vhost '/'", projectors.Fatal, hintExchange},
-		{amqp.AccessRefused, "ACCESS_REFUSED - write access to exchange 'events' in vhost '/' refused for user 'u'", projectors.Fatal, hintRights},
-		{amqp.AccessRefused, "ACCESS_REFUSED - Login was refused using authentication mechanism PLAIN", projectors.Fatal, hintLogin},
-		{amqp.NotAllowed, "NOT_ALLOWED - vhost shop not found", projectors.Fatal, hintVhost},
-		{amqp.NotAllowed, "NOT_ALLOWED - access to vhost 'shop' refused for user 'u': connection limit (1) is reached", projectors.Transient, ""},
-		{amqp.ConnectionForced, "CONNECTION_FORCED - broker forced connection closure with reason 'shutdown'", projectors.Transient, ""},
-		{amqp.InternalError, "INTERNAL_ERROR", projectors.Transient, ""},
+		{amqp.NotFound, "NOT_FOUND - no exchange 'events' in vhost '/'", sink.Fatal, hintExchange},
+		{amqp.AccessRefused, "ACCESS_REFUSED - write access to exchange 'events' in vhost '/' refused for user 'u'", sink.Fatal, hintRights},
+		{amqp.AccessRefused, "ACCESS_REFUSED - Login was refused using authentication mechanism PLAIN", sink.Fatal, hintLogin},
+		{amqp.NotAllowed, "NOT_ALLOWED - vhost shop not found", sink.Fatal, hintVhost},
+		{amqp.NotAllowed, "NOT_ALLOWED - access to vhost 'shop' refused for user 'u': connection limit (1) is reached", sink.Transient, ""},
+		{amqp.ConnectionForced, "CONNECTION_FORCED - broker forced connection closure with reason 'shutdown'", sink.Transient, ""},
+		{amqp.InternalError, "INTERNAL_ERROR", sink.Transient, ""},
 	} {
 		err := to.classify(&amqp.Error{Code: test.code, Reason: test.reason, Server: true})
-		if projectors.Class(err) != test.class || projectors.Hint(err) != test.hint || !strings.Contains(err.Error(), test.reason) {
-			t.Errorf("%s: %v (%s, hint %q); want %s, hint %q", test.reason, err, projectors.Class(err), projectors.Hint(err), test.class, test.hint)
+		if sink.Class(err) != test.class || sink.Hint(err) != test.hint || !strings.Contains(err.Error(), test.reason) {
+			t.Errorf("%s: %v (%s, hint %q); want %s, hint %q", test.reason, err, sink.Class(err), sink.Hint(err), test.class, test.hint)
 		}
 	}
 }
@@ -48,15 +48,15 @@ func TestUnrepresentable(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		message relay.Message
-		class   projectors.ErrorClass
+		class   sink.ErrorClass
 	}{
-		"no queue":          {relay.Message{Type: "order.placed"}, projectors.Fatal},
-		"long routing key":  {relay.Message{Topic: strings.Repeat("x", 256)}, projectors.Permanent},
-		"long header":       {relay.Message{Topic: "q", Headers: []relay.Header{{Name: "ce-subject", Value: strings.Repeat("x", maxHeaderBytes)}}}, projectors.Permanent},
-		"long header names": {relay.Message{Topic: "q", Headers: []relay.Header{{Name: strings.Repeat("x", 256)}}}, projectors.Permanent},
+		"no queue":          {relay.Message{Type: "order.placed"}, sink.Fatal},
+		"long routing key":  {relay.Message{Topic: strings.Repeat("x", 256)}, sink.Permanent},
+		"long header":       {relay.Message{Topic: "q", Headers: []relay.Header{{Name: "ce-subject", Value: strings.Repeat("x", maxHeaderBytes)}}}, sink.Permanent},
+		"long header names": {relay.Message{Topic: "q", Headers: []relay.Header{{Name: strings.Repeat("x", 256)}}}, sink.Permanent},
 	} {
 		rejected, err := to.Send(t.Context(), []relay.Message{test.message})
-		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != test.class {
+		if err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != test.class {
 			t.Errorf("%s: rejected %v, error %v; want a %s error", name, rejected, err, test.class)
 		}
 	}
@@ -95,13 +95,13 @@ func TestNoAnswer(t *testing.T) {
 	}
 	message := []relay.Message{{ID: "1", Type: "order.placed"}}
 	to.patience = 50 * time.Millisecond
-	if _, err := to.Send(t.Context(), message); err == nil || projectors.Class(err) != projectors.Transient || !strings.Contains(err.Error(), "has not confirmed") {
+	if _, err := to.Send(t.Context(), message); err == nil || sink.Class(err) != sink.Transient || !strings.Contains(err.Error(), "has not confirmed") {
 		t.Errorf("error %v, want a transient one", err)
 	}
 	short, cancel := context.WithTimeout(t.Context(), to.patience)
 	defer cancel()
-	if err := to.Check(short); projectors.Hint(err) != hintRunning {
-		t.Errorf("check: %v, hint %q; want %q", err, projectors.Hint(err), hintRunning)
+	if err := to.Check(short); sink.Hint(err) != hintRunning {
+		t.Errorf("check: %v, hint %q; want %q", err, sink.Hint(err), hintRunning)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	to.patience = patience

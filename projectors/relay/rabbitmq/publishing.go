@@ -7,8 +7,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -34,17 +34,17 @@ func (t *Target) validate(m *relay.Message) error {
 			errors.New("rabbitmq: neither the address nor the message names an exchange or a queue"))
 	}
 	if len(key) > maxName {
-		return projectors.Permanentf("rabbitmq: the routing key has %d bytes, and can have %d: %.40s…", len(key), maxName, key)
+		return sink.Permanentf("rabbitmq: the routing key has %d bytes, and can have %d: %.40s…", len(key), maxName, key)
 	}
 	size := 0
 	for _, h := range m.Headers {
 		if len(h.Name) > maxName {
-			return projectors.Permanentf("rabbitmq: the name of a header has %d bytes, and can have %d: %.40s…", len(h.Name), maxName, h.Name)
+			return sink.Permanentf("rabbitmq: the name of a header has %d bytes, and can have %d: %.40s…", len(h.Name), maxName, h.Name)
 		}
 		size += len(h.Name) + len(h.Value)
 	}
 	if size > maxHeaderBytes {
-		return projectors.Permanentf("rabbitmq: the headers have %d bytes, and can have %d", size, maxHeaderBytes)
+		return sink.Permanentf("rabbitmq: the headers have %d bytes, and can have %d", size, maxHeaderBytes)
 	}
 	return nil
 }

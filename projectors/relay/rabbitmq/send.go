@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Send implements relay.Target.
@@ -46,7 +46,7 @@ func (t *Target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 		}
 		// The server does not say which message it is. The largest one is too large in any case.
 		largest := slices.MaxFunc(waiting, func(a, b int) int { return len(messages[a].Body) - len(messages[b].Body) })
-		rejected[largest] = projectors.Permanentf("rabbitmq: message with a body of %d bytes: %w", len(messages[largest].Body), a.broken)
+		rejected[largest] = sink.Permanentf("rabbitmq: message with a body of %d bytes: %w", len(messages[largest].Body), a.broken)
 		waiting = slices.DeleteFunc(waiting, func(i int) bool { return i == largest })
 	}
 	return relay.RejectedOf(rejected), nil

@@ -13,8 +13,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -147,7 +147,7 @@ func (s *server) unroutable(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(to, "a", 1), relaytest.Message(to, "b", 2), relaytest.Message(to, "c", 3)}
 	messages[1].Topic = "invoice.sent"
 	rejected, err := to.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || projectors.Class(rejected[0].Err) != projectors.Permanent ||
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 1 || sink.Class(rejected[0].Err) != sink.Permanent ||
 		!strings.Contains(rejected[0].Err.Error(), "312 NO_ROUTE") {
 		t.Errorf("rejected %v, error %v; want message 1, permanently", rejected, err)
 	}
@@ -158,7 +158,7 @@ func (s *server) unroutable(t *testing.T) {
 	to = s.target(t, "?queue=missing")
 	messages[1].Topic = "missing, too"
 	rejected, err = to.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 3 || projectors.Hint(rejected[0].Err) != hintQueue || projectors.Class(rejected[1].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 3 || sink.Hint(rejected[0].Err) != hintQueue || sink.Class(rejected[1].Err) != sink.Permanent {
 		t.Errorf("missing queues: rejected %v, error %v; want a fatal error for the address and a permanent one for the topic", rejected, err)
 	}
 }
@@ -176,7 +176,7 @@ func (s *server) fullQueue(t *testing.T) {
 			refused = rejected[0].Err
 		}
 	}
-	if refused == nil || projectors.Class(refused) != projectors.Transient {
+	if refused == nil || sink.Class(refused) != sink.Transient {
 		t.Errorf("a full queue: %v; want a transient error", refused)
 	}
 }
@@ -204,7 +204,7 @@ func (s *server) silent(t *testing.T) {
 	gate.closed.Lock()
 	to.patience = 50 * time.Millisecond
 	for range 3 {
-		if err := send(2); err == nil || projectors.Class(err) != projectors.Transient {
+		if err := send(2); err == nil || sink.Class(err) != sink.Transient {
 			t.Errorf("error %v, want a transient one", err)
 		}
 	}
@@ -305,15 +305,15 @@ func (s *server) check(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = to.Check(t.Context())
-		if (err == nil) != (test.hint == "") || projectors.Hint(err) != test.hint {
-			t.Errorf("%s: %v, hint %q; want %q", strings.Replace(test.url, password, "…", 1), err, projectors.Hint(err), test.hint)
+		if (err == nil) != (test.hint == "") || sink.Hint(err) != test.hint {
+			t.Errorf("%s: %v, hint %q; want %q", strings.Replace(test.url, password, "…", 1), err, sink.Hint(err), test.hint)
 		}
 		if err != nil && (strings.Contains(err.Error(), password) || strings.Contains(err.Error(), "hunter2")) {
 			t.Errorf("the error has the password: %v", err)
 		}
 		if test.hint == hintExchange {
-			if _, err := to.Send(t.Context(), []relay.Message{relaytest.Message(to, "a", 1)}); projectors.Hint(err) != test.hint {
-				t.Errorf("send: %v, hint %q; want %q", err, projectors.Hint(err), test.hint)
+			if _, err := to.Send(t.Context(), []relay.Message{relaytest.Message(to, "a", 1)}); sink.Hint(err) != test.hint {
+				t.Errorf("send: %v, hint %q; want %q", err, sink.Hint(err), test.hint)
 			}
 		}
 	}

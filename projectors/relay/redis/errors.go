@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 var (
@@ -33,21 +33,21 @@ func classify(m *relay.Message, stream string, err error) error {
 	case errors.Is(err, errNoStream):
 		return relay.NoTopic(m, "write ?stream=NAME at the end of the URL, or give the relay a topic", err)
 	case redis.IsAuthError(err):
-		return projectors.Fatalf("check the user and password in the URL", "%w", err)
+		return sink.Fatalf("check the user and password in the URL", "%w", err)
 	case redis.IsPermissionError(err) && strings.Contains(err.Error(), "permissions to run"):
-		return projectors.Fatalf("allow the user the command that the error names", "%w", err)
+		return sink.Fatalf("allow the user the command that the error names", "%w", err)
 	case redis.IsPermissionError(err):
 		return wrongTopic(m, "allow the user to write to the key of the stream", err)
 	case is("WRONGTYPE"):
 		return wrongTopic(m, "choose another stream: the key has another kind of value", err)
 	case errors.Is(err, errTooLarge), is("Protocol error: invalid bulk length", "string exceeds maximum allowed size", "Elements are too large"):
-		return projectors.Permanentf("%w: the event has %d bytes", err, len(m.Body))
+		return sink.Permanentf("%w: the event has %d bytes", err, len(m.Body))
 	case is("unknown command"):
-		return projectors.Fatalf("use Redis 5 or later, or a compatible server", "%w", err)
+		return sink.Fatalf("use Redis 5 or later, or a compatible server", "%w", err)
 	case is("MOVED", "ASK", "CROSSSLOT"):
-		return projectors.Fatalf("use a Redis that is not a cluster", "%w", err)
+		return sink.Fatalf("use a Redis that is not a cluster", "%w", err)
 	case is("DB index is out of range"):
-		return projectors.Fatalf("write another number of a database in the URL", "%w", err)
+		return sink.Fatalf("write another number of a database in the URL", "%w", err)
 	}
 	return err
 }
@@ -55,9 +55,9 @@ func classify(m *relay.Message, stream string, err error) error {
 // wrongTopic returns a permanent error if the message names the stream, and a fatal one if the address does.
 func wrongTopic(m *relay.Message, hint string, err error) error {
 	if m.Topic != "" {
-		return projectors.Permanentf("%w", err)
+		return sink.Permanentf("%w", err)
 	}
-	return projectors.Fatalf(hint, "%w", err)
+	return sink.Fatalf(hint, "%w", err)
 }
 
 // isUnknownOption reports whether a server does not know the option IDMP. Redis then reads the word as the id of the entry.

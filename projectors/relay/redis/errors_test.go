@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -24,12 +24,12 @@ func refused(t *testing.T, target *target, topic string) error {
 	return rejected[0].Err
 }
 
-func wantClass(t *testing.T, err error, want projectors.ErrorClass, text string) {
+func wantClass(t *testing.T, err error, want sink.ErrorClass, text string) {
 	t.Helper()
-	if err == nil || projectors.Class(err) != want || !strings.Contains(err.Error(), text) {
-		t.Errorf("%v is %v, want %v with %q", err, projectors.Class(err), want, text)
+	if err == nil || sink.Class(err) != want || !strings.Contains(err.Error(), text) {
+		t.Errorf("%v is %v, want %v with %q", err, sink.Class(err), want, text)
 	}
-	if want == projectors.Fatal && projectors.Hint(err) == "" {
+	if want == sink.Fatal && sink.Hint(err) == "" {
 		t.Errorf("%v has no hint", err)
 	}
 }
@@ -51,17 +51,17 @@ func testErrorClasses(t *testing.T, s server) {
 	must(t, orders.Check(ctx))
 
 	customers := open(t, s.url("/0?stream=customers"))
-	wantClass(t, refused(t, customers, ""), projectors.Fatal, "WRONGTYPE")
-	wantClass(t, customers.Check(ctx), projectors.Fatal, "set")
-	wantClass(t, refused(t, orders, "customers"), projectors.Permanent, "WRONGTYPE")
-	wantClass(t, refused(t, open(t, s.url("/0")), ""), projectors.Fatal, "neither")
+	wantClass(t, refused(t, customers, ""), sink.Fatal, "WRONGTYPE")
+	wantClass(t, customers.Check(ctx), sink.Fatal, "set")
+	wantClass(t, refused(t, orders, "customers"), sink.Permanent, "WRONGTYPE")
+	wantClass(t, refused(t, open(t, s.url("/0")), ""), sink.Fatal, "neither")
 	must(t, open(t, s.url("/0")).Check(ctx))
 	other := open(t, s.url("/99?stream=orders"))
-	wantClass(t, refused(t, other, ""), projectors.Fatal, "out of range")
-	wantClass(t, other.Check(ctx), projectors.Fatal, "out of range")
+	wantClass(t, refused(t, other, ""), sink.Fatal, "out of range")
+	wantClass(t, other.Check(ctx), sink.Fatal, "out of range")
 
 	must(t, s.client.ConfigSet(ctx, "maxmemory", "1").Err())
-	wantClass(t, refused(t, orders, ""), projectors.Transient, "OOM")
+	wantClass(t, refused(t, orders, ""), sink.Transient, "OOM")
 	must(t, s.client.ConfigSet(ctx, "maxmemory", "0").Err())
 	if rejected, err := orders.Send(ctx, []relay.Message{relaytest.Message(orders, "a", 1)}); err != nil || len(rejected) > 0 {
 		t.Errorf("rejected %v, %v", rejected, err)
@@ -73,22 +73,22 @@ func testErrorClasses(t *testing.T, s server) {
 	must(t, s.client.Do(ctx, "ACL", "SETUSER", "relay", "on", ">right", "~orders", "+xadd", "+ping").Err())
 	limited := open(t, s.as(t, "relay", "right", "/0?stream=orders"))
 	must(t, limited.Check(ctx))
-	wantClass(t, refused(t, limited, "payments"), projectors.Permanent, "NOPERM")
-	wantClass(t, refused(t, open(t, s.as(t, "relay", "right", "/0?stream=payments")), ""), projectors.Fatal, "NOPERM")
-	wantClass(t, refused(t, open(t, s.as(t, "relay", "right", "/0?replicas=1")), "orders"), projectors.Fatal, "'wait'")
+	wantClass(t, refused(t, limited, "payments"), sink.Permanent, "NOPERM")
+	wantClass(t, refused(t, open(t, s.as(t, "relay", "right", "/0?stream=payments")), ""), sink.Fatal, "NOPERM")
+	wantClass(t, refused(t, open(t, s.as(t, "relay", "right", "/0?replicas=1")), "orders"), sink.Fatal, "'wait'")
 	wrong := open(t, s.as(t, "relay", "hidden", "/0?stream=orders"))
 	for _, err := range []error{refused(t, wrong, ""), wrong.Check(ctx)} {
-		wantClass(t, err, projectors.Fatal, "WRONGPASS")
+		wantClass(t, err, sink.Fatal, "WRONGPASS")
 		if strings.Contains(err.Error(), "hidden") {
 			t.Errorf("the password is in the error: %v", err)
 		}
 	}
 	must(t, s.client.ConfigSet(ctx, "requirepass", "right").Err())
-	wantClass(t, open(t, s.url("/0?stream=orders")).Check(ctx), projectors.Fatal, "NOAUTH")
+	wantClass(t, open(t, s.url("/0?stream=orders")).Check(ctx), sink.Fatal, "NOAUTH")
 
 	must(t, s.KillRedis())
-	wantClass(t, refused(t, orders, ""), projectors.Transient, "refused")
-	wantClass(t, orders.Check(ctx), projectors.Transient, "refused")
+	wantClass(t, refused(t, orders, ""), sink.Transient, "refused")
+	wantClass(t, orders.Check(ctx), sink.Transient, "refused")
 }
 
 // TestUnsentCommands checks that nothing counts as stored without an answer to its own command. If Redis refuses a new
@@ -97,13 +97,13 @@ func TestUnsentCommands(t *testing.T) {
 	s := start(t)
 	for _, test := range []struct {
 		name, tail, want string
-		class            projectors.ErrorClass
+		class            sink.ErrorClass
 		hook             redis.Hook
 	}{
-		{name: "wrong database", tail: "/99?stream=orders", want: "out of range", class: projectors.Fatal},
-		{name: "wrong database, with replicas", tail: "/99?stream=orders&replicas=1", want: "out of range", class: projectors.Fatal},
-		{name: "error of the pipeline alone", tail: "/0?stream=orders", want: "LOADING", class: projectors.Transient, hook: unsent{loading{}}},
-		{name: "no error at all", tail: "/0?stream=orders", want: "not answered", class: projectors.Transient, hook: unsent{}},
+		{name: "wrong database", tail: "/99?stream=orders", want: "out of range", class: sink.Fatal},
+		{name: "wrong database, with replicas", tail: "/99?stream=orders&replicas=1", want: "out of range", class: sink.Fatal},
+		{name: "error of the pipeline alone", tail: "/0?stream=orders", want: "LOADING", class: sink.Transient, hook: unsent{loading{}}},
+		{name: "no error at all", tail: "/0?stream=orders", want: "not answered", class: sink.Transient, hook: unsent{}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			target := open(t, s.url(test.tail))

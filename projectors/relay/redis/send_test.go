@@ -8,8 +8,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -24,7 +24,7 @@ func TestRejectsOneMessage(t *testing.T) {
 		messages := []relay.Message{relaytest.Message(target, "a", 1), relaytest.Message(target, "b", 2), relaytest.Message(target, "c", 3)}
 		messages[refused].Topic = "customers"
 		rejected, err := target.Send(t.Context(), messages)
-		if err != nil || len(rejected) != 1 || rejected[0].Index != refused || projectors.Class(rejected[0].Err) != projectors.Permanent {
+		if err != nil || len(rejected) != 1 || rejected[0].Index != refused || sink.Class(rejected[0].Err) != sink.Permanent {
 			t.Errorf("rejected %v, %v, want message %d", rejected, err, refused)
 		}
 	}
@@ -62,7 +62,7 @@ func TestReplicas(t *testing.T) {
 	primary, replica := start(t), start(t)
 	target := open(t, primary.url("/0?stream=orders&replicas=1"))
 	err := refused(t, target, "")
-	wantClass(t, err, projectors.Transient, "0 replicas have it, want 1")
+	wantClass(t, err, sink.Transient, "0 replicas have it, want 1")
 
 	u, err := url.Parse(primary.Redis())
 	must(t, err)
@@ -77,7 +77,7 @@ func TestReplicas(t *testing.T) {
 	if n, err := replica.client.XLen(t.Context(), "orders").Result(); err != nil || n < 2 {
 		t.Errorf("the replica has %d entries, %v", n, err)
 	}
-	wantClass(t, refused(t, open(t, replica.url("/0?stream=orders")), ""), projectors.Transient, "READONLY")
+	wantClass(t, refused(t, open(t, replica.url("/0?stream=orders")), ""), sink.Transient, "READONLY")
 }
 
 // TestRepeatedMessages loses the answers to messages. Redis 8.6 and later store them once when they are sent again, even
@@ -109,7 +109,7 @@ func TestRepeatedMessages(t *testing.T) {
 	if n := s.client.XLen(t.Context(), "orders").Val(); n != maxMessages {
 		t.Errorf("the stream has %d entries, want %d", n, maxMessages)
 	}
-	wantClass(t, refused(t, open(t, s.url("/0?stream=orders&replicas=1")), ""), projectors.Transient, "0 replicas have it")
+	wantClass(t, refused(t, open(t, s.url("/0?stream=orders&replicas=1")), ""), sink.Transient, "0 replicas have it")
 	if n := s.client.XLen(t.Context(), "orders").Val(); n != maxMessages+1 {
 		t.Errorf("the stream has %d entries, want one more", n)
 	}

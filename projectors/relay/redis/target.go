@@ -12,8 +12,8 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/lanternist/lanternist/internal/outgoing"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -83,7 +83,7 @@ func (t *target) Check(ctx context.Context) error {
 		return classify(&relay.Message{}, t.stream, err)
 	}
 	if t.stream != "" && kind != "" && kind != "none" && kind != "stream" {
-		return projectors.Fatalf("choose another stream", "redis stream %q: the key has a value of the kind %s", t.stream, kind)
+		return sink.Fatalf("choose another stream", "redis stream %q: the key has a value of the kind %s", t.stream, kind)
 	}
 	return nil
 }

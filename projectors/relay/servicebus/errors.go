@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // The service gives the same status for several errors. These match its texts.
@@ -47,25 +47,25 @@ func (t *target) failure(topic string, err error) error {
 	case e.Status == http.StatusForbidden && entityFull.MatchString(e.Message):
 		return fmt.Errorf("%s: the queue or topic is full: %w", path, err)
 	case e.Status == http.StatusForbidden && tooLarge.MatchString(e.Message):
-		return projectors.Permanentf("%s: the message is too large: %w", path, err)
+		return sink.Permanentf("%s: the message is too large: %w", path, err)
 	case e.Status == http.StatusForbidden: // another quota, or a disabled queue
 		return fmt.Errorf("%s: %w", path, err)
 	case e.Status == http.StatusUnauthorized && t.tokens != nil && strings.Contains(e.Message, "ExpiredToken"):
 		t.tokens.Discard()
 		return fmt.Errorf("%s: %w", path, err)
 	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "LocalAuthDisabled"):
-		return projectors.Fatalf("The namespace accepts no shared access keys: remove the secret, and give the account the role Azure Service Bus Data Sender.",
+		return sink.Fatalf("The namespace accepts no shared access keys: remove the secret, and give the account the role Azure Service Bus Data Sender.",
 			"%s: %w", path, err)
 	case isMissing(e) && topic != "":
-		return projectors.Permanentf("%s, which the message names: %w", path, err)
+		return sink.Permanentf("%s, which the message names: %w", path, err)
 	case isMissing(e):
-		return projectors.Fatalf("Create the queue or topic, or correct the address.", "%s: %w", path, err)
+		return sink.Fatalf("Create the queue or topic, or correct the address.", "%s: %w", path, err)
 	case e.Status == http.StatusUnauthorized:
-		return projectors.Fatalf("Check the shared access key and its claim Send, or the role of the account, and the clock of this machine.", "%s: %w", path, err)
+		return sink.Fatalf("Check the shared access key and its claim Send, or the role of the account, and the clock of this machine.", "%s: %w", path, err)
 	case e.Status != http.StatusBadRequest && e.Status != http.StatusRequestEntityTooLarge:
-		return projectors.Fatalf("Check the address.", "%s: %w", path, err)
+		return sink.Fatalf("Check the address.", "%s: %w", path, err)
 	}
-	return projectors.Permanentf("%s: %w", path, err)
+	return sink.Permanentf("%s: %w", path, err)
 }
 
 // mayOnlySend reports whether an error means that the service has accepted the credentials, but does not allow them to

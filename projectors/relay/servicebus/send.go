@@ -9,8 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 const (
@@ -71,11 +71,11 @@ func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 // post sends one message.
 func (t *target) post(ctx context.Context, m *relay.Message) error {
 	if m.Topic != "" && !entityName.MatchString(m.Topic) {
-		return projectors.Permanentf("%q is not the name of a queue or topic", m.Topic)
+		return sink.Permanentf("%q is not the name of a queue or topic", m.Topic)
 	}
 	header, body, err := encode(m)
 	if err != nil {
-		return projectors.Permanentf("%s: %w", t.path(m.Topic), err)
+		return sink.Permanentf("%s: %w", t.path(m.Topic), err)
 	}
 	header.Set("X-Ms-Retrypolicy", "NoRetry")
 	_, _, err = t.rest.Read(ctx, rest.Request{
@@ -109,7 +109,7 @@ func (t *target) Check(ctx context.Context) error {
 	case err != nil:
 		return t.failure("", err)
 	case !bytes.Contains(settings, []byte("<entry")): // the answer for an unknown name is an empty list
-		return projectors.Fatalf("Create the queue or topic, or correct the address.", "%s: there is no queue or topic with this name", t.path(""))
+		return sink.Fatalf("Create the queue or topic, or correct the address.", "%s: there is no queue or topic with this name", t.path(""))
 	}
 	return nil
 }

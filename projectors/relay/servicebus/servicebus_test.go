@@ -16,8 +16,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -55,19 +55,19 @@ func TestQueuesOfMessages(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(target, "a", 0), relaytest.Message(target, "b", 1), relaytest.Message(target, "c", 2)}
 	messages[0].Topic, messages[1].Topic, messages[2].Topic = "orders", "invoices", "orders?x=1"
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 2 || projectors.Class(rejected[0].Err) != projectors.Permanent || projectors.Class(rejected[1].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 2 || sink.Class(rejected[0].Err) != sink.Permanent || sink.Class(rejected[1].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
-	if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); projectors.Class(err) != projectors.Fatal {
+	if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); sink.Class(err) != sink.Fatal {
 		t.Errorf("sent to a queue that does not exist: %v", err)
 	}
 }
 
 func TestErrorClasses(t *testing.T) {
-	for status, class := range map[int]projectors.ErrorClass{
-		400: projectors.Permanent, 413: projectors.Permanent, 401: projectors.Fatal, 404: projectors.Fatal, 410: projectors.Fatal, 302: projectors.Fatal,
-		403: projectors.Transient, 429: projectors.Transient, 500: projectors.Transient, 503: projectors.Transient,
-		200: projectors.Transient, // only 201 means that the message is stored
+	for status, class := range map[int]sink.ErrorClass{
+		400: sink.Permanent, 413: sink.Permanent, 401: sink.Fatal, 404: sink.Fatal, 410: sink.Fatal, 302: sink.Fatal,
+		403: sink.Transient, 429: sink.Transient, 500: sink.Transient, 503: sink.Transient,
+		200: sink.Transient, // only 201 means that the message is stored
 	} {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fail(w, status, "why") }))
 		target := openAt(t, example, server)
@@ -75,8 +75,8 @@ func TestErrorClasses(t *testing.T) {
 		if len(rejected) == 1 {
 			err = rejected[0].Err
 		}
-		if err == nil || projectors.Class(err) != class || (projectors.Hint(err) != "") != (class == projectors.Fatal) || !strings.Contains(err.Error(), "why") {
-			t.Errorf("status %d: %s, %v", status, projectors.Class(err), err)
+		if err == nil || sink.Class(err) != class || (sink.Hint(err) != "") != (class == sink.Fatal) || !strings.Contains(err.Error(), "why") {
+			t.Errorf("status %d: %s, %v", status, sink.Class(err), err)
 		}
 		server.Close()
 	}
@@ -90,12 +90,12 @@ func TestCheck(t *testing.T) {
 		if err := existing.Check(t.Context()); err != nil {
 			t.Error(err)
 		}
-		if err := absent.Check(t.Context()); (projectors.Class(err) == projectors.Fatal) != manage {
+		if err := absent.Check(t.Context()); (sink.Class(err) == sink.Fatal) != manage {
 			t.Errorf("a queue that does not exist, with the claim Manage %t: %v", manage, err)
 		}
 	}
 	existing.key.key = "other"
-	if err := existing.Check(t.Context()); projectors.Class(err) != projectors.Fatal {
+	if err := existing.Check(t.Context()); sink.Class(err) != sink.Fatal {
 		t.Errorf("with another key: %v", err)
 	}
 }
@@ -118,11 +118,11 @@ func TestCheckAcceptsOnlyAMissingClaim(t *testing.T) {
 }
 
 func TestFullOrTooLarge(t *testing.T) {
-	for detail, class := range map[string]projectors.ErrorClass{
-		"The maximum entity size has been reached or exceeded for Queue: 'shop:queue:orders'. Size of entity in bytes:5368728747": projectors.Transient,
-		"The received message (delivery-id:0, size:300000 bytes) exceeds the limit (262144 bytes) currently allowed on the link.": projectors.Permanent,
-		"The message is too large.":               projectors.Permanent,
-		"Messaging entity is currently disabled.": projectors.Transient,
+	for detail, class := range map[string]sink.ErrorClass{
+		"The maximum entity size has been reached or exceeded for Queue: 'shop:queue:orders'. Size of entity in bytes:5368728747": sink.Transient,
+		"The received message (delivery-id:0, size:300000 bytes) exceeds the limit (262144 bytes) currently allowed on the link.": sink.Permanent,
+		"The message is too large.":               sink.Permanent,
+		"Messaging entity is currently disabled.": sink.Transient,
 	} {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusForbidden, detail) }))
 		target := openAt(t, example, server)
@@ -130,8 +130,8 @@ func TestFullOrTooLarge(t *testing.T) {
 		if len(rejected) == 1 {
 			err = rejected[0].Err
 		}
-		if err == nil || projectors.Class(err) != class {
-			t.Errorf("%v is %s, want %s", err, projectors.Class(err), class)
+		if err == nil || sink.Class(err) != class {
+			t.Errorf("%v is %s, want %s", err, sink.Class(err), class)
 		}
 		server.Close()
 	}
@@ -217,8 +217,8 @@ func TestExpiredToken(t *testing.T) {
 	target := openAt(t, example, server)
 	target.useTokens(&credential{})
 	message := []relay.Message{relaytest.Message(target, "a", 0)}
-	if _, err := target.Send(t.Context(), message); err == nil || projectors.Class(err) != projectors.Transient {
-		t.Errorf("%v is %s, want a transient error", err, projectors.Class(err))
+	if _, err := target.Send(t.Context(), message); err == nil || sink.Class(err) != sink.Transient {
+		t.Errorf("%v is %s, want a transient error", err, sink.Class(err))
 	}
 	for range 2 {
 		if _, err := target.Send(t.Context(), message); err != nil {

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Check returns an error if the receiver does not answer, redirects, or refuses the login. It
@@ -22,7 +22,7 @@ func (t *target) Check(ctx context.Context) error {
 		return answer
 	case status/100 == 3, status == http.StatusGone, status == http.StatusProxyAuthRequired,
 		status == http.StatusUnauthorized && header.Get("WWW-Authenticate") != "":
-		return projectors.Fatalf(advice(status, header), "%w", answer)
+		return sink.Fatalf(advice(status, header), "%w", answer)
 	}
 	return nil
 }

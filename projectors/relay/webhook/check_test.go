@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 func TestCheck(t *testing.T) {
@@ -28,16 +28,16 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%d: %v", code, err)
 		}
 	}
-	for code, want := range map[int]projectors.ErrorClass{
-		http.StatusUnauthorized: projectors.Fatal, http.StatusPermanentRedirect: projectors.Fatal, http.StatusGone: projectors.Fatal, http.StatusBadGateway: projectors.Transient,
+	for code, want := range map[int]sink.ErrorClass{
+		http.StatusUnauthorized: sink.Fatal, http.StatusPermanentRedirect: sink.Fatal, http.StatusGone: sink.Fatal, http.StatusBadGateway: sink.Transient,
 	} {
 		status.Store(int32(code))
-		if err := target.Check(t.Context()); err == nil || projectors.Class(err) != want {
-			t.Errorf("%d: %v is %v, want %v", code, err, projectors.Class(err), want)
+		if err := target.Check(t.Context()); err == nil || sink.Class(err) != want {
+			t.Errorf("%d: %v is %v, want %v", code, err, sink.Class(err), want)
 		}
 	}
 	server.Close()
-	if err := target.Check(t.Context()); err == nil || projectors.Class(err) != projectors.Transient {
+	if err := target.Check(t.Context()); err == nil || sink.Class(err) != sink.Transient {
 		t.Errorf("no server: %v", err)
 	}
 }

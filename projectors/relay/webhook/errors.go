@@ -11,8 +11,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/blob/rest"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // marked is an error with one of the errors of package relay in its chain, but not in its text.
@@ -29,14 +29,14 @@ func (t *target) refusal(status int, header http.Header, body []byte) error {
 	var answer error = &rest.Error{Request: t.name, Status: status, Message: t.message(body)}
 	hint := advice(status, header)
 	if status == http.StatusGone {
-		return projectors.Fatalf(hint, "%w", answer)
+		return sink.Fatalf(hint, "%w", answer)
 	}
 	if hint != "" {
 		answer = fmt.Errorf("%w; %s", answer, hint)
 	}
 	unavailable := unavailable(status)
 	if status/100 == 4 && !unavailable && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
-		return projectors.Permanentf("%w", answer)
+		return sink.Permanentf("%w", answer)
 	}
 	wait := backoff.RetryAfter(header, time.Now(), retryAfterMax)
 	switch t.pause(wait); {

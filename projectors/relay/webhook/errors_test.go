@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -47,7 +47,7 @@ func TestErrorClasses(t *testing.T) {
 			continue
 		}
 		got := rejected[0].Err
-		if meaning(got) != want || !strings.Contains(got.Error()+projectors.Hint(got), advice(code, nil)) {
+		if meaning(got) != want || !strings.Contains(got.Error()+sink.Hint(got), advice(code, nil)) {
 			t.Errorf("%d is %s with the text %q, want %s", code, meaning(got), got, want)
 		}
 		if text := fmt.Sprintf("%d %s: the reason", code, http.StatusText(code)); !strings.Contains(got.Error(), text) {
@@ -80,7 +80,7 @@ func meaning(err error) string {
 	case errors.Is(err, relay.ErrUnavailable):
 		return "unavailable"
 	}
-	return projectors.Class(err).String()
+	return sink.Class(err).String()
 }
 
 // TestErrorsHaveNoSecrets: a server repeats what it has received.

@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // answerBytes is the largest size that is read of an answer's body.
@@ -42,7 +42,7 @@ func (t *target) header(m *relay.Message, now time.Time) (http.Header, error) {
 	header := http.Header{}
 	for _, h := range m.Headers {
 		if hasControl(h.Value) {
-			return nil, projectors.Permanentf("webhook: header %s has a control character", h.Name)
+			return nil, sink.Permanentf("webhook: header %s has a control character", h.Name)
 		}
 		header.Set(h.Name, h.Value)
 	}
@@ -87,7 +87,7 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 	})
 	r, err := http.NewRequestWithContext(ctx, method, t.url.String(), bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, nil, projectors.Fatalf("", "%s: the URL cannot be used for a request", t.name)
+		return 0, nil, nil, sink.Fatalf("", "%s: the URL cannot be used for a request", t.name)
 	}
 	if header != nil {
 		r.Header = header

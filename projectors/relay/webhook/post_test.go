@@ -7,8 +7,8 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -55,7 +55,7 @@ func TestHeaderWithLineBreak(t *testing.T) {
 	messages := []relay.Message{relaytest.Message(target, "a", 1), relaytest.Message(target, "b", 2)}
 	messages[0].Headers = append(messages[0].Headers, relay.Header{Name: "ce-subject", Value: "a\r\nb: c"})
 	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != 1 || rejected[0].Index != 0 || projectors.Class(rejected[0].Err) != projectors.Permanent {
+	if err != nil || len(rejected) != 1 || rejected[0].Index != 0 || sink.Class(rejected[0].Err) != sink.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 }

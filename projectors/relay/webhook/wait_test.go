@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
@@ -40,7 +40,7 @@ func TestReceiverAsksToWait(t *testing.T) {
 		})
 		messages := []relay.Message{relaytest.Message(target, "a", 1)}
 		rejected, err := target.Send(t.Context(), messages)
-		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Transient {
+		if err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Transient {
 			t.Fatalf("rejected %v, %v", rejected, err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -72,7 +72,7 @@ func receiverDoesNotAnswer(t *testing.T, timeout, want time.Duration) {
 			return nil, r.Context().Err()
 		})
 		rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 1)})
-		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Transient || time.Since(start) != want ||
+		if err != nil || len(rejected) != 1 || sink.Class(rejected[0].Err) != sink.Transient || time.Since(start) != want ||
 			!strings.Contains(rejected[0].Err.Error(), "no answer within "+want.String()) {
 			t.Errorf("rejected %v, %v", rejected, err)
 		}

@@ -1,16 +1,20 @@
-package views
+package starter
 
 import (
+	"flag"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/test/catalogtest"
+	"github.com/lanternist/lanternist/views"
 )
 
-var shopKeys = []ForeignKey{
+var update = flag.Bool("update", false, "write the guessed views into testdata")
+
+var shopKeys = []views.ForeignKey{
 	{"public.orders", []string{"customer_id"}, "public.customers", []string{"id"}},
 	{"public.order_items", []string{"order_id"}, "public.orders", []string{"id"}},
 	{"public.order_items", []string{"product_id"}, "public.products", []string{"id"}},
@@ -22,10 +26,10 @@ var shopKeys = []ForeignKey{
 
 func TestStarter(t *testing.T) {
 	var all strings.Builder
-	for _, v := range guessViews(shop, shopKeys) {
+	for _, v := range guessViews(catalogtest.Shop, shopKeys) {
 		all.Write(v.Text)
 		all.WriteString("---\n")
-		compileStarter(t, v, shop)
+		compileStarter(t, v, catalogtest.Shop)
 	}
 	const golden = "testdata/starter.yaml"
 	if *update {
@@ -44,18 +48,18 @@ func TestStarter(t *testing.T) {
 
 // Names that YAML or views do not take as they are, and tables that do not fit, still give views that compile.
 func TestStarterOddTables(t *testing.T) {
-	odd := table(1, 1, "Odd table", "*on text", "a int", "b bytea")
+	odd := catalogtest.Table(1, 1, "Odd table", "*on text", "a int", "b bytea")
 	odd.Columns[1].Name = "a.b"
 	odd.Columns[2].Name = "null"
-	other := table(2, 2, "other", "*id int", "odd_id text", "other_id int", "code citext", "odd text")
+	other := catalogtest.Table(2, 2, "other", "*id int", "odd_id text", "other_id int", "code citext", "odd text")
 	other.Namespace = "sales"
-	binary := table(3, 3, "3binary", "*id bytea")
-	long := table(4, 4, strings.Repeat("long", 20), "*id int")
-	twin := table(5, 5, strings.Repeat("long", 20)+"x", "*id int")
-	keyless := table(6, 6, "keyless", "id int")
-	blobs := table(7, 7, "blobs", "*other_id int", "data bytea")
+	binary := catalogtest.Table(3, 3, "3binary", "*id bytea")
+	long := catalogtest.Table(4, 4, strings.Repeat("long", 20), "*id int")
+	twin := catalogtest.Table(5, 5, strings.Repeat("long", 20)+"x", "*id int")
+	keyless := catalogtest.Table(6, 6, "keyless", "id int")
+	blobs := catalogtest.Table(7, 7, "blobs", "*other_id int", "data bytea")
 	tables := []*row.Schema{blobs, odd, other, binary, long, twin, keyless}
-	keys := []ForeignKey{
+	keys := []views.ForeignKey{
 		{"sales.other", []string{"odd_id"}, "public.Odd table", []string{"on"}},
 		{"sales.other", []string{"code"}, "public.Odd table", []string{"on"}},
 		{"sales.other", []string{"other_id"}, "sales.other", []string{"id"}},
@@ -72,14 +76,14 @@ func TestStarterOddTables(t *testing.T) {
 	}
 }
 
-func compileStarter(t *testing.T, v StarterView, tables []*row.Schema) {
+func compileStarter(t *testing.T, v View, tables []*row.Schema) {
 	t.Helper()
-	defs, err := Parse(v.Name+".yaml", v.Text)
+	defs, err := views.Parse(v.Name+".yaml", v.Text)
 	if err != nil {
 		t.Errorf("parse: %v\n%s", err, v.Text)
 		return
 	}
-	if _, err := Compile(defs, tables); err != nil {
+	if _, err := views.Compile(defs, tables); err != nil {
 		t.Errorf("compile: %v\n%s", err, v.Text)
 	}
 	if len(defs) != 1 || defs[0].Name != v.Name {
@@ -89,10 +93,10 @@ func compileStarter(t *testing.T, v StarterView, tables []*row.Schema) {
 
 // Elasticsearch refuses an index with a field that has the name of one of its own.
 func TestStarterAvoidsReservedNames(t *testing.T) {
-	docs := table(1, 1, "docs", "*id int", "_id text", "_source text")
-	source := table(2, 2, "_version", "*id int", "docs_id int", "_index text")
+	docs := catalogtest.Table(1, 1, "docs", "*id int", "_id text", "_source text")
+	source := catalogtest.Table(2, 2, "_version", "*id int", "docs_id int", "_index text")
 	tables := []*row.Schema{docs, source}
-	list := guessViews(tables, []ForeignKey{{"public._version", []string{"docs_id"}, "public.docs", []string{"id"}}})
+	list := guessViews(tables, []views.ForeignKey{{"public._version", []string{"docs_id"}, "public.docs", []string{"id"}}})
 	if len(list) != 1 {
 		t.Fatalf("%d views, want 1", len(list))
 	}
@@ -107,30 +111,30 @@ func TestStarterAvoidsReservedNames(t *testing.T) {
 // TestStarterLeavesSecretsOut compiles the guessed views and looks for secrets in their fields, also in those of joined
 // documents.
 func TestStarterLeavesSecretsOut(t *testing.T) {
-	users := table(1, 1, "users", "*id int", "email text", "encrypted_password text", "resetPasswordToken text", "otp_secret text", "bio text", "passenger_id int", "api_key text")
-	posts := table(2, 2, "posts", "*id int", "title text", "user_id int", "api_key text")
-	devices := table(3, 3, "devices", "*id int", "user_id int", "access_token text", "name text", "push_secret bytea")
-	comments := table(4, 4, "comments", "*id int", "post_id int", "text text")
+	users := catalogtest.Table(1, 1, "users", "*id int", "email text", "encrypted_password text", "resetPasswordToken text", "otp_secret text", "bio text", "passenger_id int", "api_key text")
+	posts := catalogtest.Table(2, 2, "posts", "*id int", "title text", "user_id int", "api_key text")
+	devices := catalogtest.Table(3, 3, "devices", "*id int", "user_id int", "access_token text", "name text", "push_secret bytea")
+	comments := catalogtest.Table(4, 4, "comments", "*id int", "post_id int", "text text")
 	tables := []*row.Schema{users, posts, devices, comments}
-	keys := []ForeignKey{
+	keys := []views.ForeignKey{
 		{"public.posts", []string{"user_id"}, "public.users", []string{"id"}},
 		{"public.posts", []string{"api_key"}, "public.users", []string{"api_key"}},
 		{"public.devices", []string{"user_id"}, "public.users", []string{"id"}},
 		{"public.comments", []string{"post_id"}, "public.posts", []string{"id"}},
 	}
-	var fields func(list []Field) []string
-	fields = func(list []Field) (paths []string) {
+	var fields func(list []views.Field) []string
+	fields = func(list []views.Field) (paths []string) {
 		for _, f := range list {
 			paths = append(append(paths, f.Path), fields(f.Children)...)
 		}
 		return paths
 	}
 	for _, v := range guessViews(tables, keys) {
-		defs, err := Parse(v.Name, v.Text)
+		defs, err := views.Parse(v.Name, v.Text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		compiled, err := Compile(defs, tables)
+		compiled, err := views.Compile(defs, tables)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, v.Text)
 		}
@@ -166,7 +170,7 @@ func TestJoinName(t *testing.T) {
 		{"ORDER_ID", "orders", "ORDER"}, {"id_country", "countries", "country"}, {"author_uuid", "users", "author"}, {"genreid", "genre", "genre"},
 		{"created_by", "users", "created_by"}, {"paid", "payments", "paid"}, {"UUID", "things", "UUID"}, {"id", "people", "id"}, {"_id", "people", "_id"}, {"Id", "people", "Id"},
 	} {
-		if got := starter.JoinName(c[0], c[1]); got != c[2] {
+		if got := JoinName(c[0], c[1]); got != c[2] {
 			t.Errorf("the column %s that points to %s gives %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
@@ -181,7 +185,7 @@ func TestUnsuitable(t *testing.T) {
 		"__EFMigrationsHistory": {"*id text"}, "migrations": {"*id int", "migration text", "batch int"}, "sessions": {"*token text", "user_id int"},
 		"django_admin_log": {"*id int"}, "auth_user_groups": {"*id int"}, "user_sessions": {"*id int", "user_agent text"}, "oauth_access_tokens": {"*id int"},
 	} {
-		if Unsuitable(table(1, 1, name, columns...)) == "" {
+		if Unsuitable(catalogtest.Table(1, 1, name, columns...)) == "" {
 			t.Errorf("%s is taken for a table of the application", name)
 		}
 	}
@@ -189,7 +193,7 @@ func TestUnsuitable(t *testing.T) {
 		"migrations": {"*id int", "species text"}, "orders": {"*id int"}, "schema_owners": {"*id int"}, "tokens": {"*id int", "token text"},
 		"sessions": {"*id int", "title text", "speaker text"}, "user_groups": {"*id int", "name text"},
 	} {
-		if why := Unsuitable(table(1, 1, name, columns...)); why != "" {
+		if why := Unsuitable(catalogtest.Table(1, 1, name, columns...)); why != "" {
 			t.Errorf("%s is left out: %s", name, why)
 		}
 	}
@@ -197,14 +201,14 @@ func TestUnsuitable(t *testing.T) {
 
 func TestStarterNamesTheEngines(t *testing.T) {
 	for _, c := range []struct {
-		options       StarterOptions
+		options       Options
 		search, cache string
 	}{
-		{StarterOptions{}, "Postgres", "Postgres"},
-		{StarterOptions{Elasticsearch: true}, "Elasticsearch", "Postgres"},
-		{StarterOptions{Redis: true}, "Postgres", "Redis"},
+		{Options{}, "Postgres", "Postgres"},
+		{Options{Elasticsearch: true}, "Elasticsearch", "Postgres"},
+		{Options{Redis: true}, "Postgres", "Redis"},
 	} {
-		list, _ := Starter([]*row.Schema{table(1, 1, "t", "*id int")}, nil, c.options)
+		list, _ := Views([]*row.Schema{catalogtest.Table(1, 1, "t", "*id int")}, nil, c.options)
 		text := string(list[0].Text)
 		if !strings.Contains(text, "search: {}      # into "+c.search) || !strings.Contains(text, "cache: {}      # into "+c.cache) {
 			t.Errorf("want %s and %s:\n%s", c.search, c.cache, text)
@@ -213,28 +217,37 @@ func TestStarterNamesTheEngines(t *testing.T) {
 }
 
 func TestStarterWithALineEndInAName(t *testing.T) {
-	tables := []*row.Schema{table(1, 1, "a\nfrom: b", "*id int")}
+	tables := []*row.Schema{catalogtest.Table(1, 1, "a\nfrom: b", "*id int")}
 	compileStarter(t, guessViews(tables, nil)[0], tables)
 }
 
 // A shop has an owner. That does not make the rows of its warehouses personal.
 func TestStarterListsRowsOfTheSameOwner(t *testing.T) {
 	tables := []*row.Schema{
-		table(1, 1, "users", "*id int"), table(2, 2, "shops", "*id int", "user_id int"), table(3, 3, "rooms", "*id int", "shop_id int"),
-		table(4, 4, "tools", "*id int", "shop_id int"), table(5, 5, "places", "*id int", "tool_id int", "room_id int"),
+		catalogtest.Table(1, 1, "users", "*id int"), catalogtest.Table(2, 2, "shops", "*id int", "user_id int"), catalogtest.Table(3, 3, "rooms", "*id int", "shop_id int"),
+		catalogtest.Table(4, 4, "tools", "*id int", "shop_id int"), catalogtest.Table(5, 5, "places", "*id int", "tool_id int", "room_id int"),
 	}
-	var keys []ForeignKey
+	var keys []views.ForeignKey
 	for _, k := range [][2]string{{"shops", "user"}, {"rooms", "shop"}, {"tools", "shop"}, {"places", "tool"}, {"places", "room"}} {
-		keys = append(keys, ForeignKey{"public." + k[0], []string{k[1] + "_id"}, "public." + k[1] + "s", []string{"id"}})
+		keys = append(keys, views.ForeignKey{"public." + k[0], []string{k[1] + "_id"}, "public." + k[1] + "s", []string{"id"}})
 	}
 	list := guessViews(tables, keys)
-	tools := list[slices.IndexFunc(list, func(v StarterView) bool { return v.Name == "tools" })]
+	tools := list[slices.IndexFunc(list, func(v View) bool { return v.Name == "tools" })]
 	if !strings.Contains(string(tools.Text), "\n  places:\n") {
 		t.Errorf("places are not listed:\n%s", tools.Text)
 	}
 }
 
-func guessViews(tables []*row.Schema, keys []ForeignKey) []StarterView {
-	list, _ := Starter(tables, keys, StarterOptions{})
+func guessViews(tables []*row.Schema, keys []views.ForeignKey) []View {
+	list, _ := Views(tables, keys, Options{})
 	return list
+}
+
+func TestStarterSortsNamesAlphabetically(t *testing.T) {
+	tables := []*row.Schema{catalogtest.Table(1, 1, "t", "*id int", "name text", "shortTitle text", "title text", "sku text", "has_name int")}
+	tables[0].Columns[3].Type.Collation.Locale = "sv_SE"
+	v := guessViews(tables, nil)[0]
+	if compileStarter(t, v, tables); !strings.Contains(string(v.Text), "\nalphabetical: {name: en, shortTitle: en} ") {
+		t.Errorf("guessed:\n%s", v.Text)
+	}
 }

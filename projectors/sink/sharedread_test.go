@@ -1,4 +1,4 @@
-package sharedread
+package sink
 
 import (
 	"context"
@@ -16,7 +16,7 @@ var errBad = errors.New("bad id")
 
 // store records its queries. One with the id "slow" lasts until its context ends, and one with "bad" fails.
 type store struct {
-	group   Group[string, string, string]
+	group   SharedReads[string, string, string]
 	reads   sync.WaitGroup
 	mu      sync.Mutex
 	queries [][]string

@@ -1,4 +1,4 @@
-package views
+package starter
 
 import (
 	"regexp"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // personalName matches the words of a column's name, separated by blanks, that indicate personal data.
@@ -56,7 +57,7 @@ func (g *guesser) isPerson(table string) bool {
 // isAboutPeople reports whether a list of the rows that reference a root by fk would show personal data. The rows have
 // such columns, or belong to a person: directly, as a review does, or through other rows, as a line of a wish list does.
 // The input of visitors is listed only in a document that is such input itself.
-func (g *guesser) isAboutPeople(root, child *row.Schema, fk ForeignKey) bool {
+func (g *guesser) isAboutPeople(root, child *row.Schema, fk views.ForeignKey) bool {
 	part := isPart(child, root)
 	if !part && (slices.ContainsFunc(child.Columns, isPersonal) || isVisitorInput(child) && !isVisitorInput(root)) {
 		return true
@@ -96,6 +97,6 @@ func (g *guesser) referenced(table string, stop map[string]bool) map[string]bool
 	return found
 }
 
-func namesEditor(fk ForeignKey) bool {
+func namesEditor(fk views.ForeignKey) bool {
 	return len(fk.Columns) == 1 && editorColumn.MatchString(spacedWords(fk.Columns[0]))
 }

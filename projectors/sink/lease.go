@@ -1,4 +1,4 @@
-package projectors
+package sink
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package views
+package starter
 
 import (
 	"cmp"
@@ -8,22 +8,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/views"
 )
 
-// ForeignKey is a foreign key of the source: Columns of Table reference RefColumns of RefTable, in order.
-// Tables are qualified ("public.orders").
-type ForeignKey struct {
-	Table      string
-	Columns    []string
-	RefTable   string
-	RefColumns []string
-}
-
-// StarterView is a guessed view: a definition with comments, for a person to edit.
-type StarterView struct {
+// View is a guessed view: a definition with comments, for a person to edit.
+type View struct {
 	Name  string
-	Text  []byte   // YAML that Parse and Compile accept
+	Text  []byte   // YAML that views.Parse and views.Compile accept
 	Table string   // the qualified name of the table that has a row for each document
 	Lists []string // the qualified names of the tables whose rows the documents list
 }
@@ -31,58 +22,58 @@ type StarterView struct {
 // starterColumns is how many columns of a joined table a guessed view takes.
 const starterColumns = 5
 
-// StarterOptions adapt guessed views to a database and its engines.
-type StarterOptions struct {
+// Options adapt guessed views to a database and its engines.
+type Options struct {
 	// Roots are the tables that get a view. Each view then joins only the few tables that describe its rows best.
-	// Default: as in Starter.
+	// Default: as in Views.
 	Roots []*row.Schema
 	// Elasticsearch and Redis are set if these engines are configured. Default: Postgres holds the views.
 	Elasticsearch, Redis bool
 	// Named reports whether the user has asked for a table. Without Roots, each such table gets a view. It may be nil.
 	Named func(*row.Schema) bool
 	// OneToOne has the keys whose columns are unique. The referencing row becomes an object, and not a list.
-	OneToOne []ForeignKey
+	OneToOne []views.ForeignKey
 	// Crowded has the foreign keys with too many referencing rows per row. Their lists are written as comments.
-	Crowded []ForeignKey
+	Crowded []views.ForeignKey
 }
 
-// Starter guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
+// Views guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
 // reference others and are referenced by none: their rows are details, and are listed in the documents of the rows that
 // they reference. A referenced row becomes a one join. A list that may be long, or has personal data, is written as a
 // comment. The views are sorted by name. Starter also returns the tables that the views read.
-func Starter(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (list []StarterView, used []*row.Schema) {
+func Views(schemas []*row.Schema, keys []views.ForeignKey, o Options) (list []View, used []*row.Schema) {
 	g := newGuesser(schemas, keys, o)
 	for _, s := range schemas {
 		if !g.getsView(s) {
 			continue
 		}
 		name := viewNameFor(s)
-		for i := 2; slices.ContainsFunc(list, func(v StarterView) bool { return v.Name == name }); i++ {
+		for i := 2; slices.ContainsFunc(list, func(v View) bool { return v.Name == name }); i++ {
 			name = fmt.Sprintf("%.60s_%d", viewNameFor(s), i)
 		}
 		text := g.view(name, s)
-		list = append(list, StarterView{Name: name, Text: text, Table: s.QualifiedName(), Lists: g.lists})
+		list = append(list, View{Name: name, Text: text, Table: s.QualifiedName(), Lists: g.lists})
 	}
-	slices.SortFunc(list, func(a, b StarterView) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(list, func(a, b View) int { return strings.Compare(a.Name, b.Name) })
 	return list, slices.DeleteFunc(slices.Clone(schemas), func(s *row.Schema) bool { return !g.used[s] })
 }
 
 // guesser writes guessed views. Its maps have the qualified names of tables as keys.
 type guesser struct {
-	options  StarterOptions
+	options  Options
 	lean     bool // views join few tables
 	byName   map[string]*row.Schema
-	outgoing map[string][]ForeignKey
-	incoming map[string][]ForeignKey
+	outgoing map[string][]views.ForeignKey
+	incoming map[string][]views.ForeignKey
 	used     map[*row.Schema]bool
 	out      strings.Builder
 	lists    []string // the tables that the view in out lists
 }
 
-func newGuesser(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) *guesser {
+func newGuesser(schemas []*row.Schema, keys []views.ForeignKey, o Options) *guesser {
 	g := &guesser{
 		options: o, lean: len(o.Roots) > 0, byName: map[string]*row.Schema{},
-		outgoing: map[string][]ForeignKey{}, incoming: map[string][]ForeignKey{}, used: map[*row.Schema]bool{},
+		outgoing: map[string][]views.ForeignKey{}, incoming: map[string][]views.ForeignKey{}, used: map[*row.Schema]bool{},
 	}
 	for _, s := range schemas {
 		if len(s.Key) > 0 {
@@ -108,7 +99,7 @@ func (g *guesser) getsView(s *row.Schema) bool {
 
 // isDetail reports whether a table references others, apart from tables of codes, and no other references it.
 func (g *guesser) isDetail(s *row.Schema) bool {
-	joinsTwo := func(fk ForeignKey) bool {
+	joinsTwo := func(fk views.ForeignKey) bool {
 		return fk.Table != fk.RefTable && g.byName[fk.Table] != nil && g.byName[fk.RefTable] != nil && !g.hasCodes(fk.RefTable)
 	}
 	return slices.ContainsFunc(g.outgoing[s.QualifiedName()], joinsTwo) && !slices.ContainsFunc(g.incoming[s.QualifiedName()], joinsTwo)
@@ -183,12 +174,12 @@ func (g *guesser) line(indent int, format string, args ...any) {
 func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]bool) (written bool) {
 	c, isKey := s.Columns[at], slices.Contains(s.Key, at)
 	name := strings.ReplaceAll(c.Name, ".", "_")
-	if slices.Contains(searchReserved, name) {
+	if views.IsReservedName(name) {
 		names := map[string]bool{}
 		for _, other := range s.Columns {
 			names[other.Name] = true
 		}
-		name = searchNameFor(name, names)
+		name = views.UnreservedName(name, names)
 	}
 	name = freeName(name, taken)
 	text := yamlWord(name) + ":"
@@ -206,7 +197,7 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 	case c.Type.Class == row.Bytea:
 		g.line(indent, "# %s      # %s", text, c.Type.Name)
 		return false
-	case starter.HoldsFile(s, c):
+	case HoldsFile(s, c):
 		g.line(indent, "# %s      # may hold a file", text)
 		return false
 	}
@@ -215,7 +206,7 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 }
 
 // one writes a join to the row that a foreign key points to.
-func (g *guesser) one(indent int, s *row.Schema, fk ForeignKey, taken map[string]bool) {
+func (g *guesser) one(indent int, s *row.Schema, fk views.ForeignKey, taken map[string]bool) {
 	target := g.byName[fk.RefTable]
 	if target == nil {
 		g.line(indent, "# %s is not among the tables that are read", fk.RefTable)
@@ -256,40 +247,40 @@ func (g *guesser) whyNotJoined(indent int, target *row.Schema) string {
 }
 
 // whyNotListed returns why the list of the rows that reference root by fk is written as a comment, or "".
-func (g *guesser) whyNotListed(root, child *row.Schema, fk ForeignKey, best []*row.Schema) string {
+func (g *guesser) whyNotListed(root, child *row.Schema, fk views.ForeignKey, best []*row.Schema) string {
 	switch {
 	case g.isAboutPeople(root, child, fk):
 		return "personal data"
-	case fk.isAmong(g.options.Crowded):
+	case isAmong(fk, g.options.Crowded):
 		return "too long for a document; search the rows in a view of " + fk.Table
-	case g.lean && !slices.Contains(best, child) && fk.isAmong(g.options.OneToOne):
+	case g.lean && !slices.Contains(best, child) && isAmong(fk, g.options.OneToOne):
 		return "optional"
 	case g.lean && !slices.Contains(best, child):
 		return "optional; may be long"
-	case fk.isAmong(g.options.OneToOne):
+	case isAmong(fk, g.options.OneToOne):
 	case !g.lean && !g.isDetail(child) && !isPart(child, root):
 		return "may be long: " + child.QualifiedName() + " has a file of its own"
 	}
 	return ""
 }
 
-func (fk ForeignKey) isAmong(keys []ForeignKey) bool {
-	return slices.ContainsFunc(keys, func(k ForeignKey) bool { return k.Table == fk.Table && slices.Equal(k.Columns, fk.Columns) })
+func isAmong(fk views.ForeignKey, keys []views.ForeignKey) bool {
+	return slices.ContainsFunc(keys, func(k views.ForeignKey) bool { return k.Table == fk.Table && slices.Equal(k.Columns, fk.Columns) })
 }
 
 // many writes a list of the rows that point to this one, or an object if only one can. best is the result of bestLists.
-func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken map[string]bool) {
+func (g *guesser) many(s *row.Schema, fk views.ForeignKey, best []*row.Schema, taken map[string]bool) {
 	child := g.byName[fk.Table]
 	if child == nil {
 		return
 	}
 	name := child.Name
 	if taken[name] && len(fk.Columns) > 0 {
-		name += "_by_" + starter.JoinName(fk.Columns[len(fk.Columns)-1], s.Name)
+		name += "_by_" + JoinName(fk.Columns[len(fk.Columns)-1], s.Name)
 	}
 	name = freeName(strings.ReplaceAll(name, ".", "_"), taken)
 	pairs, why := joinPairs(child, fk.Columns, s, fk.RefColumns)
-	isList, kind := !fk.isAmong(g.options.OneToOne), "one"
+	isList, kind := !isAmong(fk, g.options.OneToOne), "one"
 	if isList {
 		kind = "many"
 	}
@@ -309,7 +300,7 @@ func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken m
 }
 
 // childFields writes the fields of a row that references the root by fk.
-func (g *guesser) childFields(child *row.Schema, fk ForeignKey) {
+func (g *guesser) childFields(child *row.Schema, fk views.ForeignKey) {
 	g.line(2, "fields:")
 	inner, empty := map[string]bool{}, true
 	for i, c := range child.Columns {
@@ -330,7 +321,7 @@ func (g *guesser) childFields(child *row.Schema, fk ForeignKey) {
 
 // pointsAway reports whether a column is the only column of a foreign key.
 func (g *guesser) pointsAway(s *row.Schema, column string) bool {
-	return slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk ForeignKey) bool {
+	return slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk views.ForeignKey) bool {
 		return len(fk.Columns) == 1 && fk.Columns[0] == column
 	})
 }
@@ -347,7 +338,7 @@ func joinPairs(joined *row.Schema, joinedColumns []string, from *row.Schema, fro
 		switch {
 		case a < 0 || b < 0:
 			return "", mismatch
-		case !comparisonOf(&joined.Columns[a].Type, &from.Columns[b].Type).isExact():
+		case !views.JoinsExactly(&joined.Columns[a].Type, &from.Columns[b].Type):
 			why = mismatch
 		case slices.Contains(SecretColumns(joined), joinedColumns[i]), slices.Contains(SecretColumns(from), fromColumns[i]):
 			why = "joins on a column that may hold a secret"
@@ -363,7 +354,7 @@ func briefFields(s *row.Schema, columns []row.Column, without []string) string {
 	for _, c := range columns {
 		switch {
 		case len(names) == starterColumns, slices.Contains(without, c.Name), strings.Contains(c.Name, "."):
-		case starter.HoldsFile(s, c), c.Type.Class == row.JSON, IsSecret(s, c):
+		case HoldsFile(s, c), c.Type.Class == row.JSON, IsSecret(s, c):
 		default:
 			names = append(names, yamlWord(c.Name)+": ")
 		}

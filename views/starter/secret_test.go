@@ -1,14 +1,15 @@
-package views
+package starter
 
 import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/catalogtest"
 )
 
 func TestIsSecret(t *testing.T) {
 	column := func(table, name, typ string) bool {
-		return IsSecret(&row.Schema{Namespace: "public", Name: table}, row.Column{Name: name, Type: testTypes[typ]})
+		return IsSecret(&row.Schema{Namespace: "public", Name: table}, row.Column{Name: name, Type: catalogtest.Types[typ]})
 	}
 	for _, name := range []string{
 		"password", "Password", "PASSWORD", "encrypted_password", "passwordhash", "passwordHash", "userpassword", "password_digest", "hashed_pw",

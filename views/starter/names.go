@@ -1,19 +1,18 @@
-package views
+package starter
 
 import (
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/views"
 )
 
 // joinedName returns starter.JoinName, with "_row" added if a field already has that name: the column "owner"
 // references the row "owner_row".
 func joinedName(column, table string, taken map[string]bool) string {
-	name := starter.JoinName(column, table)
+	name := JoinName(column, table)
 	if taken[strings.ReplaceAll(name, ".", "_")] {
 		name += "_row"
 	}
@@ -23,8 +22,8 @@ func joinedName(column, table string, taken map[string]bool) string {
 // freeName returns name, or another one if it is taken or reserved by Elasticsearch, and marks the result as taken.
 func freeName(name string, taken map[string]bool) string {
 	name = strings.ReplaceAll(name, ".", "_")
-	if slices.Contains(searchReserved, name) {
-		name = searchNameFor(name, taken)
+	if views.IsReservedName(name) {
+		name = views.UnreservedName(name, taken)
 	}
 	free := name
 	for i := 2; taken[free]; i++ {

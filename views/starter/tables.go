@@ -1,4 +1,4 @@
-package views
+package starter
 
 import (
 	"regexp"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // migrationTable matches the tables in which migration tools keep which migrations have run.
@@ -55,7 +56,7 @@ func Unsuitable(s *row.Schema) string {
 	return ""
 }
 
-// SecretColumns returns the columns that Starter leaves out of views because their names indicate a secret. The key is
+// SecretColumns returns the columns that Views leaves out of views because their names indicate a secret. The key is
 // not among them: documents have it as their id.
 func SecretColumns(s *row.Schema) []string {
 	var names []string
@@ -76,6 +77,6 @@ var codeTable = regexp.MustCompile(`\b(type|status(es)?|state|kind|format|packag
 func (g *guesser) hasCodes(table string) bool {
 	isOther := func(table string) bool { return !codeTable.MatchString(spacedWords(table)) }
 	return !isOther(table) &&
-		slices.ContainsFunc(g.incoming[table], func(fk ForeignKey) bool { return g.byName[fk.Table] != nil && isOther(fk.Table) }) &&
-		!slices.ContainsFunc(g.outgoing[table], func(fk ForeignKey) bool { return isOther(fk.RefTable) && !namesEditor(fk) })
+		slices.ContainsFunc(g.incoming[table], func(fk views.ForeignKey) bool { return g.byName[fk.Table] != nil && isOther(fk.Table) }) &&
+		!slices.ContainsFunc(g.outgoing[table], func(fk views.ForeignKey) bool { return isOther(fk.RefTable) && !namesEditor(fk) })
 }

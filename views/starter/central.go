@@ -1,4 +1,4 @@
-package views
+package starter
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Limits of a start with few views.
@@ -27,11 +28,11 @@ var (
 
 // CentralTables ranks the tables that may deserve a view. Wide tables that many others reference come first. central
 // has the first few, without tables of people; others has the rest.
-func CentralTables(schemas []*row.Schema, keys []ForeignKey) (central, others []*row.Schema) {
-	g := newGuesser(schemas, keys, StarterOptions{})
+func CentralTables(schemas []*row.Schema, keys []views.ForeignKey) (central, others []*row.Schema) {
+	g := newGuesser(schemas, keys, Options{})
 	ranked := slices.DeleteFunc(slices.Clone(schemas), func(s *row.Schema) bool {
 		return len(s.Key) == 0 || historyTable.MatchString(joinedWords(s.Name)) ||
-			slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk ForeignKey) bool {
+			slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk views.ForeignKey) bool {
 				return g.byName[fk.RefTable] != nil && isPart(s, g.byName[fk.RefTable])
 			})
 	})
@@ -111,7 +112,7 @@ func (g *guesser) bestLists(root *row.Schema) []*row.Schema {
 	}
 	// The details of another list, such as the taxes of an order's lines, are not listed beside it.
 	lists = slices.DeleteFunc(slices.Clone(lists), func(child *row.Schema) bool {
-		return !isPart(child, root) && slices.ContainsFunc(g.outgoing[child.QualifiedName()], func(fk ForeignKey) bool {
+		return !isPart(child, root) && slices.ContainsFunc(g.outgoing[child.QualifiedName()], func(fk views.ForeignKey) bool {
 			return fk.RefTable != fk.Table && slices.Contains(lists, g.byName[fk.RefTable])
 		})
 	})

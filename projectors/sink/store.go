@@ -1,4 +1,4 @@
-package projectors
+package sink
 
 import (
 	"context"
@@ -18,6 +18,10 @@ var ErrNoGeneration = errors.New("no such generation")
 // emptied, or was restored from an older copy. The runner opens its store again. It continues from the checkpoint that
 // it finds there, or builds a new generation.
 var ErrLost = errors.New("the sink lost documents")
+
+// ErrNameTaken in the chain of an error means that another program has an index, a table or a key with a name that the
+// view needs.
+var ErrNameTaken = errors.New("the name is taken")
 
 // Info describes a generation: one complete copy of a view's documents in a sink.
 type Info struct {
@@ -43,6 +47,13 @@ type Info struct {
 	// Created is when Create was called.
 	Created time.Time `json:"created"`
 }
+
+// Behavior numbers the rules by which definitions become hashes, documents and layouts. Increase it when one of these
+// changes. Each generation with a lower number is then examined once, and is rebuilt if it is outdated.
+const Behavior = 1
+
+// IsEarlier reports whether an earlier version has built the generation, and it is not known to be current.
+func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
 
 // Checkpoint is the position up to which a generation has all changes. It is stored in the sink, beside the documents.
 // So a restored backup of the sink has the checkpoint that belongs to its documents.
@@ -136,6 +147,27 @@ type Generation interface {
 	Documents(ctx context.Context, ids []string) ([]Held, error)
 	// Count returns the number of documents, or false if it is unknown.
 	Count(ctx context.Context) (int64, bool, error)
+}
+
+// PrefixLister is implemented by a Generation that can list the ids with a prefix more cheaply than all ids.
+type PrefixLister interface {
+	// IDsWithPrefix is like Generation.IDs, for the ids that begin with prefix.
+	IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error
+}
+
+// Overwriter is implemented by a Generation whose sink raises a document's version when another program changes or
+// deletes it. The version is then higher than the one that was written. Write could not replace the document until the
+// next event supplies a newer version.
+type Overwriter interface {
+	// Overwrite is like Write, but also replaces what the sink holds in a version up to last. The document then has
+	// that version, or a higher one up to last.
+	Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]Failure, error)
+}
+
+// Withdrawer is implemented by a Generation that distinguishes a withdrawn document from a deleted one.
+type Withdrawer interface {
+	// Withdraw is like Write for deletions, but their documents exist and are dead letters.
+	Withdraw(ctx context.Context, version event.Offset, deletions []views.Document) ([]Failure, error)
 }
 
 // Preparer may be implemented by a Store that can do a part of a promotion in advance. A generation that was prepared

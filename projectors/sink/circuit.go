@@ -1,4 +1,4 @@
-package projectors
+package sink
 
 import (
 	"cmp"
@@ -56,8 +56,8 @@ const (
 	CircuitHalfOpen CircuitState = "half-open" // only the probe goes through
 )
 
-// circuitStates has all states.
-var circuitStates = []CircuitState{CircuitClosed, CircuitOpen, CircuitHalfOpen}
+// CircuitStates has all states.
+var CircuitStates = []CircuitState{CircuitClosed, CircuitOpen, CircuitHalfOpen}
 
 // CircuitConfig bounds a Circuit. Zero fields have their defaults.
 type CircuitConfig struct {
@@ -178,8 +178,8 @@ func (b *breaker) state() CircuitState {
 	return CircuitOpen
 }
 
-// join counts a projector as a user of the circuit, until the returned function is called.
-func (c *Circuit) join(projector string) (leave func()) {
+// Join counts a projector as a user of the circuit, until the returned function is called.
+func (c *Circuit) Join(projector string) (leave func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.members++
@@ -191,9 +191,9 @@ func (c *Circuit) join(projector string) (leave func()) {
 	}
 }
 
-// enter waits until a call may be made; leave or giveUp must follow. A probe should be a small call. If the call has to
-// wait, enter calls blocked once with the reason. The error is the context's cause.
-func (c *Circuit) enter(ctx context.Context, projector string, blocked func(error)) (probe bool, err error) {
+// Enter waits until a call may be made; Leave or GiveUp must follow. A probe should be a small call. If the call has to
+// wait, Enter calls blocked once with the reason. The error is the context's cause.
+func (c *Circuit) Enter(ctx context.Context, projector string, blocked func(error)) (probe bool, err error) {
 	for {
 		c.mu.Lock()
 		now := time.Now()
@@ -235,8 +235,8 @@ func (c *Circuit) await(ctx context.Context, wait time.Duration, probing bool, c
 	return nil
 }
 
-// leave records the result of a call: nil if the sink answered it, else why it must be repeated.
-func (c *Circuit) leave(projector string, probe bool, err error) {
+// Leave records the result of a call: nil if the sink answered it, else why it must be repeated.
+func (c *Circuit) Leave(projector string, probe bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if probe {
@@ -288,8 +288,8 @@ func (c *Circuit) counts(projector string) bool {
 	return failing && !alone
 }
 
-// giveUp records that a call was not made, or that its caller stopped waiting for the result.
-func (c *Circuit) giveUp(probe bool) {
+// GiveUp records that a call was not made, or that its caller stopped waiting for the result.
+func (c *Circuit) GiveUp(probe bool) {
 	if !probe {
 		return
 	}
@@ -299,15 +299,15 @@ func (c *Circuit) giveUp(probe bool) {
 	c.changed.Notify()
 }
 
-// holds reports whether the calls of a projector wait for a probe.
-func (c *Circuit) holds(projector string) bool {
+// Holds reports whether the calls of a projector wait for a probe.
+func (c *Circuit) Holds(projector string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.writes.open && c.counts(projector)
 }
 
-// works reports whether the circuit is closed and the projector is not failing persistently on its own.
-func (c *Circuit) works(projector string) bool {
+// Works reports whether the circuit is closed and the projector is not failing persistently on its own.
+func (c *Circuit) Works(projector string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	alone, failing := c.failing[projector]

@@ -1,8 +1,4 @@
-// Package sharedread lets concurrent reads share one query. An id names what a read asks for, such as a document.
-//
-// A read only joins a query that has not begun, so it sees every write that was finished before the read was called.
-// Only results are shared. If a shared query fails or is slow, each of its reads makes its own, and gets that error.
-package sharedread
+package sink
 
 import (
 	"context"
@@ -10,6 +6,11 @@ import (
 	"sync"
 	"time"
 )
+
+// Concurrent reads can share one query. An id names what a read asks for, such as a document.
+//
+// A read only joins a query that has not begun, so it sees every write that was finished before the read was called.
+// Only results are shared. If a shared query fails or is slow, each of its reads makes its own, and gets that error.
 
 const (
 	// idsMax is how many reads share one query.
@@ -20,16 +21,16 @@ const (
 	sharedMax = time.Second
 )
 
-// Query returns one result for each id, in their order. An id can occur twice.
-type Query[S, K, T any] func(ctx context.Context, source S, ids []K) ([]T, error)
+// SharedQuery returns one result for each id, in their order. An id can occur twice.
+type SharedQuery[S, K, T any] func(ctx context.Context, source S, ids []K) ([]T, error)
 
-// Group combines reads of the same source. The zero value is ready, and safe for concurrent use.
-type Group[S comparable, K, T any] struct {
+// SharedReads combines reads of the same source. The zero value is ready, and safe for concurrent use.
+type SharedReads[S comparable, K, T any] struct {
 	mu   sync.Mutex
 	last *batch[S, K, T] // the newest batch, until its query has ended
 }
 
-// batch is the reads of one query. The first of them runs it, so a Group has no goroutine.
+// batch is the reads of one query. The first of them runs it, so a SharedReads has no goroutine.
 type batch[S, K, T any] struct {
 	source  S
 	ids     []K
@@ -40,7 +41,7 @@ type batch[S, K, T any] struct {
 
 // Read returns the result for an id. It calls query at once unless another read is under way. All callers must pass
 // the same query.
-func (g *Group[S, K, T]) Read(ctx context.Context, source S, id K, query Query[S, K, T]) (none T, _ error) {
+func (g *SharedReads[S, K, T]) Read(ctx context.Context, source S, id K, query SharedQuery[S, K, T]) (none T, _ error) {
 	b, place, earlier := g.join(source, id)
 	if place == 0 {
 		if err := g.run(ctx, b, earlier, query); err != nil && len(b.ids) == 1 {
@@ -64,7 +65,7 @@ func (g *Group[S, K, T]) Read(ctx context.Context, source S, id K, query Query[S
 }
 
 // join adds an id to the open batch, or begins a batch. earlier is the batch that a new one waits for, and may be nil.
-func (g *Group[S, K, T]) join(source S, id K) (b *batch[S, K, T], place int, earlier *batch[S, K, T]) {
+func (g *SharedReads[S, K, T]) join(source S, id K) (b *batch[S, K, T], place int, earlier *batch[S, K, T]) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if b = g.last; b == nil || !b.open || b.source != source || len(b.ids) == idsMax {
@@ -76,7 +77,7 @@ func (g *Group[S, K, T]) join(source S, id K) (b *batch[S, K, T], place int, ear
 }
 
 // run gathers reads while an earlier batch is under way, and then runs their query.
-func (g *Group[S, K, T]) run(ctx context.Context, b, earlier *batch[S, K, T], query Query[S, K, T]) error {
+func (g *SharedReads[S, K, T]) run(ctx context.Context, b, earlier *batch[S, K, T], query SharedQuery[S, K, T]) error {
 	defer g.end(b) // also after a panic
 	if earlier != nil {
 		select {
@@ -104,7 +105,7 @@ func (g *Group[S, K, T]) run(ctx context.Context, b, earlier *batch[S, K, T], qu
 	return err
 }
 
-func (g *Group[S, K, T]) end(b *batch[S, K, T]) {
+func (g *SharedReads[S, K, T]) end(b *batch[S, K, T]) {
 	g.mu.Lock()
 	if g.last == b {
 		g.last = nil

@@ -1,10 +1,12 @@
-package views
+package starter
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/catalogtest"
+	"github.com/lanternist/lanternist/views"
 )
 
 func TestStarterLeavesVisitorsInputOutOfLists(t *testing.T) {
@@ -15,10 +17,10 @@ func TestStarterLeavesVisitorsInputOutOfLists(t *testing.T) {
 		"forms_formfield.body": true, "faq_answers.body": true, "blog_entries.body": true, "submission_types.body": true,
 	} {
 		child, column, _ := strings.Cut(name, ".")
-		tables := []*row.Schema{table(1, 1, "pages", "*id int"), table(2, 2, child, "*id int", "page_id int", column+" text")}
-		keys := []ForeignKey{{"public." + child, []string{"page_id"}, "public.pages", []string{"id"}}}
+		tables := []*row.Schema{catalogtest.Table(1, 1, "pages", "*id int"), catalogtest.Table(2, 2, child, "*id int", "page_id int", column+" text")}
+		keys := []views.ForeignKey{{"public." + child, []string{"page_id"}, "public.pages", []string{"id"}}}
 		for _, roots := range [][]*row.Schema{nil, tables[:1]} {
-			list, _ := Starter(tables, keys, StarterOptions{Roots: roots})
+			list, _ := Views(tables, keys, Options{Roots: roots})
 			if text := string(list[0].Text); len(list) != 1 || strings.Contains(text, "\n    many:") != listed {
 				t.Errorf("%s: want listed = %t:\n%s", name, listed, text)
 			}
