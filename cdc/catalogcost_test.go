@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -128,7 +129,7 @@ func TestWatchesMissNoChange(t *testing.T) {
 	testplan.Subject(t, "source")
 	t.Parallel()
 	// Roles belong to the server, so other tests would change the catalog of a shared one.
-	s := newSource(t, devstack.PostgresServer(t, devstack.PostgresOptions{Version: "18"}).Database(), `
+	s := newSource(t, devstack.PostgresServer(t, servers.PostgresOptions{Version: "18"}).Database(), `
 		CREATE SCHEMA app; CREATE TYPE mood AS ENUM ('a'); CREATE DOMAIN moods AS mood[]; CREATE TYPE pair AS (a int);
 		CREATE TABLE app.t (id int PRIMARY KEY, n int NOT NULL UNIQUE, v varchar(5), m moods, gone int, g int GENERATED ALWAYS AS (1) STORED);
 		CREATE TABLE app.p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE app.u (id int PRIMARY KEY);

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // A commit that waits for its standby is in the stream, but not yet in the catalog.
 func TestStreamWaitsUntilAMigrationIsVisible(t *testing.T) {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15", Settings: map[string]string{"synchronous_commit": "local"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Version: "15", Settings: map[string]string{"synchronous_commit": "local"}})
 	s := newSource(t, server.Database(), `CREATE TABLE t (id int PRIMARY KEY, password text)`)
 	s.cfg.ExcludeColumns, s.cfg.Columns = []string{"public.t.password"}, &cdc.ColumnMemory{}
 	s.setup()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -60,7 +61,7 @@ func TestPrivilegeSQLExtendsThePublication(t *testing.T) {
 
 func TestSlotThatIsOlderThanItsPublication(t *testing.T) {
 	t.Parallel()
-	s := newSource(t, devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"}).Database(), plainTable)
+	s := newSource(t, devstack.PostgresServer(t, servers.PostgresOptions{Version: "15"}).Database(), plainTable)
 	createSlot := `SELECT pg_create_logical_replication_slot('` + s.cfg.Slot + `', 'pgoutput')`
 	const publish = `CREATE PUBLICATION lanternist FOR TABLE t`
 	slots := `SELECT string_agg(concat_ws(' ', slot_name, confirmed_flush_lsn, total_txns), ', ')

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -16,7 +17,7 @@ const twoPartitions = `CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id
 // lockedSource returns a source with a transaction that keeps a lock on the second of two partitions. It has a server of
 // its own, because that transaction would keep other tests from creating slots.
 func lockedSource(t *testing.T) *source {
-	s := newSource(t, devstack.PostgresServer(t, devstack.PostgresOptions{}).Database(), twoPartitions, plainTable)
+	s := newSource(t, devstack.PostgresServer(t, servers.PostgresOptions{}).Database(), twoPartitions, plainTable)
 	s.setup()
 	_, err := s.Conn(t.Context()).Exec(t.Context(), `BEGIN; LOCK TABLE p2`)
 	succeed(t, err)

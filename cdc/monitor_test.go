@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -34,7 +35,7 @@ func confirms(lsn pglogrepl.LSN) func(*cdc.Slot) error {
 
 // The reader is the only connection that the setting matches, so no synchronous commit may end.
 func TestSlotAdvancesWithoutConfirmingCommits(t *testing.T) {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{
+	server := devstack.PostgresServer(t, servers.PostgresOptions{
 		Settings: map[string]string{"synchronous_commit": "local"},
 	})
 	s := newSource(t, server.Database(), plainTable)
@@ -93,7 +94,7 @@ func TestStreamSurvivesTheEndOfIdleSessions(t *testing.T) {
 // A standby that hangs stays connected, so only its position shows that the server waits for it.
 func TestHangingStandbyIsNamed(t *testing.T) {
 	testplan.Subject(t, "source")
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	standby := primary.Standby(t)
 	s := newSource(t, primary.Database(), plainTable)
 	s.setup()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -20,7 +21,7 @@ func noteOf(report *cdc.Report, code string) (note cdc.Problem) {
 
 func TestPreflightRefusesAFirstSlotWithoutALimit(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}})
 	s := newSource(t, server.Database(), plainTable)
 	refusal := preflight(t, s.cfg)
 	expectProblems(t, refusal, "first-slot-unlimited ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'")
@@ -44,7 +45,7 @@ func TestPreflightRefusesAFirstSlotWithoutALimit(t *testing.T) {
 }
 
 func TestPreflightNotesWhatBecomesOfAnUnusedSlot(t *testing.T) {
-	limited := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "18", Settings: map[string]string{"max_slot_wal_keep_size": "10GB", "idle_replication_slot_timeout": "1d"}})
+	limited := devstack.PostgresServer(t, servers.PostgresOptions{Version: "18", Settings: map[string]string{"max_slot_wal_keep_size": "10GB", "idle_replication_slot_timeout": "1d"}})
 	s := newSource(t, limited.Database(), plainTable)
 	s.setup()
 	report := preflight(t, s.cfg)
@@ -73,7 +74,7 @@ func TestPreflightOfASlotOfAnotherDatabase(t *testing.T) {
 func TestPreflightOfASlotThatSendsPreparedTransactions(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ prepared, want string }{{"0", ""}, {"10", "slot-unusable two_phase = true"}} {
-		server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": test.prepared}})
+		server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": test.prepared}})
 		s := newSource(t, server.Database(), plainTable)
 		s.Exec(`SELECT pg_create_logical_replication_slot('` + s.cfg.Slot + `', 'pgoutput', false, true)`)
 		if test.want == "" { // no transaction can be prepared

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -140,7 +141,7 @@ func TestPreflightOfAConnection(t *testing.T) {
 
 func TestPreflightOfAServersSettings(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{
 		"wal_level": "replica", "max_replication_slots": "1", "max_wal_senders": "1",
 	}})
 	db := server.Database()

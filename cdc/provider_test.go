@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -27,7 +28,7 @@ func TestProviderOfHost(t *testing.T) {
 // No user of a managed service is a superuser, so no fix may need one.
 func TestFixesOfManagedServices(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_replication_slots": "1", "max_slot_wal_keep_size": "-1"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_replication_slots": "1", "max_slot_wal_keep_size": "-1"}})
 	db := server.Database()
 	db.Exec(`CREATE ROLE reader LOGIN PASSWORD 'p'`, `CREATE TABLE t (id int PRIMARY KEY)`, `GRANT SELECT ON t TO reader`, `CREATE PUBLICATION lanternist FOR TABLE t`)
 	for _, test := range []struct{ role, walLevel, replication string }{

@@ -21,6 +21,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -620,7 +621,7 @@ func TestReaderReturnsWhatTimeCannotCure(t *testing.T) {
 
 func TestReaderGoesOnAfterTheServerRestarts(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	s.setup()
 	st := s.follow(cdc.Start{})
@@ -666,7 +667,7 @@ func TestReaderSendsPartitionsAsTheirRoot(t *testing.T) {
 // Over TLS the stream is read through the same buffers, however the records are cut.
 func TestReaderAndSessionOverTLS(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	certificate, key := selfSigned(t)
 	for name, text := range map[string]string{"server.crt": certificate, "server.key": key} {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/faults"
@@ -23,7 +24,7 @@ func TestFaultShutdownDuringDelivery(t *testing.T) {
 		Promise: "The shutdown ends, and the next transaction arrives after the restart.",
 		Answer:  "nothing: the reader disconnects, and connects again",
 	})
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	s.cfg.LeaveAtShutdown = true
 	s.setup()
@@ -75,7 +76,7 @@ func TestServerStopsWhileADeliveryBlocks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": "0"}})
+			server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": "0"}})
 			s := newSource(t, server.Database(), plainTable)
 			s.setup()
 			proxy, url := faultproxy.ForURL(t, s.cfg.URL)
@@ -114,7 +115,7 @@ func TestServerStopsWhileADeliveryBlocks(t *testing.T) {
 func TestSmartShutdownConfirmsNoCommit(t *testing.T) {
 	testplan.Subject(t, "source")
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"synchronous_commit": "local"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"synchronous_commit": "local"}})
 	s := newSource(t, server.Database(), plainTable)
 	s.setup()
 	s.Exec(`ALTER SYSTEM SET synchronous_standby_names = '*'`, `SELECT pg_reload_conf()`, `CHECKPOINT`)
@@ -149,7 +150,7 @@ func TestSmartShutdownConfirmsNoCommit(t *testing.T) {
 func TestFastShutdownConfirmsTheWholeLog(t *testing.T) {
 	testplan.Subject(t, "source")
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	s := newSource(t, server.Database(), plainTable)
 	s.setup()
 	st := s.follow(cdc.Start{})

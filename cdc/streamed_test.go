@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -357,7 +358,7 @@ func TestSpoolFallsBackWithoutLoss(t *testing.T) {
 
 func TestSpoolIsUsedAgainAfterAFallback(t *testing.T) {
 	cdc.EndFallbacksEarly(t)
-	s := newSpooling(t, devstack.PostgresServer(t, devstack.PostgresOptions{}).Database(), plainTable) // no other transaction holds the slot
+	s := newSpooling(t, devstack.PostgresServer(t, servers.PostgresOptions{}).Database(), plainTable) // no other transaction holds the slot
 	r := record(t, s.cfg)
 	for i := range 2 {
 		s.exec(s.conn, "SELECT pg_logical_emit_message(true, 'p', 'c'); "+insertRows(i*1000, 1000))
@@ -395,7 +396,7 @@ func TestSpoolNoticesRollbackThatIsNotReported(t *testing.T) {
 // Positions advance beside an open transaction. After a crash, the server sends a prepared one again, although the slot
 // has confirmed positions after its changes.
 func TestSpoolOutlastsCrashOfServer(t *testing.T) {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": "1"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": "1"}})
 	s := newSpooling(t, server.Database(), plainTable)
 	r := record(t, s.cfg)
 	s.exec(s.Conn(t.Context()), "BEGIN; "+insertRows(1, 3000)+"; PREPARE TRANSACTION 'kept'")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
@@ -313,7 +314,7 @@ func TestFaultFollowerInANewEpoch(t *testing.T) {
 		Promise: "the follower opens its stores again with the new epoch, and no node loads a table",
 	})
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	db := primary.Database()
 	standby := primary.Standby(t)
 	w := newWorldOn(t, db, "one")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
@@ -33,9 +34,9 @@ func redisCommand(t *testing.T, address string, args ...any) string {
 // startRedisWithTLS returns the address of a Redis with the default TLS settings, which require a client certificate.
 func startRedisWithTLS(t *testing.T, ca *tlsproxy.Authority, cluster bool) string {
 	t.Helper()
-	options := &devstack.RedisOptions{Program: "redis-server", Cluster: cluster}
-	plain := strings.TrimPrefix(devstack.PrivateStack(t, devstack.Options{Redis: options}).Redis(), "redis://")
-	ports, err := devstack.FreePorts(1)
+	options := &servers.RedisOptions{Program: "redis-server", Cluster: cluster}
+	plain := strings.TrimPrefix(devstack.PrivateStack(t, servers.Options{Redis: options}).Redis(), "redis://")
+	ports, err := servers.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
@@ -159,7 +160,7 @@ environments:
 }
 
 func TestFilesOfInitPassTheParser(t *testing.T) {
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	loadSample(t, db)
 	t.Setenv("DATABASE_URL", db.URL())
 	c := newChart(t)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -65,7 +66,7 @@ func upgrade(t *testing.T, all map[string]resource, pods ...*pod) {
 }
 
 func TestLifeOfOnePod(t *testing.T) {
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	loadSample(t, db)
 	c := newChart(t, shapes["single"])
 	p := newPods(t, c.render(), map[string]string{"DATABASE_URL": db.URL(), "LANTERNIST_TOKEN": "token-of-the-test"})[0]
@@ -98,7 +99,7 @@ func TestLifeOfOnePod(t *testing.T) {
 // TestLifeOfThePods follows docs/guides/kubernetes.md on the sample database.
 func TestLifeOfThePods(t *testing.T) {
 	testplan.Subject(t, "commands")
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	db := server.Database()
 	loadSample(t, db)
 	c := newChart(t)

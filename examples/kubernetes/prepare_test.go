@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -97,7 +98,7 @@ func TestHooksAroundMigrations(t *testing.T) {
 	testplan.Subject(t, "deployments")
 	for shape, flag := range shapes {
 		t.Run(shape, func(t *testing.T) {
-			db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+			db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 			loadSample(t, db)
 			c := newParentChart(t, flag)
 			before := c.render()

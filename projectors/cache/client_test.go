@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
@@ -54,7 +55,7 @@ func TestNewClient(t *testing.T) {
 
 // TestErrorsThatAPersonMustHeal checks that errors which only a person can correct are fatal and have a hint.
 func TestErrorsThatAPersonMustHeal(t *testing.T) {
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	c := clientOf(t, stack.Redis(), "", nil)
 	s, g := liveStore(t, c, orders)
 	fatal := func(what string, err error) {
@@ -97,7 +98,7 @@ func TestErrorsThatAPersonMustHeal(t *testing.T) {
 // TestOutOfMemory checks that a write without enough memory fails with a transient error, and that existing documents
 // stay readable.
 func TestOutOfMemory(t *testing.T) {
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	c := clientOf(t, stack.Redis(), "", nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -17,7 +18,7 @@ import (
 // different slots.
 func oneNodeCluster(t *testing.T) string {
 	t.Helper()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Version: "8.8.0", Cluster: true}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Version: "8.8.0", Cluster: true}})
 	address := strings.TrimPrefix(stack.Redis(), "redis://")
 	node := redis.NewClient(&redis.Options{Addr: address})
 	defer node.Close()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -17,7 +18,7 @@ import (
 )
 
 func privateClient(t *testing.T) *Client {
-	return clientOf(t, devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}}).Redis(), "", nil)
+	return clientOf(t, devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}}).Redis(), "", nil)
 }
 
 func setPolicy(t *testing.T, c *Client, policy string) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/views"
@@ -13,7 +14,7 @@ import (
 // Open connections stay with the former primary, and only those whose write is refused are replaced.
 func TestFailoverBehindOneAddress(t *testing.T) {
 	server := func() string {
-		return devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}}).Redis()
+		return devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}}).Redis()
 	}
 	former, next := clientOf(t, server(), "p:", nil), clientOf(t, server(), "p:", nil)
 	proxy, address := faultproxy.ForURL(t, former.cfg.URL)

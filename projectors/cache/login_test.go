@@ -14,13 +14,14 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/secret"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // startSentinel starts a sentinel that knows a server as "main", and returns its address.
 func startSentinel(t *testing.T, primary string) string {
-	ports, err := devstack.FreePorts(1)
+	ports, err := servers.FreePorts(1)
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "sentinel.conf")
 	text := fmt.Sprintf("bind 127.0.0.1\nport %d\nsentinel monitor main %s 2\n", ports[0], strings.Replace(primary, ":", " ", 1))
@@ -45,7 +46,7 @@ func passwordSetter(t *testing.T, address, user string) func(password string) {
 func TestPasswordIsReadAgain(t *testing.T) {
 	t.Parallel()
 	start := func(t *testing.T) string {
-		stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "redis-server"}})
+		stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "redis-server"}})
 		return strings.TrimPrefix(stack.Redis(), "redis://")
 	}
 	t.Run("single", func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
@@ -174,7 +175,7 @@ func TestOpenAgainDuringARead(t *testing.T) {
 
 // TestRestart stops a server that keeps nothing, and starts it again.
 func TestRestart(t *testing.T) {
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	c := clientOf(t, stack.Redis(), "", nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 2, order("1", "7", "", "2"))
@@ -198,7 +199,7 @@ func TestRestart(t *testing.T) {
 }
 
 func TestEvictionIsRefused(t *testing.T) {
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	c := clientOf(t, stack.Redis(), "", nil)
 	for policy, want := range map[string]bool{"noeviction": true, "volatile-lru": true, "allkeys-lru": false, "allkeys-random": false} {
 		must(t, commandsOf(c).ConfigSet(t.Context(), "maxmemory", "100mb").Err())

@@ -3,6 +3,7 @@ package cache
 import (
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
@@ -38,7 +39,7 @@ func TestStoreSuite(t *testing.T) {
 
 func TestStoreSuiteOnValkey(t *testing.T) {
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "valkey-server", Version: "9.1.0"}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "valkey-server", Version: "9.1.0"}})
 	runSuite(t, func(t *testing.T) *Client {
 		t.Helper()
 		return clientOf(t, stack.Redis(), t.Name()+":", nil)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
@@ -44,7 +45,7 @@ func TestUpgradeAndFailoverMakeNoCopy(t *testing.T) {
 	testplan.Subject(t, "upgrades")
 	t.Parallel()
 	ctx := t.Context()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Version: "15"})
 	db := server.Database()
 	s := storeIn(t, db, sinktest.View(t))
 	g, err := s.Create(ctx, sink.Info{Number: 1, Deployment: "other"})

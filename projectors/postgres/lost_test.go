@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
@@ -22,7 +23,7 @@ func TestLostWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a server of its own; run without -short")
 	}
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	s := testClient(t, func(cfg *Config) { cfg.URL = server.Database().URL() }).Store(sinktest.View(t))
 	first, second := sinktest.Order(1, "7", "first"), sinktest.Order(1, "7", "second")
 	g, err := s.Create(t.Context(), sink.Info{Number: 1})

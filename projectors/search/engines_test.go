@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/comparedtest"
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/restrictedtest"
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/test/sinktest"
@@ -23,7 +23,7 @@ func TestEngines(t *testing.T) {
 	testplan.Subject(t, "engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
-			stack, err := devstack.Start(t.Context(), devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Release: release}})
+			stack, err := servers.Start(t.Context(), servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Release: release}})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
@@ -35,8 +36,8 @@ func ownNode(t *testing.T) *Client {
 		t.Skip("needs real services; run without -short")
 	}
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", "") // the stack would use that node
-	stack, err := devstack.Start(t.Context(), devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{}})
-	if errors.Is(err, devstack.ErrUnavailable) {
+	stack, err := servers.Start(t.Context(), servers.Options{Elasticsearch: &servers.ElasticsearchOptions{}})
+	if errors.Is(err, servers.ErrUnavailable) {
 		devstack.Missing(t, "elasticsearch", err)
 	}
 	if err != nil {

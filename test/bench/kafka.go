@@ -11,8 +11,10 @@ import (
 )
 
 var kafkaBroker = broker{
-	name:   "kafka",
-	start:  func(_ context.Context, r *round) (string, func() error, error) { return r.stack.Kafka(), nothing, nil },
+	name: "kafka",
+	start: func(_ context.Context, r *round) (string, func() error, error) {
+		return r.stack.URL(serviceKafka), nothing, nil
+	},
 	create: createKafka,
 	topic:  func(url, topic string) string { return url + "/" + topic },
 	read:   readKafka,

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // machine describes the machine and the services of the measurement.
@@ -31,7 +31,7 @@ type machine struct {
 }
 
 // describe reads the properties of the machine and the services.
-func describe(ctx context.Context, stack *devstack.Stack) (m machine, err error) {
+func describe(ctx context.Context, stack *servers.Stack) (m machine, err error) {
 	m = machine{Date: time.Now().UTC(), CPUs: runtime.NumCPU(), Model: cpuModel(), OS: runtime.GOOS + "/" + runtime.GOARCH, Go: runtime.Version()}
 	conn, err := pgx.Connect(ctx, stack.Postgres())
 	if err != nil {

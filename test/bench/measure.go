@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/gobuild"
 	"github.com/lanternist/lanternist/test/harness"
@@ -31,7 +33,7 @@ const workloadTimeout = 15 * time.Minute
 // session has everything that all runs share.
 type session struct {
 	options options
-	stack   *devstack.Stack
+	stack   *servers.Stack
 	binary  string // of the daemon
 
 	known    map[string]string // the values that the daemon has accepted, by setting
@@ -93,15 +95,16 @@ func measure(ctx context.Context, o options, stderr io.Writer) (_ *result, err e
 }
 
 func (s *session) start(ctx context.Context, progress io.Writer) (err error) {
-	options := devstack.Options{Postgres: &devstack.PostgresOptions{Settings: postgresSettings}, Dir: s.options.dir, Progress: progress}
+	options := servers.Options{Postgres: &servers.PostgresOptions{Settings: postgresSettings}, Dir: s.options.dir, Progress: progress}
 	if s.options.needs(sinkElasticsearch) {
-		options.Elasticsearch = &devstack.ElasticsearchOptions{Heap: s.options.heap, Fast: true}
+		options.Elasticsearch = &servers.ElasticsearchOptions{Heap: s.options.heap, Fast: true}
 	}
 	if s.options.needs(sinkRedis) {
-		options.Redis = &devstack.RedisOptions{}
+		options.Redis = &servers.RedisOptions{}
 	}
-	options.Kafka, options.RabbitMQ = s.options.needs(serviceKafka), s.options.needs(serviceRabbitMQ)
-	if s.stack, err = devstack.Start(ctx, options); err != nil {
+	options.Others = map[string]servers.Starter{serviceKafka: devstack.StartKafka, serviceRabbitMQ: devstack.StartRabbitMQ}
+	maps.DeleteFunc(options.Others, func(service string, _ servers.Starter) bool { return !s.options.needs(service) })
+	if s.stack, err = servers.Start(ctx, options); err != nil {
 		return fmt.Errorf("start services: %w", err)
 	}
 	return nil

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 var (
@@ -64,7 +66,7 @@ func measurePGSync(ctx context.Context, r *round) ([]sample, error) {
 
 // installPGSync writes PGSync's schema, and lets it create its triggers, its slot and the index.
 func installPGSync(ctx context.Context, r *round, c contest) (_ *program, err error) {
-	python, err := r.stack.OldVirtualenv(ctx, "pgsync", strings.Fields(pgsyncPackages)...)
+	python, err := devstack.InstallOldVirtualenv(ctx, r.stack.Host(), "pgsync", strings.Fields(pgsyncPackages)...)
 	if err != nil {
 		return nil, err
 	}

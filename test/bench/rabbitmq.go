@@ -10,7 +10,7 @@ import (
 var rabbitMQBroker = broker{
 	name: "rabbitmq",
 	start: func(_ context.Context, r *round) (string, func() error, error) {
-		return r.stack.RabbitMQ(), nothing, nil
+		return r.stack.URL(serviceRabbitMQ), nothing, nil
 	},
 	create: createRabbitMQ,
 	topic:  func(url, topic string) string { return url + "?queue=" + topic },

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/views/embedding"
 )
@@ -27,8 +27,8 @@ const (
 
 // measureVectors measures the writes of a view with vectors. Their limits are those of the same view without.
 func measureVectors(ctx context.Context, r *round) (samples []sample, err error) {
-	stack, err := devstack.Start(ctx, devstack.Options{
-		Postgres: &devstack.PostgresOptions{Vectors: true, Settings: postgresSettings}, Dir: r.options.dir,
+	stack, err := servers.Start(ctx, servers.Options{
+		Postgres: &servers.PostgresOptions{Vectors: true, Settings: postgresSettings}, Dir: r.options.dir,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start Postgres with pgvector: %w", err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -77,7 +78,7 @@ func run(t *testing.T, dir string, env []string, command ...string) string {
 	cmd.Env = slices.Concat(cmd.Environ(), env)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := devstack.RunChild(cmd, func() {}); err != nil {
+	if err := servers.RunChild(cmd, func() {}); err != nil {
 		t.Fatalf("%q: %v\n%s%s", command, err, &stdout, &stderr)
 	}
 	return stdout.String()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -15,7 +16,7 @@ import (
 // TestFixtures runs the tests of docs/guides/testing.md and some more, with the installed packages and two workers.
 func TestFixtures(t *testing.T) {
 	testplan.Subject(t, "clients")
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE brands (id int PRIMARY KEY, name text); INSERT INTO brands VALUES (1, 'Brightly')")
 	t.Setenv("PATH", filepath.Dir(harness.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	env := []string{"DATABASE_URL=" + db.URL(), "SHOP_DATABASE=" + db.URL()}

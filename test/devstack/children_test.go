@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // children are the roles of a child process. Each prints one line of JSON when it is ready.
@@ -58,17 +60,17 @@ func orderlyChild() error {
 	return s.Close()
 }
 
-func startAll(ctx context.Context) (*Stack, error) {
-	opts := Options{
-		Postgres: &PostgresOptions{},
-		Redis:    &RedisOptions{},
+func startAll(ctx context.Context) (*servers.Stack, error) {
+	opts := servers.Options{
+		Postgres: &servers.PostgresOptions{},
+		Redis:    &servers.RedisOptions{},
 		Dir:      os.Getenv("DEVSTACK_TEST_BASE"),
 		Progress: os.Stderr,
 	}
 	if os.Getenv(childEnv) != "small" {
-		opts.Elasticsearch = &ElasticsearchOptions{Heap: "256m"}
+		opts.Elasticsearch = &servers.ElasticsearchOptions{Heap: "256m"}
 	}
-	return Start(ctx, opts)
+	return servers.Start(ctx, opts)
 }
 
 // sharedChild uses services of the shared stack of DEVSTACK_TEST_OWNER. It runs until its input ends.
@@ -156,7 +158,7 @@ func startCommand(t *testing.T, cmd *exec.Cmd) *child {
 // signalAll does what a terminal does on Ctrl-C: it signals the child's process group.
 func (c *child) signalAll(t *testing.T, signal syscall.Signal) {
 	t.Helper()
-	if err := signalGroup(c.cmd.Process.Pid, signal); err != nil {
+	if err := servers.SignalGroup(c.cmd.Process.Pid, signal); err != nil {
 		t.Error(err)
 	}
 }

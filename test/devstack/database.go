@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Database is a fresh, empty Postgres database that belongs to one test.
@@ -102,6 +103,12 @@ func newDatabase(t testing.TB, admin string, c databaseConfig) *Database {
 		t.Fatalf("create database %s: %v", d.name, err)
 	}
 	return d
+}
+
+// DatabaseOf returns an existing database of a stack's server, such as one from the option Data.
+func DatabaseOf(t testing.TB, s *servers.Stack, name string) *Database {
+	t.Helper()
+	return &Database{t: t, name: name, admin: s.Postgres()}
 }
 
 // dropAtCleanup removes the database and its slots when the test ends.
@@ -248,17 +255,17 @@ func onDatabase(server, name string) string {
 // Server is a Postgres server that belongs to one test.
 type Server struct {
 	t     testing.TB
-	stack *Stack
+	stack *servers.Stack
 }
 
 // PostgresServer starts a server for one test, for example with its own settings, or to be stopped and killed. fsync is
 // off unless the settings turn it on.
-func PostgresServer(t testing.TB, opts PostgresOptions) *Server {
+func PostgresServer(t testing.TB, opts servers.PostgresOptions) *Server {
 	t.Helper()
 	settings := map[string]string{"fsync": "off"}
 	maps.Copy(settings, opts.Settings)
 	opts.Settings = settings
-	return &Server{t: t, stack: PrivateStack(t, Options{Postgres: &opts})}
+	return &Server{t: t, stack: PrivateStack(t, servers.Options{Postgres: &opts})}
 }
 
 // Database creates a database in the server. It is removed together with the server. Only the options for its encoding

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // ElasticMQVersion is the version of the server that ElasticMQ starts.
@@ -20,25 +22,25 @@ const ElasticMQVersion = "1.7.1"
 // ElasticMQ starts a server with the protocol and the limits of Amazon SQS, and returns its URL. It ends with the test.
 func ElasticMQ(t testing.TB) string { return ownServer(t, "ElasticMQ", newElasticMQ).URL() }
 
-func newElasticMQ(ctx context.Context, h *host, c *cache) (*daemon, error) {
-	java, err := javaHome(ctx, h.account)
+func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+	java, err := servers.JavaHome(ctx, h.Account)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	libraries, err := mavenLibraries(ctx, h, c, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
+	libraries, err := servers.MavenLibraries(ctx, h, c, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.subdir("elasticmq")
+	dir, err := h.Subdir("elasticmq")
 	if err != nil {
 		return nil, err
 	}
 	name := UniqueName() // of a queue that distinguishes this server from another one on the port
-	return startDaemon(ctx, h, daemonSpec{
-		name:  "elasticmq",
-		ports: 1,
-		command: func(ports []int) *exec.Cmd {
-			options := append(quickStart(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir="+dir)
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "elasticmq",
+		Ports: 1,
+		Command: func(ports []int) *exec.Cmd {
+			options := append(servers.JavaQuickStart(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir="+dir)
 			for setting, value := range map[string]string{
 				"node-address.host": "127.0.0.1", "node-address.port": fmt.Sprint(ports[0]), "rest-sqs.bind-hostname": "127.0.0.1",
 				"rest-sqs.bind-port": fmt.Sprint(ports[0]), "rest-sqs.sqs-limits": "strict", "rest-stats.enabled": "false", "queues." + name + ".fifo": "false",
@@ -46,28 +48,28 @@ func newElasticMQ(ctx context.Context, h *host, c *cache) (*daemon, error) {
 				options = append(options, "-D"+setting+"="+value)
 			}
 			cmd := exec.Command(filepath.Join(java, "bin", "java"), append(options, "-cp", filepath.Join(libraries, "*"), "org.elasticmq.server.Main")...)
-			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
+			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
 			return cmd
 		},
-		ready: func(ctx context.Context, ports []int, _ int) error {
+		Ready: func(ctx context.Context, ports []int, _ int) error {
 			return answers(ctx, ports[0], "/?Action=ListQueues", name)
 		},
-		url:         func(ports []int) string { return "http://" + loopback(ports[0]) },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 2 * time.Minute,
-		stopWithin:  10 * time.Second,
+		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 2 * time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 }
 
 // answers returns nil if the answer to a request contains a text.
 func answers(ctx context.Context, port int, path, text string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+loopback(port)+path, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+servers.Loopback(port)+path, nil)
 	if err != nil {
 		return err
 	}
-	resp, err := plainHTTP.Do(req)
+	resp, err := servers.HTTPClient.Do(req)
 	if err != nil {
 		return err
 	}

@@ -11,41 +11,43 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const etcdVersion = "3.4.16"
 
 // newEtcd starts an etcd of one member. The program comes from the PATH, or else from conda-forge.
-func newEtcd(ctx context.Context, h *host, c *cache) (*daemon, error) {
+func newEtcd(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
 	binary, err := exec.LookPath("etcd")
 	if err != nil {
-		installed, err := condaPackage(ctx, h, c, "etcd", etcdVersion)
+		installed, err := servers.CondaPackage(ctx, h, c, "etcd", etcdVersion)
 		if err != nil {
 			return nil, err
 		}
 		binary = filepath.Join(installed, "bin", "etcd")
 	}
-	dir, err := h.subdir("etcd")
+	dir, err := h.Subdir("etcd")
 	if err != nil {
 		return nil, err
 	}
-	return startDaemon(ctx, h, daemonSpec{
-		name:  "etcd",
-		ports: 2,
-		command: func(ports []int) *exec.Cmd {
-			client, peer := "http://"+loopback(ports[0]), "http://"+loopback(ports[1])
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "etcd",
+		Ports: 2,
+		Command: func(ports []int) *exec.Cmd {
+			client, peer := "http://"+servers.Loopback(ports[0]), "http://"+servers.Loopback(ports[1])
 			cmd := exec.Command(binary, "--data-dir", "data", "--listen-client-urls", client, "--advertise-client-urls", client,
 				"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
-			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
+			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
 			return cmd
 		},
-		ready:       func(ctx context.Context, ports []int, _ int) error { return answers(ctx, ports[0], "/health", "true") },
-		url:         func(ports []int) string { return "http://" + loopback(ports[0]) },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: time.Minute,
-		stopWithin:  10 * time.Second,
+		Ready:       func(ctx context.Context, ports []int, _ int) error { return answers(ctx, ports[0], "/health", "true") },
+		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 }
 

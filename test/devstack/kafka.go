@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // KafkaVersion is the version of the server that Kafka starts.
@@ -36,7 +38,7 @@ type KafkaServer struct{ *OwnServer }
 // LoginURL returns the address that requires a login: the user writer with the mechanism PLAIN, or an unsigned token
 // with OAUTHBEARER.
 func (s *KafkaServer) LoginURL() string {
-	return (&url.URL{Scheme: "kafka", User: url.UserPassword("writer", kafkaPassword), Host: loopback(s.Ports()[2])}).String()
+	return (&url.URL{Scheme: "kafka", User: url.UserPassword("writer", kafkaPassword), Host: servers.Loopback(s.Ports()[2])}).String()
 }
 
 // Kafka starts a server for one test. It ends with the test.
@@ -45,41 +47,44 @@ func Kafka(t testing.TB) *KafkaServer { return KafkaBehind(t, "") }
 // KafkaBehind is Kafka for clients that connect through a proxy. The server tells them to use the proxy's address, as
 // host:port. Only LoginURL leads to the server itself.
 func KafkaBehind(t testing.TB, proxy string) *KafkaServer {
-	return &KafkaServer{ownServer(t, "Kafka", func(ctx context.Context, h *host, c *cache) (*daemon, error) { return newKafka(ctx, h, c, proxy) })}
+	return &KafkaServer{ownServer(t, "Kafka", func(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+		return newKafka(ctx, h, c, proxy)
+	})}
 }
 
-func newOwnKafka(ctx context.Context, h *host, c *cache) (*daemon, error) {
+// StartKafka is the servers.Starter of Kafka.
+func StartKafka(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
 	return newKafka(ctx, h, c, "")
 }
 
-func newKafka(ctx context.Context, h *host, c *cache, proxy string) (*daemon, error) {
-	java, err := javaHome(ctx, h.account)
+func newKafka(ctx context.Context, h *servers.Host, c *servers.Cache, proxy string) (*servers.Daemon, error) {
+	java, err := servers.JavaHome(ctx, h.Account)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	libraries, err := mavenLibraries(ctx, h, c, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
+	libraries, err := servers.MavenLibraries(ctx, h, c, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.subdir("kafka")
+	dir, err := h.Subdir("kafka")
 	if err != nil {
 		return nil, err
 	}
 	k := kafka{java: java, libraries: libraries, dir: dir, proxy: proxy}
-	if err := k.format(h.account); err != nil {
+	if err := k.format(h.Account); err != nil {
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
-	return startDaemon(ctx, h, daemonSpec{
-		name:        "kafka",
-		ports:       3,
-		command:     k.command,
-		ready:       k.ready,
-		url:         func(ports []int) string { return "kafka://" + loopback(ports[0]) },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 3 * time.Minute,
-		stopWithin:  30 * time.Second,
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:        "kafka",
+		Ports:       3,
+		Command:     k.command,
+		Ready:       k.ready,
+		URL:         func(ports []int) string { return "kafka://" + servers.Loopback(ports[0]) },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 3 * time.Minute,
+		StopWithin:  30 * time.Second,
 	})
 }
 
@@ -91,7 +96,7 @@ type kafka struct {
 }
 
 // format writes what Kafka's own command "storage format" writes. That would start a second JVM.
-func (k *kafka) format(acc *account) error {
+func (k *kafka) format(acc *servers.Account) error {
 	id := make([]byte, 16)
 	if _, err := rand.Read(id); err != nil {
 		return err
@@ -105,16 +110,16 @@ func (k *kafka) format(acc *account) error {
 	return errors.Join(
 		os.WriteFile(filepath.Join(data, "meta.properties"), []byte(properties), 0o600),
 		os.WriteFile(filepath.Join(k.dir, "server.properties"), []byte(kafkaLogins), 0o600), // command has the other settings
-		acc.ownAll(k.dir),
+		acc.OwnAll(k.dir),
 	)
 }
 
 func (k *kafka) command(ports []int) *exec.Cmd {
-	args := append(quickStart(),
+	args := append(servers.JavaQuickStart(),
 		"-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.dir,
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", filepath.Join(k.libraries, "*"), "kafka.Kafka", filepath.Join(k.dir, "server.properties"),
 	)
-	broker, controller, login := loopback(ports[0]), loopback(ports[1]), loopback(ports[2])
+	broker, controller, login := servers.Loopback(ports[0]), servers.Loopback(ports[1]), servers.Loopback(ports[2])
 	for _, setting := range []string{
 		"process.roles=broker,controller", "node.id=1", "controller.quorum.voters=1@" + controller,
 		"listeners=PLAINTEXT://" + broker + ",CONTROLLER://" + controller + ",LOGIN://" + login,
@@ -127,7 +132,7 @@ func (k *kafka) command(ports []int) *exec.Cmd {
 		args = append(args, "--override", setting)
 	}
 	cmd := exec.Command(filepath.Join(k.java, "bin", "java"), args...)
-	cmd.Dir, cmd.Env = k.dir, serviceEnv(k.dir)
+	cmd.Dir, cmd.Env = k.dir, servers.ServiceEnv(k.dir)
 	return cmd
 }
 
@@ -136,7 +141,7 @@ func (k *kafka) command(ports []int) *exec.Cmd {
 const metadataRequest = "\x00\x00\x00\x0f" + "\x00\x03" + "\x00\x04" + "\x00\x00\x00\x01" + "\x00\x00" + "\x00\x00\x00\x00" + "\x00"
 
 func (k *kafka) ready(ctx context.Context, ports []int, _ int) error {
-	return probe(ctx, ports[0], metadataRequest, func(answer io.Reader) error {
+	return servers.Probe(ctx, ports[0], metadataRequest, func(answer io.Reader) error {
 		var head struct{ Size, Number, Throttle, Brokers uint32 }
 		if err := binary.Read(answer, binary.BigEndian, &head); err != nil {
 			return err

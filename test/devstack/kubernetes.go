@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const (
@@ -27,8 +29,8 @@ const (
 // Helm returns the path of the program helm, from conda-forge.
 func Helm(t testing.TB) string {
 	t.Helper()
-	return forTest(t, "helm", func(ctx context.Context, h *host, c *cache) (string, error) {
-		dir, err := condaPackage(ctx, h, c, "kubernetes-helm", helmVersion)
+	return forTest(t, "helm", func(ctx context.Context, h *servers.Host, c *servers.Cache) (string, error) {
+		dir, err := servers.CondaPackage(ctx, h, c, "kubernetes-helm", helmVersion)
 		return filepath.Join(dir, "bin", "helm"), err
 	})
 }
@@ -46,8 +48,8 @@ func Kubernetes(t testing.TB) *APIServer {
 	return forTest(t, "kube-apiserver", newAPIServer)
 }
 
-func newAPIServer(ctx context.Context, h *host, c *cache) (*APIServer, error) {
-	installed, err := condaPackage(ctx, h, c, "kubernetes-server", kubernetesVersion)
+func newAPIServer(ctx context.Context, h *servers.Host, c *servers.Cache) (*APIServer, error) {
+	installed, err := servers.CondaPackage(ctx, h, c, "kubernetes-server", kubernetesVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +57,7 @@ func newAPIServer(ctx context.Context, h *host, c *cache) (*APIServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.subdir("kubernetes")
+	dir, err := h.Subdir("kubernetes")
 	if err != nil {
 		return nil, err
 	}
@@ -63,30 +65,30 @@ func newAPIServer(ctx context.Context, h *host, c *cache) (*APIServer, error) {
 	if err := os.WriteFile(filepath.Join(dir, "tokens.csv"), []byte(s.Token+",test,test,system:masters\n"), 0o644); err != nil {
 		return nil, err
 	}
-	_, err = startDaemon(ctx, h, daemonSpec{
-		name:  "kube-apiserver",
-		ports: 1,
-		command: func(ports []int) *exec.Cmd {
-			s.URL = "https://" + loopback(ports[0])
+	_, err = servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "kube-apiserver",
+		Ports: 1,
+		Command: func(ports []int) *exec.Cmd {
+			s.URL = "https://" + servers.Loopback(ports[0])
 			// The server makes its own certificate and key. It publishes no endpoint, because that cannot be on loopback.
-			cmd := exec.Command(filepath.Join(installed, "bin", "kube-apiserver"), "--etcd-servers="+etcd.url(),
+			cmd := exec.Command(filepath.Join(installed, "bin", "kube-apiserver"), "--etcd-servers="+etcd.URL(),
 				"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+strconv.Itoa(ports[0]),
 				"--endpoint-reconciler-type=none", "--cert-dir=.", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
 				"--service-account-issuer="+s.URL, "--service-account-key-file=apiserver.key",
 				"--service-account-signing-key-file=apiserver.key", "--service-cluster-ip-range=192.0.2.0/24")
-			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
+			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
 			return cmd
 		},
-		ready: func(ctx context.Context, _ []int, _ int) error {
+		Ready: func(ctx context.Context, _ []int, _ int) error {
 			_, err := s.Call(ctx, http.MethodGet, "/readyz", "")
 			return err
 		},
-		url:         func([]int) string { return s.URL },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 3 * time.Minute,
-		stopWithin:  10 * time.Second,
+		URL:         func([]int) string { return s.URL },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 3 * time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 	return s, err
 }

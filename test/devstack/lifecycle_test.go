@@ -1,13 +1,18 @@
 package devstack
 
 import (
+	"context"
+	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -38,12 +43,12 @@ func TestNothingIsLeftOfAPrivateStack(t *testing.T) {
 			}
 			mustEnd(t, all)
 			// The next stack in this folder removes what the owner could not remove.
-			dir, err := newDir(base, "stack-*")
+			dir, err := servers.NewDir(base, "stack-*")
 			if err != nil {
 				t.Fatal(err)
 			}
 			mustVanish(t, c.Dir)
-			if err := dir.remove(); err != nil {
+			if err := dir.Remove(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -191,5 +196,33 @@ func TestRunsOfGoTest(t *testing.T) {
 			t.Errorf("go test: %v", err)
 		}
 		mustEnd(t, all)
+	}
+}
+
+func TestStartWaitsForItsPort(t *testing.T) {
+	if _, err := exec.LookPath("redis-server"); err != nil {
+		Missing(t, "redis-server", err)
+	}
+	stack := PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
+	if err := stack.KillRedis(); err != nil {
+		t.Fatal(err)
+	}
+	squatter, err := net.Listen("tcp", strings.TrimPrefix(stack.Redis(), "redis://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	started := make(chan error)
+	go func() { started <- stack.StartRedis(context.Background()) }()
+	Eventually(t, time.Minute, func() error {
+		if log, err := os.ReadFile(filepath.Join(stack.Dir(), "redis.log")); err != nil || !strings.Contains(strings.ToLower(string(log)), "address already in use") {
+			return fmt.Errorf("no attempt yet, error: %w", err)
+		}
+		return nil
+	})
+	if err := squatter.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-started; err != nil {
+		t.Fatal(err)
 	}
 }

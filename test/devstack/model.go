@@ -13,9 +13,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
-// The embedding model that [Model] and [Options.Model] serve. It refuses texts of more than 512 tokens.
+// The embedding model that [Model] and [StartModel] serve. It refuses texts of more than 512 tokens.
 const (
 	ModelName       = "sentence-transformers/all-MiniLM-L6-v2"
 	ModelDimensions = 384
@@ -32,50 +34,51 @@ var converterPackages = []string{"gguf==0.19.0", "huggingface_hub==2.8.0", "safe
 
 // Model starts a real embedding model for one test. Its URL is the base of an API in OpenAI's format. The first call
 // downloads about 330 MB: llama.cpp with micromamba, and the model with Python.
-func Model(t testing.TB) *OwnServer { return ownServer(t, "embedding model", newModel) }
+func Model(t testing.TB) *OwnServer { return ownServer(t, "embedding model", StartModel) }
 
-func newModel(ctx context.Context, h *host, c *cache) (*daemon, error) {
-	installed, err := condaPackage(ctx, h, c, "llama.cpp", llamaVersion, "llama.cpp=*=cpu*")
+// StartModel is the servers.Starter of the embedding model.
+func StartModel(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+	installed, err := servers.CondaPackage(ctx, h, c, "llama.cpp", llamaVersion, "llama.cpp=*=cpu*")
 	if err != nil {
 		return nil, err
 	}
 	file, err := modelFile(ctx, h, c)
 	if err != nil {
-		return nil, fmt.Errorf("%w: fetch %s: %w", ErrUnavailable, ModelName, err)
+		return nil, fmt.Errorf("%w: fetch %s: %w", servers.ErrUnavailable, ModelName, err)
 	}
-	dir, err := h.subdir("model")
+	dir, err := h.Subdir("model")
 	if err != nil {
 		return nil, err
 	}
 	alias := rand.Text() // distinguishes our server from another one on the same port
-	return startDaemon(ctx, h, daemonSpec{
-		name:  "model",
-		ports: 1,
-		command: func(ports []int) *exec.Cmd {
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "model",
+		Ports: 1,
+		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(filepath.Join(installed, "bin", "llama-server"), "--model", file, "--alias", alias, "--embeddings",
 				"--host", "127.0.0.1", "--port", strconv.Itoa(ports[0]), "--threads", "1", "--parallel", "1",
 				"--ctx-size", "512", "--batch-size", "512", "--ubatch-size", "512", "--cache-ram", "0")
-			cmd.Dir, cmd.Env = dir, append(serviceEnv(dir), "OMP_NUM_THREADS=1")
+			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "OMP_NUM_THREADS=1")
 			return cmd
 		},
-		ready: func(ctx context.Context, ports []int, _ int) error {
+		Ready: func(ctx context.Context, ports []int, _ int) error {
 			return answers(ctx, ports[0], "/v1/models", alias)
 		},
-		url:         modelURL,
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 3 * time.Minute,
-		stopWithin:  10 * time.Second,
+		URL:         modelURL,
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 3 * time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 }
 
 // modelFile returns the path of the converted model. It downloads and converts the model if that is missing.
-func modelFile(ctx context.Context, h *host, c *cache) (string, error) {
+func modelFile(ctx context.Context, h *servers.Host, c *servers.Cache) (string, error) {
 	const name = "model.gguf"
 	sum := sha256.Sum256([]byte(ModelName + modelConverter))
-	dir, err := c.folder(fmt.Sprintf("model-%x", sum[:4]), func(dir string) error {
-		h.progress("downloading and converting " + ModelName + " with Python (once)")
+	dir, err := c.Folder(fmt.Sprintf("model-%x", sum[:4]), func(dir string) error {
+		h.Progress("downloading and converting " + ModelName + " with Python (once)")
 		environment := filepath.Join(dir, "python")
 		python := filepath.Join(environment, "bin", "python")
 		for _, command := range [][]string{
@@ -83,7 +86,7 @@ func modelFile(ctx context.Context, h *host, c *cache) (string, error) {
 			append([]string{python, "-m", "pip", "install", "-q", "--no-compile"}, converterPackages...),
 			{python, "-c", modelConverter, ModelName, filepath.Join(dir, name)},
 		} {
-			if err := h.run(ctx, exec.Command(command[0], command[1:]...)); err != nil {
+			if err := h.Run(ctx, exec.Command(command[0], command[1:]...)); err != nil {
 				return err
 			}
 		}
@@ -92,4 +95,4 @@ func modelFile(ctx context.Context, h *host, c *cache) (string, error) {
 	return filepath.Join(dir, name), err
 }
 
-func modelURL(ports []int) string { return "http://" + loopback(ports[0]) + "/v1" }
+func modelURL(ports []int) string { return "http://" + servers.Loopback(ports[0]) + "/v1" }

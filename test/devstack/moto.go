@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // MotoVersion is the version of the imitation that Moto starts.
@@ -27,45 +29,45 @@ var motoNeeds = strings.Fields(`
 // the test.
 func Moto(t testing.TB) string { return ownServer(t, "moto", newMoto).URL() }
 
-func newMoto(ctx context.Context, h *host, c *cache) (*daemon, error) {
-	python, err := findPython(ctx, h.account)
+func newMoto(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+	python, err := findPython(ctx, h.Account)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	libraries, err := c.folder("moto-"+MotoVersion, func(to string) error {
-		h.progress("installing moto " + MotoVersion + " with pip (85 MiB, once)")
+	libraries, err := c.Folder("moto-"+MotoVersion, func(to string) error {
+		h.Progress("installing moto " + MotoVersion + " with pip (85 MiB, once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--only-binary=:all:", "--target", to, "moto==" + MotoVersion}
-		return h.run(ctx, exec.Command(python, append(args, motoNeeds...)...))
+		return h.Run(ctx, exec.Command(python, append(args, motoNeeds...)...))
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	dir, err := h.subdir("moto")
+	dir, err := h.Subdir("moto")
 	if err != nil {
 		return nil, err
 	}
-	return startDaemon(ctx, h, daemonSpec{
-		name:  "moto",
-		ports: 1,
-		command: func(ports []int) *exec.Cmd {
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "moto",
+		Ports: 1,
+		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(python, "-m", "moto.server", "-H", "127.0.0.1", "-p", strconv.Itoa(ports[0]))
-			cmd.Dir, cmd.Env = dir, append(serviceEnv(dir), "PYTHONPATH="+libraries)
+			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "PYTHONPATH="+libraries)
 			return cmd
 		},
-		ready: func(ctx context.Context, ports []int, _ int) error {
+		Ready: func(ctx context.Context, ports []int, _ int) error {
 			return answers(ctx, ports[0], "/moto-api/data.json", "{")
 		},
-		url:         func(ports []int) string { return "http://" + loopback(ports[0]) },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 2 * time.Minute,
-		stopWithin:  10 * time.Second,
+		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 2 * time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 }
 
 // findPython returns a Python with pip that the services' user can run.
-func findPython(ctx context.Context, acc *account) (string, error) {
+func findPython(ctx context.Context, acc *servers.Account) (string, error) {
 	reasons := []error{errors.New("no Python with pip")}
 	for _, name := range []string{"python3", "/usr/local/bin/python3", "/usr/bin/python3"} {
 		path, err := exec.LookPath(name)
@@ -75,8 +77,8 @@ func findPython(ctx context.Context, acc *account) (string, error) {
 		}
 		if out, err := exec.CommandContext(ctx, path, "-m", "pip", "--version").CombinedOutput(); err != nil {
 			reasons = append(reasons, fmt.Errorf("%s: %w: %s", path, err, out))
-		} else if real, err := filepath.EvalSymlinks(path); err != nil || !acc.canReach(real) {
-			reasons = append(reasons, fmt.Errorf("%s cannot be reached by user %s", path, acc.name))
+		} else if real, err := filepath.EvalSymlinks(path); err != nil || !acc.CanReach(real) {
+			reasons = append(reasons, fmt.Errorf("%s cannot be reached by user %s", path, acc.Name))
 		} else {
 			return path, nil
 		}

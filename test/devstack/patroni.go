@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // PatroniVersion is the version that [Patroni] installs with pip.
@@ -34,8 +36,8 @@ type PatroniOptions struct {
 // PatroniCluster is a primary and an asynchronous standby, each under Patroni, and their etcd. It handles replication
 // slots as Patroni does by default. Operations run one at a time, and return when the standby streams again.
 type PatroniCluster struct {
-	host              *host
-	etcd              *daemon
+	host              *servers.Host
+	etcd              *servers.Daemon
 	python, libraries string
 	scope, password   string
 	hosts             string // as in a URL
@@ -49,14 +51,14 @@ type PatroniCluster struct {
 // Patroni starts a cluster, which ends with the test.
 func Patroni(t testing.TB, opts PatroniOptions) *PatroniCluster {
 	t.Helper()
-	return forTest(t, "Patroni", func(ctx context.Context, h *host, c *cache) (*PatroniCluster, error) {
-		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(postgresSettings)}
-		p.settings["max_slot_wal_keep_size"] = slotLimit
+	return forTest(t, "Patroni", func(ctx context.Context, h *servers.Host, c *servers.Cache) (*PatroniCluster, error) {
+		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(servers.PostgresSettings)}
+		p.settings["max_slot_wal_keep_size"] = servers.SlotLimit
 		maps.Copy(p.settings, opts.Settings)
 		if err := p.install(ctx, c); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+			return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 		}
-		return p, p.create(ctx, c, cmp.Or(opts.Version, fallbackPostgres))
+		return p, p.create(ctx, c, cmp.Or(opts.Version, servers.FallbackPostgres))
 	})
 }
 
@@ -74,19 +76,19 @@ func (p *PatroniCluster) Configure(ctx context.Context, patch map[string]any) er
 	return p.operate(ctx, "configure", func() error { return p.primary.call(ctx, http.MethodPatch, "/config", patch) })
 }
 
-func (p *PatroniCluster) install(ctx context.Context, c *cache) (err error) {
-	if p.python, err = findPython(ctx, p.host.account); err != nil {
+func (p *PatroniCluster) install(ctx context.Context, c *servers.Cache) (err error) {
+	if p.python, err = findPython(ctx, p.host.Account); err != nil {
 		return err
 	}
-	p.libraries, err = c.folder("patroni-"+PatroniVersion, func(to string) error {
-		p.host.progress("installing Patroni " + PatroniVersion + " with pip (once)")
+	p.libraries, err = c.Folder("patroni-"+PatroniVersion, func(to string) error {
+		p.host.Progress("installing Patroni " + PatroniVersion + " with pip (once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--target", to, "patroni==" + PatroniVersion}
-		return p.host.run(ctx, exec.Command(p.python, append(args, patroniNeeds...)...))
+		return p.host.Run(ctx, exec.Command(p.python, append(args, patroniNeeds...)...))
 	})
 	return err
 }
 
-func (p *PatroniCluster) create(ctx context.Context, c *cache, version string) error {
+func (p *PatroniCluster) create(ctx context.Context, c *servers.Cache, version string) error {
 	p.version.Store(&version)
 	bin, err := postgresTools(ctx, p.host, version)
 	if err != nil {
@@ -104,7 +106,7 @@ func (p *PatroniCluster) create(ctx context.Context, c *cache, version string) e
 	if p.standby, err = p.newMember(ctx, "b", bin); err != nil {
 		return err
 	}
-	p.hosts = loopback(p.primary.patroni.fixed[0]) + "," + loopback(p.standby.patroni.fixed[0])
+	p.hosts = servers.Loopback(p.primary.patroni.ChosenPorts()[0]) + "," + servers.Loopback(p.standby.patroni.ChosenPorts()[0])
 	return p.settle(ctx)
 }
 
@@ -115,7 +117,7 @@ func (p *PatroniCluster) operate(ctx context.Context, name string, do func() err
 	settle := func() error { return p.settle(ctx) }
 	for _, step := range []func() error{settle, do, settle} {
 		if err := step(); err != nil {
-			return fmt.Errorf("patroni: %s: %w\nprimary:\n%s\nstandby:\n%s", name, err, tail(p.primary.patroni.logPath), tail(p.standby.patroni.logPath))
+			return fmt.Errorf("patroni: %s: %w\nprimary:\n%s\nstandby:\n%s", name, err, servers.LogTail(p.primary.patroni.LogPath), servers.LogTail(p.standby.patroni.LogPath))
 		}
 	}
 	return nil
@@ -154,7 +156,7 @@ func (p *PatroniCluster) sender(ctx context.Context, position string) (pid int, 
 func (p *PatroniCluster) forget(ctx context.Context, keys ...string) error {
 	var errs []error
 	for _, key := range keys {
-		_, err := callJSON(ctx, http.MethodPost, p.etcd.url()+"/v3/kv/deleterange", map[string][]byte{"key": []byte("/service/" + p.scope + "/" + key)})
+		_, err := callJSON(ctx, http.MethodPost, p.etcd.URL()+"/v3/kv/deleterange", map[string][]byte{"key": []byte("/service/" + p.scope + "/" + key)})
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

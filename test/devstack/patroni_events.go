@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Switchover exchanges primary and standby, as `patronictl switchover` does. No commit is lost.
@@ -45,7 +47,7 @@ func (p *PatroniCluster) Failover(ctx context.Context, lose func() error) error 
 		if err != nil {
 			return err
 		}
-		if err := signalGroup(sender, syscall.SIGSTOP); err != nil { // each process of Postgres leads its own group
+		if err := servers.SignalGroup(sender, syscall.SIGSTOP); err != nil { // each process of Postgres leads its own group
 			return err
 		}
 		if lose != nil {
@@ -61,7 +63,7 @@ func (p *PatroniCluster) Failover(ctx context.Context, lose func() error) error 
 		if err := p.standby.awaitPrimary(ctx); err != nil {
 			return err
 		}
-		return p.primary.patroni.start(ctx)
+		return p.primary.patroni.Start(ctx)
 	})
 	return errors.Join(loseErr, err)
 }
@@ -69,11 +71,11 @@ func (p *PatroniCluster) Failover(ctx context.Context, lose func() error) error 
 // Backup takes a base backup of the running primary.
 func (p *PatroniCluster) Backup(ctx context.Context) (backup DataCopy, err error) {
 	err = p.operate(ctx, "backup", func() (err error) {
-		if backup.dir, err = p.host.subdir("backup-" + UniqueName()); err != nil {
+		if backup.dir, err = p.host.Subdir("backup-" + UniqueName()); err != nil {
 			return err
 		}
-		return p.host.runAsService(ctx, p.primary.tool("pg_basebackup", "--pgdata", backup.dir, "--checkpoint", "fast",
-			"--no-sync", "--no-manifest", "--host", "127.0.0.1", "--port", strconv.Itoa(p.primary.patroni.fixed[0])))
+		return p.host.RunAsService(ctx, tool(p.primary.Cluster, "pg_basebackup", "--pgdata", backup.dir, "--checkpoint", "fast",
+			"--no-sync", "--no-manifest", "--host", "127.0.0.1", "--port", strconv.Itoa(p.primary.patroni.ChosenPorts()[0])))
 	})
 	return backup, err
 }
@@ -82,7 +84,7 @@ func (p *PatroniCluster) Backup(ctx context.Context) (backup DataCopy, err error
 // slots, and continues on a timeline that it has not used before.
 func (p *PatroniCluster) Restore(ctx context.Context, backup DataCopy) error {
 	return p.operate(ctx, "restore", func() error {
-		if version, err := dataVersion(backup.dir); err != nil {
+		if version, err := servers.DataVersion(backup.dir); err != nil {
 			return err
 		} else if version != p.Version() {
 			return fmt.Errorf("the backup is of Postgres %s, and the cluster of %s", version, p.Version())
@@ -94,30 +96,30 @@ func (p *PatroniCluster) Restore(ctx context.Context, backup DataCopy) error {
 // recoverFrom replaces the data of the stopped primary. The recovery runs on a port that no client knows.
 func (p *PatroniCluster) recoverFrom(ctx context.Context, backup DataCopy) error {
 	m := p.primary
-	old := m.data + "-old"
-	if err := os.Rename(m.data, old); err != nil {
+	old := m.Data + "-old"
+	if err := os.Rename(m.Data, old); err != nil {
 		return err
 	}
-	if err := errors.Join(m.copyData(ctx, p.host, backup.dir, m.data), m.write(p.host, "recovery.signal", "")); err != nil {
+	if err := errors.Join(copyData(ctx, m.Cluster, p.host, backup.dir, m.Data), m.WriteFile(p.host, "recovery.signal", "")); err != nil {
 		return err
 	}
 	// An archive would have the histories of all timelines. Postgres takes the first number that has none.
 	histories, err := filepath.Glob(filepath.Join(old, "pg_wal", "*.history"))
 	for _, file := range histories {
-		err = errors.Join(err, os.Rename(file, filepath.Join(m.data, "pg_wal", filepath.Base(file))))
+		err = errors.Join(err, os.Rename(file, filepath.Join(m.Data, "pg_wal", filepath.Base(file))))
 	}
 	if err := errors.Join(err, os.RemoveAll(old)); err != nil {
 		return err
 	}
 	settings := maps.Clone(p.settings)
 	settings["restore_command"], settings["recovery_target_timeline"] = "false", "current"
-	settings["hba_file"], settings["ident_file"] = filepath.Join(m.data, "pg_hba.conf"), filepath.Join(m.data, "pg_ident.conf")
+	settings["hba_file"], settings["ident_file"] = filepath.Join(m.Data, "pg_hba.conf"), filepath.Join(m.Data, "pg_ident.conf")
 	settings["hot_standby"] = "off" // so it answers only after the recovery
-	recovered, err := m.start(ctx, p.host, "recovery", settings)
+	recovered, err := m.Start(ctx, p.host, "recovery", settings)
 	if err != nil {
 		return err
 	}
-	return recovered.stop(ctx)
+	return recovered.Stop(ctx)
 }
 
 // Upgrade calls beforeStop unless it is nil, stops the cluster, and runs pg_upgrade to a major version. If pg_upgrade
@@ -132,16 +134,16 @@ func (p *PatroniCluster) Upgrade(ctx context.Context, version string, beforeStop
 			return err
 		}
 		return p.replaceData(ctx, func() error {
-			_, err := p.primary.upgrade(ctx, p.host, version)
+			_, err := upgrade(ctx, p.primary.Cluster, p.host, version)
 			if err != nil && strings.Contains(err.Error(), "invalid_logical_slots.txt") {
-				if err = emptyFolder(filepath.Join(p.primary.data, "pg_replslot")); err == nil {
-					_, err = p.primary.upgrade(ctx, p.host, version)
+				if err = emptyFolder(filepath.Join(p.primary.Data, "pg_replslot")); err == nil {
+					_, err = upgrade(ctx, p.primary.Cluster, p.host, version)
 				}
 			}
 			if err != nil {
 				return err
 			}
-			p.primary.bin, p.standby.bin = bin, bin
+			p.primary.Bin, p.standby.Bin = bin, bin
 			p.version.Store(&version)
 			return nil
 		})
@@ -151,21 +153,21 @@ func (p *PatroniCluster) Upgrade(ctx context.Context, version string, beforeStop
 // replaceData stops both members, and lets replace change the primary's data. It then starts a cluster with the same
 // configuration and a new standby.
 func (p *PatroniCluster) replaceData(ctx context.Context, replace func() error) error {
-	if err := errors.Join(p.standby.crash(ctx, 0), p.primary.patroni.stop(ctx)); err != nil {
+	if err := errors.Join(p.standby.crash(ctx, 0), p.primary.patroni.Stop(ctx)); err != nil {
 		return err
 	}
 	if err := replace(); err != nil {
 		return err
 	}
 	err := p.forget(ctx, "initialize", "leader", "status", "history", "failover", "members/"+p.primary.name, "members/"+p.standby.name)
-	if err := errors.Join(err, os.RemoveAll(p.standby.data)); err != nil {
+	if err := errors.Join(err, os.RemoveAll(p.standby.Data)); err != nil {
 		return err
 	}
-	if err := p.primary.patroni.start(ctx); err != nil {
+	if err := p.primary.patroni.Start(ctx); err != nil {
 		return err
 	}
 	if err := p.primary.awaitPrimary(ctx); err != nil {
 		return err
 	}
-	return p.standby.patroni.start(ctx)
+	return p.standby.patroni.Start(ctx)
 }

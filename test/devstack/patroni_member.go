@@ -16,49 +16,51 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // patroniMember is one Patroni with its Postgres.
 type patroniMember struct {
-	cluster
+	servers.Cluster
 	name    string
-	patroni *daemon // its ports are those of Postgres and of the REST API
+	patroni *servers.Daemon // its ports are those of Postgres and of the REST API
 }
 
 func (p *PatroniCluster) newMember(ctx context.Context, name, bin string) (*patroniMember, error) {
-	dir, err := p.host.subdir(name)
+	dir, err := p.host.Subdir(name)
 	if err != nil {
 		return nil, err
 	}
-	m := &patroniMember{name: name, cluster: cluster{bin: bin, dir: dir, data: filepath.Join(dir, "data"), password: p.password}}
-	m.patroni, err = startDaemon(ctx, p.host, daemonSpec{
-		name:  "patroni-" + name,
-		ports: 2,
-		command: func(ports []int) *exec.Cmd {
+	m := &patroniMember{name: name, Cluster: servers.Cluster{Bin: bin, Dir: dir, Data: filepath.Join(dir, "data"), Password: p.password}}
+	m.patroni, err = servers.StartDaemon(ctx, p.host, servers.Spec{
+		Name:  "patroni-" + name,
+		Ports: 2,
+		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(p.python, "-m", "patroni")
 			config, err := json.Marshal(p.memberConfig(m, ports))
 			cmd.Err = errors.Join(cmd.Err, err)
-			cmd.Dir, cmd.Env = dir, append(serviceEnv(dir), "PYTHONPATH="+p.libraries, "PATRONI_CONFIGURATION="+string(config))
+			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "PYTHONPATH="+p.libraries, "PATRONI_CONFIGURATION="+string(config))
 			return cmd
 		},
-		ready: func(ctx context.Context, ports []int, _ int) error {
-			status, err := callJSON(ctx, http.MethodGet, "http://"+loopback(ports[1])+"/patroni", nil)
+		Ready: func(ctx context.Context, ports []int, _ int) error {
+			status, err := callJSON(ctx, http.MethodGet, "http://"+servers.Loopback(ports[1])+"/patroni", nil)
 			if err == nil && !bytes.Contains(status, []byte(p.scope)) {
 				return errors.New("another server answers on the port")
 			}
 			return err
 		},
-		url:         func(ports []int) string { return "http://" + loopback(ports[1]) },
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGTERM, // Postgres has its own session, so Patroni must stop it
-		readyWithin: 2 * time.Minute,
-		stopWithin:  2 * time.Minute,
+		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[1]) },
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGTERM, // Postgres has its own session, so Patroni must stop it
+		ReadyWithin: 2 * time.Minute,
+		StopWithin:  2 * time.Minute,
 	})
 	if m.patroni == nil {
 		return nil, err
 	}
-	return m, errors.Join(err, p.host.atClose(func() error { return m.crash(context.Background(), 0) }))
+	return m, errors.Join(err, p.host.AtClose(func() error { return m.crash(context.Background(), 0) }))
 }
 
 func (p *PatroniCluster) memberConfig(m *patroniMember, ports []int) map[string]any {
@@ -66,8 +68,8 @@ func (p *PatroniCluster) memberConfig(m *patroniMember, ports []int) map[string]
 	return object{
 		"scope":    p.scope,
 		"name":     m.name,
-		"etcd3":    object{"host": loopback(p.etcd.fixed[0])},
-		"restapi":  object{"listen": loopback(ports[1]), "connect_address": loopback(ports[1])},
+		"etcd3":    object{"host": servers.Loopback(p.etcd.ChosenPorts()[0])},
+		"restapi":  object{"listen": servers.Loopback(ports[1]), "connect_address": servers.Loopback(ports[1])},
 		"watchdog": object{"mode": "off"},
 		"bootstrap": object{
 			"initdb": []any{"data-checksums", "no-sync", object{"encoding": "UTF8"}, object{"locale": "C"}},
@@ -77,8 +79,8 @@ func (p *PatroniCluster) memberConfig(m *patroniMember, ports []int) map[string]
 			},
 		},
 		"postgresql": object{
-			"listen": loopback(ports[0]), "connect_address": loopback(ports[0]),
-			"bin_dir": m.bin, "data_dir": m.data, "pgpass": filepath.Join(m.dir, "pgpass"),
+			"listen": servers.Loopback(ports[0]), "connect_address": servers.Loopback(ports[0]),
+			"bin_dir": m.Bin, "data_dir": m.Data, "pgpass": filepath.Join(m.Dir, "pgpass"),
 			"basebackup": []any{"no-sync", object{"checkpoint": "fast"}},
 			"parameters": object{"wal_retrieve_retry_interval": "500ms", "wal_receiver_status_interval": "1s"},
 			"authentication": object{
@@ -96,7 +98,7 @@ func (p *PatroniCluster) memberConfig(m *patroniMember, ports []int) map[string]
 
 // call sends a request to the REST API.
 func (m *patroniMember) call(ctx context.Context, method, path string, body any) error {
-	_, err := callJSON(ctx, method, m.patroni.url()+path, body)
+	_, err := callJSON(ctx, method, m.patroni.URL()+path, body)
 	return err
 }
 
@@ -107,7 +109,7 @@ func (m *patroniMember) awaitPrimary(ctx context.Context) error {
 }
 
 func (m *patroniMember) queryRow(ctx context.Context, into any, sql string, args ...any) error {
-	conn, err := pgx.Connect(ctx, m.url(m.patroni.fixed))
+	conn, err := pgx.Connect(ctx, m.URL(m.patroni.ChosenPorts()))
 	if err != nil {
 		return err
 	}
@@ -117,10 +119,10 @@ func (m *patroniMember) queryRow(ctx context.Context, into any, sql string, args
 // crash kills Patroni, and ends Postgres without a checkpoint. If paused is not 0, it is a process of Postgres that
 // has received SIGSTOP.
 func (m *patroniMember) crash(ctx context.Context, paused int) error {
-	if err := m.patroni.kill(); err != nil {
+	if err := m.patroni.Kill(); err != nil {
 		return err
 	}
-	text, err := os.ReadFile(filepath.Join(m.data, "postmaster.pid"))
+	text, err := os.ReadFile(filepath.Join(m.Data, "postmaster.pid"))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -139,7 +141,7 @@ func (m *patroniMember) crash(ctx context.Context, paused int) error {
 		return fmt.Errorf("end postgres: %w", err)
 	}
 	if paused != 0 {
-		if err := killGroup(paused); err != nil {
+		if err := servers.KillGroup(paused); err != nil {
 			return err
 		}
 	}

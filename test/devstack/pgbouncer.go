@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // PgBouncer starts a pooler in front of a database and returns the URL that leads to the database through it. mode is
@@ -22,23 +24,23 @@ import (
 // settings are further lines of its configuration.
 func PgBouncer(t testing.TB, databaseURL, mode string, settings ...string) string {
 	t.Helper()
-	return ownServer(t, "pgbouncer", func(ctx context.Context, h *host, _ *cache) (*daemon, error) {
+	return ownServer(t, "pgbouncer", func(ctx context.Context, h *servers.Host, _ *servers.Cache) (*servers.Daemon, error) {
 		return newPgBouncer(ctx, h, databaseURL, mode, settings)
 	}).URL()
 }
 
-func newPgBouncer(ctx context.Context, h *host, databaseURL, mode string, settings []string) (*daemon, error) {
+func newPgBouncer(ctx context.Context, h *servers.Host, databaseURL, mode string, settings []string) (*servers.Daemon, error) {
 	binary, err := exec.LookPath("pgbouncer")
 	if err != nil {
 		if binary, err = exec.LookPath("/usr/sbin/pgbouncer"); err != nil { // Debian's place, which is not on every PATH
-			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+			return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 		}
 	}
 	server, err := pgconn.ParseConfig(databaseURL)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.subdir("pgbouncer")
+	dir, err := h.Subdir("pgbouncer")
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +49,7 @@ func newPgBouncer(ctx context.Context, h *host, databaseURL, mode string, settin
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			return err
 		}
-		return h.account.own(path)
+		return h.Account.Own(path)
 	}
 	quoted := func(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
 	if err := write("users", quoted(server.User)+" "+quoted(server.Password)+"\n"); err != nil {
@@ -59,33 +61,33 @@ func newPgBouncer(ctx context.Context, h *host, databaseURL, mode string, settin
 	}
 	pooled := func(ports []int) string {
 		u := url.URL{
-			Scheme: "postgres", User: url.UserPassword(server.User, server.Password), Host: loopback(ports[0]),
+			Scheme: "postgres", User: url.UserPassword(server.User, server.Password), Host: servers.Loopback(ports[0]),
 			Path: "/" + server.Database, RawQuery: "sslmode=disable",
 		}
 		return u.String()
 	}
-	return startDaemon(ctx, h, daemonSpec{
-		name:  "pgbouncer",
-		ports: 1,
-		command: func(ports []int) *exec.Cmd {
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:  "pgbouncer",
+		Ports: 1,
+		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(binary, "pgbouncer.ini")
-			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
+			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
 			cmd.Err = write("pgbouncer.ini", fmt.Sprintf(pgBouncerSettings, server.Host, server.Port, ports[0], authentication, mode)+strings.Join(settings, "\n")+"\n")
 			return cmd
 		},
-		ready: func(ctx context.Context, ports []int, _ int) error {
+		Ready: func(ctx context.Context, ports []int, _ int) error {
 			conn, err := pgconn.Connect(ctx, pooled(ports))
 			if err != nil {
 				return err
 			}
 			return errors.Join(conn.Ping(ctx), conn.Close(ctx))
 		},
-		url:         pooled,
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: time.Minute,
-		stopWithin:  10 * time.Second,
+		URL:         pooled,
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: time.Minute,
+		StopWithin:  10 * time.Second,
 	})
 }
 

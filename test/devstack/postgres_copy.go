@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // copyTimeout is the longest time for copying a data folder.
@@ -29,8 +31,8 @@ type DataCopy struct {
 func (s *Server) Copy() DataCopy {
 	s.t.Helper()
 	p := s.postgres()
-	to := filepath.Join(p.dir, fmt.Sprintf("copy-%d", time.Now().UnixNano()))
-	s.whileStopped(func(ctx context.Context) error { return p.copyData(ctx, s.stack.host, p.data, to) })
+	to := filepath.Join(p.Dir, fmt.Sprintf("copy-%d", time.Now().UnixNano()))
+	s.whileStopped(func(ctx context.Context) error { return copyData(ctx, p.Cluster, s.stack.Host(), p.Data, to) })
 	return DataCopy{dir: to}
 }
 
@@ -40,16 +42,16 @@ func (s *Server) Restore(c DataCopy, recovery bool) {
 	s.t.Helper()
 	p := s.postgres()
 	s.whileStopped(func(ctx context.Context) error {
-		if err := os.RemoveAll(p.data); err != nil {
+		if err := os.RemoveAll(p.Data); err != nil {
 			return err
 		}
-		if err := p.copyData(ctx, s.stack.host, c.dir, p.data); err != nil || !recovery {
+		if err := copyData(ctx, p.Cluster, s.stack.Host(), c.dir, p.Data); err != nil || !recovery {
 			return err
 		}
 		return errors.Join(
-			emptyFolder(filepath.Join(p.data, "pg_replslot")),
-			p.write(s.stack.host, "recovery.signal", ""),
-			p.configure(s.stack.host, "restore_command = 'false'"))
+			emptyFolder(filepath.Join(p.Data, "pg_replslot")),
+			p.WriteFile(s.stack.Host(), "recovery.signal", ""),
+			configure(p.Cluster, s.stack.Host(), "restore_command = 'false'"))
 	})
 	// During a recovery, the server already accepts sessions that read.
 	Eventually(s.t, copyTimeout, func() error {
@@ -85,34 +87,34 @@ func (s *Server) Standby(t testing.TB) *Server {
 		}
 	}
 	admin("SELECT pg_create_physical_replication_slot('" + slot + "', true)")
-	dir, err := s.stack.host.subdir(filepath.Base(p.dir) + "-standby")
+	dir, err := s.stack.Host().Subdir(filepath.Base(p.Dir) + "-standby")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := cluster{bin: p.bin, dir: dir, data: filepath.Join(dir, "data"), password: p.password}
-	s.whileStopped(func(ctx context.Context) error { return c.copyData(ctx, s.stack.host, p.data, c.data) })
+	c := servers.Cluster{Bin: p.Bin, Dir: dir, Data: filepath.Join(dir, "data"), Password: p.Password}
+	s.whileStopped(func(ctx context.Context) error { return copyData(ctx, c, s.stack.Host(), p.Data, c.Data) })
 	u, err := url.Parse(s.URL())
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := maps.Clone(p.settings)
-	settings["primary_conninfo"] = fmt.Sprintf("host=%s port=%s user=postgres password=%s dbname=postgres sslmode=disable", u.Hostname(), u.Port(), p.password)
+	settings := maps.Clone(p.Settings)
+	settings["primary_conninfo"] = fmt.Sprintf("host=%s port=%s user=postgres password=%s dbname=postgres sslmode=disable", u.Hostname(), u.Port(), p.Password)
 	settings["primary_slot_name"], settings["hot_standby_feedback"] = slot, "on"
-	synchronized := postgresMajor(ctx, p.bin) >= 17
+	synchronized := servers.PostgresMajor(ctx, p.Bin) >= 17
 	if synchronized {
 		settings["sync_replication_slots"] = "on"
 	}
-	if err := errors.Join(emptyFolder(filepath.Join(c.data, "pg_replslot")), c.write(s.stack.host, "standby.signal", "")); err != nil {
+	if err := errors.Join(emptyFolder(filepath.Join(c.Data, "pg_replslot")), c.WriteFile(s.stack.Host(), "standby.signal", "")); err != nil {
 		t.Fatal(err)
 	}
-	started, err := c.start(ctx, s.stack.host, filepath.Base(dir), settings)
+	started, err := c.Start(ctx, s.stack.Host(), filepath.Base(dir), settings)
 	if err != nil {
 		t.Fatalf("start standby: %v", err)
 	}
 	if synchronized {
 		admin("ALTER SYSTEM SET synchronized_standby_slots = '"+slot+"'", "SELECT pg_reload_conf()")
 	}
-	return &Server{t: t, stack: &Stack{host: s.stack.host, postgres: started}}
+	return &Server{t: t, stack: s.stack.With(started)}
 }
 
 // Promote makes a standby the primary and returns when it accepts writes.
@@ -145,7 +147,7 @@ func (s *Server) PauseReceiver() (resume func()) {
 		return conn.QueryRow(ctx, "SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming'").Scan(&pid)
 	})
 	send := func(signal syscall.Signal) {
-		if err := signalGroup(pid, signal); err != nil { // each process of Postgres leads its own group
+		if err := servers.SignalGroup(pid, signal); err != nil { // each process of Postgres leads its own group
 			s.t.Error(err)
 		}
 	}
@@ -158,9 +160,9 @@ func (s *Server) PauseReceiver() (resume func()) {
 // Same returns the database with the same name on another server, such as a standby.
 func (d *Database) Same(s *Server) *Database { return &Database{t: d.t, name: d.name, admin: s.URL()} }
 
-func (s *Server) postgres() *postgresServer {
+func (s *Server) postgres() *servers.Postgres {
 	s.t.Helper()
-	p, ok := s.stack.postgres.(*postgresServer)
+	p, ok := s.stack.OwnPostgres()
 	if !ok {
 		s.t.Fatal("the server was given by URL: its data is not ours")
 	}
@@ -180,26 +182,20 @@ func (s *Server) whileStopped(do func(context.Context) error) {
 }
 
 // copyData copies a data folder. The copy has the same owner.
-func (c cluster) copyData(ctx context.Context, h *host, from, to string) error {
+func copyData(ctx context.Context, c servers.Cluster, h *servers.Host, from, to string) error {
 	cmd := exec.Command("cp", "-Rp", from, to)
-	cmd.Dir = c.dir
-	return h.runAsService(ctx, cmd)
-}
-
-// write writes a file of the data folder.
-func (c cluster) write(h *host, name, text string) error {
-	_, err := h.write(c.data, name, text)
-	return err
+	cmd.Dir = c.Dir
+	return h.RunAsService(ctx, cmd)
 }
 
 // configure adds a line to the server's configuration.
-func (c cluster) configure(h *host, line string) error {
-	file := filepath.Join(c.data, "postgresql.auto.conf")
+func configure(c servers.Cluster, h *servers.Host, line string) error {
+	file := filepath.Join(c.Data, "postgresql.auto.conf")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	return c.write(h, "postgresql.auto.conf", string(text)+line+"\n")
+	return c.WriteFile(h, "postgresql.auto.conf", string(text)+line+"\n")
 }
 
 // emptyFolder removes the contents of a folder.

@@ -11,33 +11,35 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // copyPrepared creates the data folder as a copy of a cached result of initdb, which is several times cheaper than
-// init. The copy gets its own password and system identifier.
-func (c cluster) copyPrepared(ctx context.Context, h *host) error {
-	cache, err := openCache(h.progress)
+// Cluster.Init. The copy gets its own password and system identifier.
+func copyPrepared(ctx context.Context, c servers.Cluster, h *servers.Host) error {
+	cache, err := servers.OpenCache(h.Progress)
 	if err != nil {
 		return err
 	}
-	program, err := os.Stat(filepath.Join(c.bin, "postgres"))
+	program, err := os.Stat(filepath.Join(c.Bin, "postgres"))
 	if err != nil {
 		return err
 	}
-	key := sha256.Sum256(fmt.Append(nil, c.bin, program.Size(), program.ModTime().Unix(), initOptions))
-	prepared, err := cache.folder(fmt.Sprintf("initdb-%x", key[:8]), func(dir string) error {
-		if err := c.init(ctx, h); err != nil {
+	key := sha256.Sum256(fmt.Append(nil, c.Bin, program.Size(), program.ModTime().Unix(), servers.InitOptions))
+	prepared, err := cache.Folder(fmt.Sprintf("initdb-%x", key[:8]), func(dir string) error {
+		if err := c.Init(ctx, h); err != nil {
 			return err
 		}
-		return errors.Join(os.Chmod(dir, 0o700), os.CopyFS(dir, os.DirFS(c.data)), os.RemoveAll(c.data))
+		return errors.Join(os.Chmod(dir, 0o700), os.CopyFS(dir, os.DirFS(c.Data)), os.RemoveAll(c.Data))
 	})
 	if err != nil {
 		return err
 	}
-	if err := c.copyIn(ctx, h, prepared); err != nil {
+	if err := c.CopyIn(ctx, h, prepared); err != nil {
 		return err
 	}
-	return renewIdentifier(c.data)
+	return renewIdentifier(c.Data)
 }
 
 // walIdentifierOffset is the offset of xlp_sysid in a segment of the log. No checksum covers it.

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const (
@@ -24,32 +26,33 @@ const (
 )
 
 // RabbitMQ starts a server for one test. Its URL has a user that may do everything. It ends with the test.
-func RabbitMQ(t testing.TB) *OwnServer { return ownServer(t, "RabbitMQ", newRabbitMQ) }
+func RabbitMQ(t testing.TB) *OwnServer { return ownServer(t, "RabbitMQ", StartRabbitMQ) }
 
-func newRabbitMQ(ctx context.Context, h *host, c *cache) (*daemon, error) {
-	installed, err := condaPackage(ctx, h, c, "rabbitmq-server", RabbitMQVersion)
+// StartRabbitMQ is the servers.Starter of RabbitMQ. Its URL has a user that may do everything.
+func StartRabbitMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+	installed, err := servers.CondaPackage(ctx, h, c, "rabbitmq-server", RabbitMQVersion)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.subdir("rabbitmq")
+	dir, err := h.Subdir("rabbitmq")
 	if err != nil {
 		return nil, err
 	}
 	r := rabbitMQ{installed: installed, dir: dir, password: rand.Text()}
-	if err := r.configure(h.account); err != nil {
+	if err := r.configure(h.Account); err != nil {
 		return nil, fmt.Errorf("rabbitmq: %w", err)
 	}
-	return startDaemon(ctx, h, daemonSpec{
-		name:        "rabbitmq",
-		ports:       3,
-		command:     r.command,
-		ready:       r.ready,
-		url:         r.url,
-		stopSignal:  syscall.SIGTERM,
-		endSignal:   syscall.SIGKILL,
-		deathSignal: syscall.SIGKILL,
-		readyWithin: 5 * time.Minute,
-		stopWithin:  30 * time.Second,
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name:        "rabbitmq",
+		Ports:       3,
+		Command:     r.command,
+		Ready:       r.ready,
+		URL:         r.url,
+		StopSignal:  syscall.SIGTERM,
+		EndSignal:   syscall.SIGKILL,
+		DeathSignal: syscall.SIGKILL,
+		ReadyWithin: 5 * time.Minute,
+		StopWithin:  30 * time.Second,
 	})
 }
 
@@ -57,13 +60,13 @@ type rabbitMQ struct{ installed, dir, password string }
 
 func (r rabbitMQ) path(name string) string { return filepath.Join(r.dir, name) }
 
-func (r rabbitMQ) configure(acc *account) error {
+func (r rabbitMQ) configure(acc *servers.Account) error {
 	settings := fmt.Sprintf("default_user = lanternist\ndefault_pass = %s\nmax_message_size = %d\ndisk_free_limit.absolute = 1MB\nlog.file = false\nlog.console = true\nlog.console.level = warning\n",
 		r.password, RabbitMQMaxBytes)
 	return errors.Join(
 		os.WriteFile(r.path("rabbitmq.conf"), []byte(settings), 0o600),
 		os.WriteFile(r.path("enabled_plugins"), []byte("[]."), 0o600),
-		acc.ownAll(r.dir),
+		acc.OwnAll(r.dir),
 	)
 }
 
@@ -74,7 +77,7 @@ func (r rabbitMQ) command(ports []int) *exec.Cmd {
 	const node = "lanternist@localhost"
 	cmd := exec.Command(filepath.Join(r.installed, "lib", "rabbitmq", "sbin", "rabbitmq-server"))
 	cmd.Dir = r.dir
-	cmd.Env = append(serviceEnv(r.dir),
+	cmd.Env = append(servers.ServiceEnv(r.dir),
 		"PATH="+filepath.Join(r.installed, "bin")+":"+os.Getenv("PATH"),
 		"RUNNING_UNDER_SYSTEMD=true", // the script is replaced by the server, and does not wait for it
 		"RABBITMQ_NODENAME="+node, "RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT="+strconv.Itoa(ports[0]),
@@ -87,7 +90,7 @@ func (r rabbitMQ) command(ports []int) *exec.Cmd {
 }
 
 func (r rabbitMQ) url(ports []int) string {
-	return "amqp://lanternist:" + r.password + "@" + loopback(ports[0])
+	return "amqp://lanternist:" + r.password + "@" + servers.Loopback(ports[0])
 }
 
 // ready logs in with the password that no other server has.

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // serviceWithin is the longest time that a test waits for a service, including a first download.
@@ -30,9 +33,9 @@ func requireService(t testing.TB, service string, err error) {
 	t.Helper()
 	switch required := os.Getenv("LANTERNIST_REQUIRE_SERVICES"); {
 	case err == nil:
-	case !errors.Is(err, ErrUnavailable):
+	case !errors.Is(err, servers.ErrUnavailable):
 		t.Fatalf("no %s: %v", service, err)
-	case required == "0", required != "1" && strings.Contains(err.Error(), needsMicromamba):
+	case required == "0", required != "1" && strings.Contains(err.Error(), servers.NeedsMicromamba):
 		t.Skipf("no %s: %s", service, strings.ReplaceAll(err.Error(), "\n", "; "))
 	default:
 		t.Fatalf("no %s: %v\n`make test` installs or names what is missing; LANTERNIST_REQUIRE_SERVICES=0 skips such tests", service, err)
@@ -43,14 +46,14 @@ func requireService(t testing.TB, service string, err error) {
 // LANTERNIST_REQUIRE_SERVICES=0.
 func Missing(t testing.TB, program string, err error) {
 	t.Helper()
-	requireService(t, program, fmt.Errorf("%w: %w", ErrUnavailable, err))
+	requireService(t, program, fmt.Errorf("%w: %w", servers.ErrUnavailable, err))
 }
 
 // sharedService returns the URL of a service of the shared stack, or the given one.
 func sharedService(t testing.TB, req request, variable string) string {
 	t.Helper()
 	needServices(t)
-	if url := givenURL("", variable); url != "" {
+	if url := servers.GivenURL("", variable); url != "" {
 		return strings.TrimRight(url, "/")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), serviceWithin)
@@ -71,20 +74,29 @@ func report(line string) {
 	}
 }
 
+// reporter passes each line to report.
+type reporter struct{}
+
+func (reporter) Write(line []byte) (int, error) {
+	report(strings.TrimSuffix(string(line), "\n"))
+	return len(line), nil
+}
+
 // PrivateStack starts a stack for one test, which may stop and kill its services, and closes it when the
 // test ends.
-func PrivateStack(t testing.TB, opts Options) *Stack {
+func PrivateStack(t testing.TB, opts servers.Options) *servers.Stack {
 	t.Helper()
 	needServices(t)
+	if opts.Postgres != nil {
+		postgres := *opts.Postgres
+		postgres.Init, opts.Postgres = copyPrepared, &postgres
+	}
 	if opts.Progress == nil {
-		opts.Progress = writerFunc(func(p []byte) (int, error) {
-			report(strings.TrimSuffix(string(p), "\n"))
-			return len(p), nil
-		})
+		opts.Progress = reporter{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), serviceWithin)
 	defer cancel()
-	s, err := Start(ctx, opts)
+	s, err := servers.Start(ctx, opts)
 	requireService(t, "private stack", err)
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
@@ -92,4 +104,12 @@ func PrivateStack(t testing.TB, opts Options) *Stack {
 		}
 	})
 	return s
+}
+
+// NeedMicromamba ends a test if micromamba is missing. It is for tests whose code starts the program from conda-forge.
+func NeedMicromamba(t testing.TB, program string) {
+	t.Helper()
+	if _, err := exec.LookPath("micromamba"); err != nil {
+		Missing(t, program, errors.New(program+" "+servers.NeedsMicromamba))
+	}
 }

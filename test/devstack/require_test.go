@@ -7,9 +7,11 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
-	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // verdict runs f as a test and returns its result.
@@ -43,7 +45,7 @@ func (r *recorder) Fatalf(format string, args ...any) {
 }
 
 func TestServiceThatCannotBeHad(t *testing.T) {
-	missing := fmt.Errorf("elasticsearch: %w: %w", ErrUnavailable, errors.New("no mvn\nno network"))
+	missing := fmt.Errorf("elasticsearch: %w: %w", servers.ErrUnavailable, errors.New("no mvn\nno network"))
 	crashed := errors.New("start elasticsearch: process ended before it answered")
 	for _, c := range []struct {
 		err                   error
@@ -55,8 +57,8 @@ func TestServiceThatCannotBeHad(t *testing.T) {
 		{err: missing, required: "0", skips: true},
 		{err: unavailable(missing.Error()), required: "0", skips: true},
 		{err: missing, fails: true},
-		{err: unavailable("pgvector " + needsMicromamba), skips: true},
-		{err: unavailable("pgvector " + needsMicromamba), required: "1", fails: true},
+		{err: unavailable("pgvector " + servers.NeedsMicromamba), skips: true},
+		{err: unavailable("pgvector " + servers.NeedsMicromamba), required: "1", fails: true},
 		{err: crashed, required: "0", fails: true},
 		{err: missing, required: "1", fails: true},
 		{err: crashed, fails: true},
@@ -92,14 +94,14 @@ func TestEventually(t *testing.T) {
 func TestWithoutRedisServerThereIsAnImitationInTestsOnly(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("LANTERNIST_REDIS_URL", "")
-	imitate := Imitate
-	Imitate = nil
-	if _, err := Start(t.Context(), Options{Redis: &RedisOptions{}, Dir: openFolder(t)}); !errors.Is(err, ErrUnavailable) {
+	imitate := servers.Imitate
+	servers.Imitate = nil
+	if _, err := servers.Start(t.Context(), servers.Options{Redis: &servers.RedisOptions{}, Dir: openFolder(t)}); !errors.Is(err, servers.ErrUnavailable) {
 		t.Errorf("start without redis-server: %v", err)
 	}
-	Imitate = imitate
+	servers.Imitate = imitate
 	var progress strings.Builder
-	s, err := Start(t.Context(), Options{Redis: &RedisOptions{}, Dir: openFolder(t), Progress: &progress})
+	s, err := servers.Start(t.Context(), servers.Options{Redis: &servers.RedisOptions{}, Dir: openFolder(t), Progress: &progress})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,10 +132,10 @@ func TestWithoutRedisServerThereIsAnImitationInTestsOnly(t *testing.T) {
 func TestGivenServersAreUsedAndLeftAlone(t *testing.T) {
 	t.Setenv("LANTERNIST_POSTGRES_URL", "postgres://env/db")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", "http://env:9200/")
-	s, err := Start(t.Context(), Options{
-		Postgres:      &PostgresOptions{},
-		Elasticsearch: &ElasticsearchOptions{},
-		Redis:         &RedisOptions{URL: "redis://option"},
+	s, err := servers.Start(t.Context(), servers.Options{
+		Postgres:      &servers.PostgresOptions{},
+		Elasticsearch: &servers.ElasticsearchOptions{},
+		Redis:         &servers.RedisOptions{URL: "redis://option"},
 		Dir:           openFolder(t),
 	})
 	if err != nil {
@@ -144,7 +146,7 @@ func TestGivenServersAreUsedAndLeftAlone(t *testing.T) {
 		t.Errorf("got %s, %s, %s", s.Postgres(), s.Elasticsearch(), s.Redis())
 	}
 	for _, err := range []error{s.StopElasticsearch(t.Context()), s.KillPostgres(), s.StartRedis(t.Context())} {
-		if !errors.Is(err, errGiven) {
+		if !errors.Is(err, servers.ErrGiven) {
 			t.Errorf("error is %v", err)
 		}
 	}

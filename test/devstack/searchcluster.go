@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // SearchCluster is the part of an Elasticsearch cluster that belongs to one test.
@@ -56,7 +58,7 @@ func HasKNN(t testing.TB, base string) bool {
 		t.Fatalf("list the plugins of the cluster: %v", err)
 	}
 	for _, node := range info.Nodes {
-		if node.Flavor != "" || slices.Contains(node.Plugins, struct{ Name string }{knnPlugin}) {
+		if node.Flavor != "" || slices.Contains(node.Plugins, struct{ Name string }{servers.KNNPlugin}) {
 			return true
 		}
 	}
@@ -85,7 +87,7 @@ func (c *SearchCluster) call(ctx context.Context, method, path string, into any)
 	if into == nil {
 		into = &struct{}{}
 	}
-	resp, err := plainHTTP.Do(req)
+	resp, err := servers.HTTPClient.Do(req)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	_ "github.com/lanternist/lanternist/test/devstack/imitation"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
@@ -82,15 +83,15 @@ func TestPostgresWithVectors(t *testing.T) {
 
 func TestPostgresWithVectorsNamesMicromamba(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	_, err := devstack.Start(t.Context(), devstack.Options{Postgres: &devstack.PostgresOptions{Vectors: true}})
-	if !errors.Is(err, devstack.ErrUnavailable) || !strings.Contains(err.Error(), "install micromamba") {
+	_, err := servers.Start(t.Context(), servers.Options{Postgres: &servers.PostgresOptions{Vectors: true}})
+	if !errors.Is(err, servers.ErrUnavailable) || !strings.Contains(err.Error(), "install micromamba") {
 		t.Errorf("got %v, want ErrUnavailable with the advice to install micromamba", err)
 	}
 }
 
 func TestPostgresServerHasItsOwnSettingsAndSurvivesAKill(t *testing.T) {
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
 	db := server.Database()
 	db.Exec("CREATE TABLE a (id int)", "INSERT INTO a VALUES (1)")
 	before := server.URL()
@@ -117,7 +118,7 @@ func TestPostgresServersHaveDifferentIdentifiers(t *testing.T) {
 	t.Parallel()
 	var identifiers [2]int64
 	for i := range identifiers {
-		conn := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database().Conn(t.Context())
+		conn := devstack.PostgresServer(t, servers.PostgresOptions{}).Database().Conn(t.Context())
 		if err := conn.QueryRow(t.Context(), "SELECT system_identifier FROM pg_control_system()").Scan(&identifiers[i]); err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +131,7 @@ func TestPostgresServersHaveDifferentIdentifiers(t *testing.T) {
 func TestFreePortsNeverRepeat(t *testing.T) {
 	seen := map[int]bool{}
 	for range 500 {
-		ports, err := devstack.FreePorts(1)
+		ports, err := servers.FreePorts(1)
 		if err != nil || seen[ports[0]] {
 			t.Fatalf("after %d ports: %v, error %v", len(seen), ports, err)
 		}
@@ -153,7 +154,7 @@ func TestFreePortsAreFreeWhileProgramsStart(t *testing.T) {
 		})
 	}
 	for range 500 {
-		ports, err := devstack.FreePorts(1)
+		ports, err := servers.FreePorts(1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -219,7 +220,7 @@ func TestElasticsearchIndicesAreDeleted(t *testing.T) {
 func TestElasticsearchKeepsPortAndDataOverAKill(t *testing.T) {
 	testplan.Subject(t, "tools")
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Heap: "256m"}})
+	stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Heap: "256m"}})
 	url := stack.Elasticsearch()
 	call(t, http.MethodPut, url+"/a/_doc/1?refresh=true", `{"total": 3}`)
 	stopped := func() {
@@ -248,7 +249,7 @@ func TestElasticsearchKeepsPortAndDataOverAKill(t *testing.T) {
 
 func TestRedisComesBackEmptyOnTheSamePort(t *testing.T) {
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	client := redisClient(t, stack.Redis())
 	for _, fault := range []func() error{
 		func() error { return stack.StopRedis(t.Context()) },
@@ -311,7 +312,7 @@ func TestRedisKeepsAndLosesItsData(t *testing.T) {
 	if _, err := exec.LookPath("redis-server"); err != nil {
 		t.Skip("the stand-in keeps nothing on disk")
 	}
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Persist: true}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Persist: true}})
 	client := redisClient(t, stack.Redis())
 	if err := client.Set(t.Context(), "k", "v", 0).Err(); err != nil {
 		t.Fatal(err)
@@ -339,7 +340,7 @@ func TestPausedServerDoesNotAnswer(t *testing.T) {
 	if _, err := exec.LookPath("redis-server"); err != nil {
 		t.Skip("the stand-in is no process of its own")
 	}
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	client := redisClient(t, stack.Redis())
 	if err := client.Ping(t.Context()).Err(); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // sharedURL returns the URL of a service of the stack that all packages of this test run share. It starts the
@@ -58,11 +60,11 @@ func ask(ctx context.Context, conn net.Conn, req request, progress func(string))
 type unavailable string
 
 func (e unavailable) Error() string        { return string(e) }
-func (e unavailable) Is(target error) bool { return target == ErrUnavailable }
+func (e unavailable) Is(target error) bool { return target == servers.ErrUnavailable }
 
 // dialSupervisor connects to the owner's supervisor and starts it if it does not run. Each owner has its own.
 func dialSupervisor(ctx context.Context, base string, owner process) (net.Conn, error) {
-	base, unlock, err := openBase(base)
+	base, unlock, err := servers.OpenBase(base)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func dialSupervisor(ctx context.Context, base string, owner process) (net.Conn, 
 	if conn, err := dialer.DialContext(ctx, "unix", filepath.Join(dir, socketFile)); err == nil {
 		return conn, nil
 	}
-	if err := sweep(base); err != nil { // also removes what a killed supervisor of this owner has left
+	if err := servers.Sweep(base); err != nil { // also removes what a killed supervisor of this owner has left
 		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -112,7 +114,7 @@ func startSupervisor(s supervision) error {
 	cmd := exec.Command(binary)
 	cmd.Dir, cmd.Stderr, cmd.ExtraFiles = "/", log, []*os.File{writer}
 	cmd.Env = append(os.Environ(), supervisorEnv+"="+string(spec))
-	detach(cmd)
+	servers.Detach(cmd)
 	err = cmd.Start()
 	_ = writer.Close() // our end of the pipe; the supervisor has its own
 	if err != nil {
@@ -120,7 +122,7 @@ func startSupervisor(s supervision) error {
 	}
 	line, err := io.ReadAll(ready)
 	if err != nil || !strings.HasSuffix(string(line), readyLine) {
-		return errors.Join(errors.New("it ended before it was ready"), err, errors.New(tail(log.Name())), cmd.Wait())
+		return errors.Join(errors.New("it ended before it was ready"), err, errors.New(servers.LogTail(log.Name())), cmd.Wait())
 	}
 	return cmd.Process.Release()
 }

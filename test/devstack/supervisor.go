@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // The supervisor is this same binary, started again with supervisorEnv set. It holds the shared stack of one
@@ -66,18 +68,18 @@ func supervise(spec string) error {
 	if err := json.Unmarshal([]byte(spec), &s); err != nil {
 		return fmt.Errorf("read %s: %w", supervisorEnv, err)
 	}
-	dir, err := holdDir(s.Dir)
+	dir, err := servers.HoldDir(s.Dir)
 	if err != nil {
 		return err
 	}
 	v := &supervisor{waiting: map[chan string]bool{}, services: map[request][]*shared{}}
-	v.host, err = newHost(dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), v.broadcast)
+	v.host, err = servers.NewHost(dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), v.broadcast)
 	if err != nil {
-		return errors.Join(err, dir.remove())
+		return errors.Join(err, dir.Remove())
 	}
 	listener, err := net.Listen("unix", filepath.Join(s.Dir, socketFile))
 	if err != nil {
-		return errors.Join(fmt.Errorf("listen: %w", err), v.host.close())
+		return errors.Join(fmt.Errorf("listen: %w", err), v.host.Close())
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer cancel()
@@ -88,7 +90,7 @@ func supervise(spec string) error {
 		awaitEnd(ctx, s.Owner)
 	}
 	cancel()
-	closed := errors.Join(listener.Close(), v.host.close())
+	closed := errors.Join(listener.Close(), v.host.Close())
 	group.Wait()
 	return errors.Join(announced, closed)
 }
@@ -115,7 +117,7 @@ func awaitEnd(ctx context.Context, owner process) {
 
 // supervisor starts each server once, at the first request for it.
 type supervisor struct {
-	host *host
+	host *servers.Host
 
 	mu       sync.Mutex
 	services map[request][]*shared // by requests without their Client
@@ -126,7 +128,7 @@ type supervisor struct {
 type shared struct {
 	client process
 	once   sync.Once
-	server server
+	server servers.Server
 	err    error
 }
 
@@ -141,7 +143,7 @@ func (v *supervisor) serve(ctx context.Context, listener net.Listener, group *sy
 			stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 			defer stop()
 			if err := v.handle(ctx, conn); err != nil {
-				v.host.log.Warn("request ended", "error", err)
+				v.host.Log.Warn("request ended", "error", err)
 			}
 		})
 	}
@@ -178,9 +180,9 @@ func (v *supervisor) answer(ctx context.Context, req request) answer {
 	s := v.assign(req)
 	s.once.Do(func() { s.server, s.err = v.start(ctx, req) })
 	if s.err != nil {
-		return answer{Error: s.err.Error(), Unavailable: errors.Is(s.err, ErrUnavailable)}
+		return answer{Error: s.err.Error(), Unavailable: errors.Is(s.err, servers.ErrUnavailable)}
 	}
-	return answer{URL: s.server.url()}
+	return answer{URL: s.server.URL()}
 }
 
 // assign returns the server that the client already has, or else one whose client has ended, or else a new one.
@@ -202,17 +204,17 @@ func (v *supervisor) assign(req request) *shared {
 	return servers[i]
 }
 
-func (v *supervisor) start(ctx context.Context, req request) (server, error) {
+func (v *supervisor) start(ctx context.Context, req request) (servers.Server, error) {
 	switch req.Service {
 	case "postgres":
 		// Data of tests need not survive a crash of the machine.
-		return newPostgres(ctx, v.host, PostgresOptions{
-			Version: req.Version, Vectors: req.Vectors, Settings: map[string]string{"fsync": "off"},
+		return servers.StartPostgres(ctx, v.host, servers.PostgresOptions{
+			Version: req.Version, Vectors: req.Vectors, Init: copyPrepared, Settings: map[string]string{"fsync": "off"},
 		})
 	case "elasticsearch":
-		return newElasticsearch(ctx, v.host, ElasticsearchOptions{})
+		return servers.StartElasticsearch(ctx, v.host, servers.ElasticsearchOptions{})
 	case "redis":
-		return newRedis(ctx, v.host, RedisOptions{})
+		return servers.StartRedis(ctx, v.host, servers.RedisOptions{})
 	default:
 		return nil, fmt.Errorf("unknown service %q", req.Service)
 	}

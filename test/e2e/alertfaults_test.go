@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
@@ -135,7 +136,7 @@ func blockedArchiveFault(t *testing.T) alertFault {
 }
 
 func stoppedSourceFault(t *testing.T) alertFault {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	in := installStock(t, server.Database())
 	in.start().ready()
 	return alertFault{
@@ -147,7 +148,7 @@ func stoppedSourceFault(t *testing.T) alertFault {
 
 // lockedSinkFault has its own server, because a long transaction would delay the creation of slots by other tests.
 func lockedSinkFault(t *testing.T) alertFault {
-	in := installStock(t, devstack.PostgresServer(t, devstack.PostgresOptions{}).Database())
+	in := installStock(t, devstack.PostgresServer(t, servers.PostgresOptions{}).Database())
 	in.start().ready()
 	conn := in.database.Conn(t.Context())
 	return alertFault{
@@ -180,7 +181,7 @@ func openTransactionFault(t *testing.T) alertFault {
 		limit, threshold = "1TB", 10e9
 	}
 	settings := map[string]string{"max_slot_wal_keep_size": limit, "fsync": "off", "wal_init_zero": "off"}
-	in := installStock(t, devstack.PostgresServer(t, devstack.PostgresOptions{Settings: settings}).Database())
+	in := installStock(t, devstack.PostgresServer(t, servers.PostgresOptions{Settings: settings}).Database())
 	in.start().ready()
 	conn := in.database.Conn(t.Context())
 	return alertFault{
@@ -325,7 +326,7 @@ func otherSettingsFault(t *testing.T) alertFault {
 }
 
 func stoppedStateFault(t *testing.T) alertFault {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	in, _ := stockNodes(t, server.Database())
 	in.start().ready()
 	return alertFault{

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -82,7 +83,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 func TestAppliedQueueOutlastsFailover(t *testing.T) {
 	testplan.Subject(t, "commands")
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	w := &smallInstallation{installation: install(t, options{search: "unused", cache: "unused", database: primary.Database()})}
 	w.database.Exec("CREATE TABLE parcels (id int PRIMARY KEY, state text)", "CREATE TABLE jobs (id int PRIMARY KEY)")
 	standby := primary.Standby(t)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/harness"
@@ -70,7 +71,7 @@ CREATE TABLE keyless (name text)`
 // TestCheckNamesEverythingAtOnce checks a configuration with every kind of mistake.
 func TestCheckNamesEverythingAtOnce(t *testing.T) {
 	t.Parallel()
-	database := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_slot_wal_keep_size": "-1"}}).Database()
+	database := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_slot_wal_keep_size": "-1"}}).Database()
 	database.Exec(shopLikeSchema)
 	in := install(t, options{
 		database: database,

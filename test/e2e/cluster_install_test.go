@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
@@ -97,7 +98,7 @@ func (c *testCluster) startState() {
 		c.t.Cleanup(func() { check(c.t, c.natsServers.Close()) })
 		c.state = c.natsServers.URL()
 	case o.ownState:
-		c.stateServer = devstack.PostgresServer(c.t, devstack.PostgresOptions{})
+		c.stateServer = devstack.PostgresServer(c.t, servers.PostgresOptions{})
 		c.state = c.stateServer.URL()
 	default:
 		c.state = c.database.URL()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
@@ -53,7 +54,7 @@ func TestFaultClusterPromotion(t *testing.T) {
 func heavyDrill(t *testing.T, backend string, s situation) *drill {
 	t.Helper()
 	// A slot waits for the open transactions of all databases, and those of a stopped node stay open.
-	source := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	source := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	o := clusterOptions{backend: backend, servers: 3, ownState: true, search: true, database: source}
 	if s.prepare != nil {
 		s.prepare(t, &o)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -90,7 +91,7 @@ const rolloutConsumers = `events:
 
 func startRollout(t *testing.T, seed uint64, alone bool) *rollout {
 	o := &rollout{
-		r: rand.New(rand.NewPCG(seed, ifElse[uint64](alone, 0, 1))), primary: devstack.PostgresServer(t, devstack.PostgresOptions{}),
+		r: rand.New(rand.NewPCG(seed, ifElse[uint64](alone, 0, 1))), primary: devstack.PostgresServer(t, servers.PostgresOptions{}),
 		files: firstRelease, outdated: map[*node]bool{}, counts: map[string]int{},
 		model:  &shopModel{releases: []shopRelease{firstRelease}, history: []allowance{{}}},
 		worker: newDocumentCopy(t, ""), hook: newDocumentCopy(t, ""),

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -37,7 +38,7 @@ func TestFaultForeignTraffic(t *testing.T) {
 			t.Fatalf("LANTERNIST_E2E_FOREIGN: %v", err)
 		}
 	}
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	in := installShop(t, options{database: server.Database()}, small)
 	in.database.Exec("CREATE TABLE elsewhere (id bigint GENERATED ALWAYS AS IDENTITY, body text)",
 		"ALTER TABLE elsewhere ALTER body SET STORAGE EXTERNAL")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/natstest"
@@ -27,7 +28,7 @@ func TestFaultLateOldWrite(t *testing.T) {
 			"and stops when another one has appended.",
 		Answer: "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
 	})
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
 	database := server.Database()
 	database.Exec(ledgerTable, "INSERT INTO ledger VALUES (1, 1, 'first'), (2, 1, 'stays')")
 	cluster := devstack.Elasticsearch(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/faults"
@@ -28,7 +29,7 @@ const (
 func TestFaultElasticsearch(t *testing.T) {
 	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Settings: []string{"http.max_content_length=1mb"}}})
+	stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Settings: []string{"http.max_content_length=1mb"}}})
 	address, err := url.Parse(stack.Elasticsearch())
 	if err != nil {
 		t.Fatal(err)
@@ -226,7 +227,7 @@ func refused(x *sinkTrial) (n int) {
 func TestFaultRedis(t *testing.T) {
 	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	in := installShop(t, options{cache: stack.Redis()}, small)
 	in.edit(`prefix: "`+in.cachePrefix+`"}`, `prefix: "`+in.cachePrefix+`", timeout: 1s}`, "read_timeout: 60s", "read_timeout: 2s")
 	opts, err := redis.ParseURL(stack.Redis())

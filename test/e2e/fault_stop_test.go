@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -19,7 +20,7 @@ func TestFaultStop(t *testing.T) {
 	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	const answer = "nothing: start it again; give the supervisor's stop timeout 60s"
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	installed := installShop(t, options{database: server.Database()}, small)
 	trial := func(f faults.Fault, test func(x *sinkTrial)) {
 		f.Area, f.Answer = "Process", answer

@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/harness"
@@ -29,7 +30,7 @@ import (
 type storm struct {
 	*installation
 	server *devstack.Server // Postgres
-	stack  *devstack.Stack  // Elasticsearch and Redis
+	stack  *servers.Stack   // Elasticsearch and Redis
 	source *faultproxy.Proxy
 	search *faultproxy.Proxy
 	cache  *faultproxy.Proxy
@@ -70,12 +71,12 @@ const settleWithin = 5 * time.Minute
 func newStorm(t *testing.T, random *rand.Rand, ownSearch bool) *storm {
 	t.Helper()
 	s := &storm{failed: make(chan error, 64), seed: random.Uint64()}
-	s.server = devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{
+	s.server = devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{
 		"wal_sender_timeout": senderTimeout.String(), "checkpoint_timeout": "30s",
 	}})
-	services := devstack.Options{Redis: &devstack.RedisOptions{Persist: true}}
+	services := servers.Options{Redis: &servers.RedisOptions{Persist: true}}
 	if ownSearch {
-		services.Elasticsearch = &devstack.ElasticsearchOptions{}
+		services.Elasticsearch = &servers.ElasticsearchOptions{}
 	}
 	var search string
 	if s.stack = devstack.PrivateStack(t, services); ownSearch {

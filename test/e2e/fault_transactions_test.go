@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -40,7 +41,7 @@ func installEntries(t *testing.T, o options) (*installation, *audit) {
 // preparing returns a server that allows prepared transactions.
 func preparing(t *testing.T) *devstack.Server {
 	t.Helper()
-	return devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": "5"}})
+	return devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": "5"}})
 }
 
 // others commits a few transactions that change entries, and waits until the views show them.
@@ -179,7 +180,7 @@ func TestFaultSessionHoldsSlot(t *testing.T) {
 		Answer:  "`lanternist status` names it: run the `SELECT pg_terminate_backend(PID)` that it prints",
 	})
 	t.Parallel()
-	in, a := installEntries(t, options{database: devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()})
+	in, a := installEntries(t, options{database: devstack.PostgresServer(t, servers.PostgresOptions{}).Database()})
 	d := in.start()
 	d.ready()
 	conn, exec := in.session()
@@ -235,7 +236,7 @@ func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
 		}
 	}
 	// The test has its own server, because no other test could create a slot while the transaction is open.
-	in, a := installEntries(t, options{database: devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()})
+	in, a := installEntries(t, options{database: devstack.PostgresServer(t, servers.PostgresOptions{}).Database()})
 	d := in.start()
 	d.ready()
 	_, exec := in.session()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/harness"
@@ -61,7 +62,7 @@ func TestFaultPausedDaemonKeepsItsFolders(t *testing.T) {
 		Promise: "The second refuses as long as the first exists. The first goes on when it wakes, over a new connection.",
 		Answer:  "nothing; or end the paused one with `kill -KILL PID`, which the second names",
 	})
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
 	in := installShop(t, options{database: server.Database()}, small)
 	audit := in.startAudit(shop.Tables())
 	d := in.start()
@@ -113,7 +114,7 @@ func TestFaultPausedDaemonReplaced(t *testing.T) {
 			"it writes nothing wrong and nothing twice, and ends with an error.",
 		Answer: "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
 	})
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
 	in := installShop(t, options{database: server.Database(), nats: natstest.Start(t, 8<<20).URL()}, small)
 	audit := in.startAudit(shop.Tables())
 	first := in.start()

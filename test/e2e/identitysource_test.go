@@ -11,13 +11,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // ownServer creates a ward with its own server.
-func ownServer(t *testing.T, opts devstack.PostgresOptions) (*smallInstallation, *devstack.Server) {
+func ownServer(t *testing.T, opts servers.PostgresOptions) (*smallInstallation, *devstack.Server) {
 	t.Helper()
 	server := devstack.PostgresServer(t, opts)
 	return newWard(t, options{database: server.Database()}), server
@@ -34,7 +35,7 @@ func TestFaultSlotLostItsLog(t *testing.T) {
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "slot-lost", Area: "Source",
 		Fault: "The daemon is stopped for so long that the server removes WAL that the slot needs (max_slot_wal_keep_size).", Promise: promiseGap, Answer: answerGap})
-	w, _ := ownServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "1MB", "min_wal_size": "32MB", "max_wal_size": "32MB", "wal_keep_size": "0"}})
+	w, _ := ownServer(t, servers.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "1MB", "min_wal_size": "32MB", "max_wal_size": "32MB", "wal_keep_size": "0"}})
 	w.setInSource(exitAtGap)
 	w.begin()
 	w.d.stop()
@@ -64,7 +65,7 @@ func TestFaultSlotMovedBackByACrash(t *testing.T) {
 		Fault:   "The server crashes and comes back with the slot at an older position.",
 		Promise: "The daemon connects again by itself; what comes again is skipped by its position. The journal has every transaction once.",
 		Answer:  "nothing: it heals by itself"})
-	w, server := ownServer(t, devstack.PostgresOptions{Settings: map[string]string{"checkpoint_timeout": "1h", "max_wal_size": "4GB", "fsync": "on"}})
+	w, server := ownServer(t, servers.PostgresOptions{Settings: map[string]string{"checkpoint_timeout": "1h", "max_wal_size": "4GB", "fsync": "on"}})
 	w.begin()
 	for i := range 50 {
 		w.database.Exec(fmt.Sprintf(`UPDATE parcels SET state = 'lap %d' WHERE id = %d`, i, i+100))
@@ -133,7 +134,7 @@ func TestFaultSourceReplaced(t *testing.T) {
 	w := newWard(t, options{})
 	w.begin()
 	w.d.stop()
-	other := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	other := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	other.Exec(`CREATE TABLE parcels (id int PRIMARY KEY, state text)`, `INSERT INTO parcels SELECT i, 'restored' FROM generate_series(1, 50) i`)
 	w.sourceURL(other, other.URL())
 	w.refuses("source-other-system", acceptGap)
@@ -145,7 +146,7 @@ func TestFaultDatabaseDroppedAndCreated(t *testing.T) {
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "database-recreated", Area: "Source",
 		Fault: "The database is dropped, created under its old name, and filled from a dump, in the same cluster.", Promise: promiseGap, Answer: answerGap})
-	w, server := ownServer(t, devstack.PostgresOptions{})
+	w, server := ownServer(t, servers.PostgresOptions{})
 	w.begin()
 	w.d.stop()
 	conn, err := pgx.Connect(t.Context(), server.URL())
@@ -178,7 +179,7 @@ func TestFaultSourceRestoredFromAnOlderCopy(t *testing.T) {
 			t.Parallel()
 			c.f.Area, c.f.Promise, c.f.Answer = "Source", promiseGap, answerGap
 			r := faults.Cause(t, c.f)
-			w, server := ownServer(t, devstack.PostgresOptions{})
+			w, server := ownServer(t, servers.PostgresOptions{})
 			w.setInSource(exitAtGap)
 			w.begin()
 			w.d.stop()
@@ -219,7 +220,7 @@ func TestFaultSourceRestoredAndWrittenTo(t *testing.T) {
 			t.Parallel()
 			c.f.Area, c.f.Promise, c.f.Answer = "Source", "The daemon stops before it journals anything of it. "+promiseGap, answerGap
 			r := faults.Cause(t, c.f)
-			w, server := ownServer(t, devstack.PostgresOptions{})
+			w, server := ownServer(t, servers.PostgresOptions{})
 			w.setInSource(exitAtGap)
 			w.begin()
 			w.d.stop()
@@ -269,7 +270,7 @@ func TestFaultPrimaryFailsAndAStandbyIsPromoted(t *testing.T) {
 				Fault:   "The primary (Postgres " + version + ") is killed under writes and its standby, which keeps the failover slot, is promoted; source.url has both hosts.",
 				Promise: "The daemon goes on with the new primary by itself, under its timeline: what was committed before and after is there once, and no view is built anew. Tokens of the old timeline are answered 410.",
 				Answer:  "nothing: it heals by itself"})
-			w, primary := ownServer(t, devstack.PostgresOptions{Version: version})
+			w, primary := ownServer(t, servers.PostgresOptions{Version: version})
 			standby := primary.Standby(t)
 			promoted := w.database.Same(standby)
 			w.sourceURL(w.database, hosts(t, w.database, promoted))

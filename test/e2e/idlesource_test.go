@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -22,7 +23,7 @@ import (
 // startIdle starts a daemon with default settings and no views on a server of its own, and waits until it has loaded
 // all tables. Each tenant has ten tables of ten columns. more is YAML of further sections.
 func startIdle(t *testing.T, tables int, more string) (*daemon, *pgx.Conn) {
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"fsync": "off"}}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"fsync": "off"}}).Database()
 	for tenant := range tables / 10 {
 		sql := "CREATE SCHEMA @; CREATE TYPE @.state AS ENUM ('open', 'closed');"
 		for n := range 10 {

@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/harness"
@@ -55,7 +56,7 @@ func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCou
 	var db *devstack.Database
 	script := s.Script()
 	if script.Has(migrationgen.Restore) || script.Has(migrationgen.Restart) {
-		server = devstack.PostgresServer(t, devstack.PostgresOptions{})
+		server = devstack.PostgresServer(t, servers.PostgresOptions{})
 		db = server.Database()
 	} else {
 		db = devstack.Postgres(t)

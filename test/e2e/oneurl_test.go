@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -18,7 +19,7 @@ import (
 func TestOneURL(t *testing.T) {
 	testplan.Subject(t, "cluster")
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	db := primary.Database()
 	login := db.LoginWithRole()
 	db.Exec("CREATE TABLE notes (id int PRIMARY KEY)", "ALTER TABLE notes OWNER TO "+db.Name()+"_owner")

@@ -17,6 +17,7 @@ import (
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -175,7 +176,7 @@ func TestLostSlotIsRecovered(t *testing.T) {
 func TestStreamLeavesAFormerPrimary(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
 	c := startGapCluster(t, clusterOptions{alone: true, database: primary.Database(), backend: onJetStream})
 	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")
@@ -301,7 +302,7 @@ func TestBackupDoesNotRevertDocuments(t *testing.T) {
 
 // startOnServer starts a gapCluster whose source has a standby.
 func startOnServer(t *testing.T, o clusterOptions) (c gapCluster, primary, standby *devstack.Server) {
-	primary = devstack.PostgresServer(t, devstack.PostgresOptions{})
+	primary = devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby = primary.Standby(t)
 	o.database = primary.Database()
 	return startGapCluster(t, o), primary, standby
@@ -351,7 +352,7 @@ func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
-	other := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	other := devstack.PostgresServer(t, servers.PostgresOptions{})
 	admin, err := pgx.Connect(t.Context(), other.URL())
 	check(t, err)
 	defer admin.Close(t.Context())
@@ -380,7 +381,7 @@ func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 func TestFormerPrimaryIsNoRestore(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	former := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	former := devstack.PostgresServer(t, servers.PostgresOptions{})
 	database := former.Database()
 	promoted := former.Standby(t)
 	c := gapCluster{installBooks(t, clusterOptions{alone: true, database: database, backend: onJetStream})}

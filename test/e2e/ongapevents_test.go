@@ -13,6 +13,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -107,7 +108,7 @@ func (c gapCluster) awaitRecovery(number int) httpapi.Recovery {
 func TestSagasAfterLostCommits(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
 	c := startTrips(t, primary.Database(), onJetStream)
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -58,7 +59,7 @@ func TestExitAtACopyOfTheState(t *testing.T) {
 	t.Parallel()
 	for name, alone := range map[string]bool{"alone": true, "cluster": false} {
 		t.Run(name, func(t *testing.T) {
-			server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+			server := devstack.PostgresServer(t, servers.PostgresOptions{})
 			c := startGapCluster(t, clusterOptions{alone: alone, database: server.Database(), settings: []string{exitAtGap}})
 			c.restoreOwnDump(server)
 			c.wantExit("copy of the state")

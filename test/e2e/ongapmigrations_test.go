@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -19,7 +20,7 @@ type restorable struct {
 }
 
 func startRestorable(t *testing.T, setup, more string, tables []string, settings ...string) restorable {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	in := install(t, options{database: server.Database(), search: "none", tables: tables, more: more})
 	text := regexp.MustCompile(`(?m)^elasticsearch:.*\n`).ReplaceAllString(in.configuration(), "")
 	in.configure(text, "  batch_bytes", "  "+strings.Join(append(settings, "schema_check: 200ms", "batch_bytes"), "\n  "))
@@ -39,7 +40,7 @@ func (r restorable) moveByDump(statements ...string) {
 	r.database.Exec(statements...)
 	dump, err := exec.CommandContext(t.Context(), "pg_dump", r.database.URL()).Output()
 	check(t, err)
-	r.database = devstack.PostgresServer(t, devstack.PostgresOptions{}).Database() // it uses the same OIDs again
+	r.database = devstack.PostgresServer(t, servers.PostgresOptions{}).Database() // it uses the same OIDs again
 	restore := exec.CommandContext(t.Context(), "psql", "-v", "ON_ERROR_STOP=1", r.database.URL())
 	restore.Stdin = bytes.NewReader(dump)
 	if out, err := restore.CombinedOutput(); err != nil {

@@ -3,6 +3,7 @@ package e2e
 import (
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -10,7 +11,7 @@ import (
 func TestKillWhileTheSlotIsCreated(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{}) // the open transaction would delay other tests
+	server := devstack.PostgresServer(t, servers.PostgresOptions{}) // the open transaction would delay other tests
 	c := gapCluster{installBooks(t, clusterOptions{alone: true, database: server.Database()})}
 	_, exec := c.session()
 	exec("BEGIN", "INSERT INTO others DEFAULT VALUES")

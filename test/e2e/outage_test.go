@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/faults"
@@ -39,7 +40,7 @@ func TestFaultDeadElasticsearchHoldsNobodyBack(t *testing.T) {
 		}
 	}
 	// The test has its own server, because transactions of other tests would also write WAL and delay the slot.
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	o := options{database: server.Database()}
 	kill, restart := stoppableSearch(t, &o)
 	in := installShop(t, o, small)
@@ -95,7 +96,7 @@ func TestFaultDeadElasticsearchHoldsNobodyBack(t *testing.T) {
 func stoppableSearch(t *testing.T, o *options) (kill, restart func() error) {
 	t.Helper()
 	if testplan.IsFullSize() || os.Getenv("LANTERNIST_ELASTICSEARCH_URL") != "" {
-		stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{}})
+		stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{}})
 		o.search = stack.Elasticsearch()
 		return stack.KillElasticsearch, func() error { return stack.StartElasticsearch(t.Context()) }
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -12,7 +13,7 @@ import (
 // startBeforeUpgrade starts a gapCluster with its state in a Postgres 17. Autovacuum is off, because pg_upgrade counts
 // an ANALYZE as an unread change.
 func startBeforeUpgrade(t *testing.T, o clusterOptions) (gapCluster, *devstack.Server) {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17", Settings: map[string]string{"autovacuum": "off"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17", Settings: map[string]string{"autovacuum": "off"}})
 	o.database = server.Database()
 	return startGapCluster(t, o), server
 }

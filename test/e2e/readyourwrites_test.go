@@ -16,6 +16,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -34,7 +35,7 @@ func TestReadYourWrites(t *testing.T) {
 	t.Parallel()
 	rounds := roundsOf(t, testplan.Size(roundsSmall, roundsDefault))
 	// The test has its own server, so that without traffic nothing else advances the positions.
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	in := installShop(t, options{database: server.Database()}, small)
 	// Traffic picks ids from 1 on; the clients' rows have ids below 0.
 	in.database.Exec(fmt.Sprintf(`

@@ -26,6 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/harness"
@@ -152,7 +153,7 @@ func (h *hookServer) take() error {
 
 func newRedisTarget(t *testing.T) *relayTarget {
 	t.Helper()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Version: "8.8.0", Persist: true}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Version: "8.8.0", Persist: true}})
 	r := behindProxy(t, "redis", stack.Redis(), "/0?stream=items")
 	o, err := redis.ParseURL(stack.Redis())
 	if err != nil {

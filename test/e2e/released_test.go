@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -148,18 +149,18 @@ func (in *installation) continueReleased(conn *pgx.Conn) {
 func installReleased(t *testing.T) *installation {
 	t.Helper()
 	dir := t.TempDir()
-	if err := devstack.UnpackData("testdata/released/installation.tar.zst", dir); err != nil {
+	if err := servers.UnpackData("testdata/released/installation.tar.zst", dir); err != nil {
 		t.Fatal(err)
 	}
 	services := filepath.Join(dir, "services")
-	stack := devstack.PrivateStack(t, devstack.Options{
-		Postgres:      &devstack.PostgresOptions{Data: filepath.Join(services, "postgres"), Settings: map[string]string{"fsync": "off"}},
-		Elasticsearch: &devstack.ElasticsearchOptions{Data: filepath.Join(services, "elasticsearch", "data")},
-		Redis:         &devstack.RedisOptions{Data: filepath.Join(services, "redis")},
+	stack := devstack.PrivateStack(t, servers.Options{
+		Postgres:      &servers.PostgresOptions{Data: filepath.Join(services, "postgres"), Settings: map[string]string{"fsync": "off"}},
+		Elasticsearch: &servers.ElasticsearchOptions{Data: filepath.Join(services, "elasticsearch", "data")},
+		Redis:         &servers.RedisOptions{Data: filepath.Join(services, "redis")},
 	})
 	address := harness.Address(t)
 	in := &installation{
-		t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: stack.Database(t, "postgres"),
+		t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: devstack.DatabaseOf(t, stack, "postgres"),
 		environment: append(os.Environ(), "FROZEN_POSTGRES="+stack.Postgres(), "FROZEN_ELASTICSEARCH="+stack.Elasticsearch(),
 			"FROZEN_REDIS="+stack.Redis(), "FROZEN_LISTEN="+address, "FROZEN_KEY="+releasedKey, "GORACE=halt_on_error=1"),
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -113,7 +114,7 @@ func TestNamesOfTablesMeanOthers(t *testing.T) {
 		}
 	}
 	// In the shared server, the open transactions of other tests would delay each load.
-	o.database = devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	o.database = devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	in := install(t, o)
 	in.setInSource(evolve, "schema_check: 300ms", "schema_change_except: ["+strings.Join(halted, ", ")+"]")
 	in.database.Exec("CREATE TYPE st AS ENUM ('new', 'paid', 'void')")

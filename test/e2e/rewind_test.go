@@ -14,6 +14,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -49,7 +50,7 @@ func (c gapCluster) wantSurvivors() {
 
 // backUpAndContinue starts a deployment with its state in the source, copies the source, and then changes it.
 func backUpAndContinue(t *testing.T, o clusterOptions) (gapCluster, *devstack.Server, devstack.DataCopy) {
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	o.database = server.Database()
 	c := startGapCluster(t, o)
 	backup := server.Copy()
@@ -95,7 +96,7 @@ func TestKilledRewindWaitsForConsent(t *testing.T) {
 // emptyTwin starts a server with an empty database that has the name and the password of the source.
 func (c gapCluster) emptyTwin() (server *devstack.Server, address string) {
 	t := c.t
-	server = devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server = devstack.PostgresServer(t, servers.PostgresOptions{})
 	admin, err := pgx.Connect(t.Context(), server.URL())
 	check(t, err)
 	defer admin.Close(t.Context())
@@ -113,7 +114,7 @@ func (c gapCluster) emptyTwin() (server *devstack.Server, address string) {
 func TestJournalContinuesInARestoredDump(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	c := startGapCluster(t, clusterOptions{database: server.Database()})
 	c.restoreOwnDump(server)
 	c.awaitOutage("state-copied", "accept-gap")

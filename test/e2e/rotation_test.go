@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -15,7 +16,7 @@ import (
 func TestStoppedRelayGetsNewPassword(t *testing.T) {
 	testplan.Subject(t, "relays")
 	t.Parallel()
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "redis-server"}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "redis-server"}})
 	address := strings.TrimPrefix(stack.Redis(), "redis://")
 	admin := redis.NewClient(&redis.Options{Addr: address})
 	defer admin.Close()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/processtest"
@@ -119,7 +120,7 @@ func TestSagaDefinitionChanges(t *testing.T) {
 func TestSagaTimersOutlastDowntimeAndFailover(t *testing.T) {
 	testplan.Subject(t, "processes")
 	t.Parallel()
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
 	s := installSagas(t, primary.Database())
 	const pass = "UPDATE lanternist.pending SET due = due - $1::text::interval WHERE split_part(stream, '-', 2)::int <= $2"

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 )
@@ -33,12 +34,12 @@ type sinkTrial struct {
 	t      *testing.T
 	in     *installation
 	d      *daemon
-	stack  *devstack.Stack
+	stack  *servers.Stack
 	result *faults.Result
 }
 
 // tryFaults causes one fault after the other. The installation's sink belongs to the test.
-func tryFaults(t *testing.T, in *installation, stack *devstack.Stack, list []sinkFault) {
+func tryFaults(t *testing.T, in *installation, stack *servers.Stack, list []sinkFault) {
 	for _, f := range list {
 		t.Run(f.ID, func(t *testing.T) {
 			result := faults.Cause(t, f.Fault)

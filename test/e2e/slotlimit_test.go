@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -14,7 +15,7 @@ import (
 func TestFirstSlotNeedsALimit(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}}).Database()
 	in := installMemos(t, db, db.URL(), "")
 	for _, command := range []string{"check", "run"} {
 		in.want(t, 2, "ALTER SYSTEM SET max_slot_wal_keep_size", command)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -30,7 +31,7 @@ func TestFrozenPrimaryIsLeft(t *testing.T) {
 		"state in the source": {more: `journal: {url: "${DATABASE_URL}"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+			primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 			standby, db := primary.Standby(t), primary.Database()
 			next, err := url.Parse(standby.URL())
 			check(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -18,7 +19,7 @@ import (
 func TestNotReadyOnAnEmptyServer(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	db, empty := devstack.Postgres(t), devstack.PostgresServer(t, devstack.PostgresOptions{})
+	db, empty := devstack.Postgres(t), devstack.PostgresServer(t, servers.PostgresOptions{})
 	proxy, source := faultproxy.ForURL(t, db.URL())
 	in := installMemos(t, db, source, "")
 	startMemos(in)

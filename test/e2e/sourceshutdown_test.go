@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
@@ -122,7 +123,7 @@ func TestSourceStopsWhileTheDaemonWaits(t *testing.T) {
 	for name, state := range waitingStates {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": "0"}})
+			server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": "0"}})
 			d, release := state(t, server.Database())
 			check(t, errors.Join(server.Stop(t.Context()), server.Start(t.Context())))
 			release()

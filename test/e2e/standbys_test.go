@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -31,7 +32,7 @@ func TestCommitsWaitOnlyForTheStandby(t *testing.T) {
 	t.Parallel()
 	for name, journal := range map[string]string{"folders": "{dir: data/journal}", "source": `{url: "${DATABASE_URL}"}`} {
 		t.Run(name, func(t *testing.T) {
-			primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"})
+			primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "15"})
 			standby := primary.Standby(t)
 			check(t, standby.Stop(t.Context()))
 			in := installStock(t, primary.Database())
@@ -119,7 +120,7 @@ func (in *installation) awaitTrue(conn *pgx.Conn, sql string, args ...any) {
 
 // absentStandbyFault stops the standby of synchronized_standby_slots. Both nodes must show that changes are held back.
 func absentStandbyFault(t *testing.T) alertFault {
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	standby := primary.Standby(t)
 	leader, follower := stockNodes(t, primary.Database())
 	leader.start().ready()

@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -46,7 +47,7 @@ func TestTableChanges(t *testing.T) {
 		}
 	}
 	// In the shared server, the open transactions of other tests would delay each load.
-	o.database = devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	o.database = devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	in := install(t, o)
 	in.setInSource(evolve, "schema_check: 300ms", "schema_change_except: ["+strings.Join(halted, ", ")+"]")
 	for _, c := range cases {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Proxy is the proxy of one server. Its methods may be called concurrently.
@@ -42,7 +42,7 @@ const dialWithin = 5 * time.Second
 // New returns a proxy for target, as host:port, and starts to accept connections.
 func New(target string) (*Proxy, error) {
 	p := &Proxy{target: target, links: map[*link]bool{}, changed: make(chan struct{})}
-	ports, err := devstack.FreePorts(1)
+	ports, err := servers.FreePorts(1)
 	if err != nil {
 		return nil, fmt.Errorf("fault proxy: %w", err)
 	}

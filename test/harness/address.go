@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // FreeAddress returns a loopback address with a free port.
 func FreeAddress() (string, error) {
-	ports, err := devstack.FreePorts(1)
+	ports, err := servers.FreePorts(1)
 	if err != nil {
 		return "", err
 	}

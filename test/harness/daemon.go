@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const (
@@ -84,7 +84,7 @@ func LaunchCmd(cmd *exec.Cmd, output io.Writer) (*Daemon, error) {
 	results := make(chan error, 2)                                       // of the start and of the end
 	go func() {
 		defer close(d.ended)
-		d.err = devstack.RunChild(cmd, func() { results <- nil })
+		d.err = servers.RunChild(cmd, func() { results <- nil })
 		d.log.end()
 		results <- d.err
 	}()

@@ -24,7 +24,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const (
@@ -43,17 +43,17 @@ type Server struct {
 }
 
 // Start starts servers with their data in a folder. It returns when streams can be created.
-func Start(ctx context.Context, dir string, servers int) (*Cluster, error) {
-	ports, err := devstack.FreePorts(2 * servers)
+func Start(ctx context.Context, dir string, count int) (*Cluster, error) {
+	ports, err := servers.FreePorts(2 * count)
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{}
-	for i := range servers {
+	for i := range count {
 		name := "n" + strconv.Itoa(i)
 		s := &Server{settings: settings{Name: name, Dir: filepath.Join(dir, name), Port: ports[i]}}
-		if servers > 1 {
-			s.settings.RoutePort, s.settings.Routes = ports[servers+i], ports[servers:]
+		if count > 1 {
+			s.settings.RoutePort, s.settings.Routes = ports[count+i], ports[count:]
 		}
 		c.Servers = append(c.Servers, s)
 		if err := s.Start(); err != nil {
@@ -61,7 +61,7 @@ func Start(ctx context.Context, dir string, servers int) (*Cluster, error) {
 		}
 	}
 	err = c.retry(ctx, func(ctx context.Context, js jetstream.JetStream) error {
-		if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "probe", Replicas: servers}); err != nil {
+		if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "probe", Replicas: count}); err != nil {
 			return err
 		}
 		return js.DeleteStream(ctx, "probe")

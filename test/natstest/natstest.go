@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Server is a running server that can be stopped and started again on the same data and port.
@@ -70,7 +70,7 @@ func (s *Server) URL() string {
 // freePorts returns ports that no outgoing connection can take, so that a server can also be started again on them.
 func freePorts(t testing.TB, n int) []int {
 	t.Helper()
-	ports, err := devstack.FreePorts(n)
+	ports, err := servers.FreePorts(n)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
@@ -63,30 +64,32 @@ func newMachine(t testing.TB, binary string, services []string) *machine {
 
 func (m *machine) startServers(t testing.TB, services []string) {
 	t.Helper()
-	opts := devstack.Options{
-		Postgres:    &devstack.PostgresOptions{Version: postgresVersion, Settings: map[string]string{"fsync": "off"}},
-		Meilisearch: slices.Contains(services, "meilisearch"),
+	opts := servers.Options{
+		Postgres: &servers.PostgresOptions{Version: postgresVersion, Settings: map[string]string{"fsync": "off"}},
+	}
+	if slices.Contains(services, "meilisearch") {
+		opts.Others = map[string]servers.Starter{"meilisearch": devstack.StartMeilisearch}
 	}
 	if slices.Contains(services, "redis") {
-		opts.Redis = &devstack.RedisOptions{Program: "redis-server"}
+		opts.Redis = &servers.RedisOptions{Program: "redis-server"}
 	}
 	if slices.Contains(services, "elasticsearch") {
 		if os.Getenv("LANTERNIST_ELASTICSEARCH_URL") != "" {
 			t.Skip("the page would leave indices in the cluster of LANTERNIST_ELASTICSEARCH_URL")
 		}
-		opts.Elasticsearch = &devstack.ElasticsearchOptions{}
+		opts.Elasticsearch = &servers.ElasticsearchOptions{}
 	}
 	if slices.Contains(services, "embedder") {
 		opts.Postgres.Version, opts.Postgres.Vectors = "", true
 		m.env = append(m.env, "EMBEDDER_URL="+devstack.Model(t).URL())
 	}
 	stack := devstack.PrivateStack(t, opts)
-	stack.Database(t, "postgres").Exec("CREATE DATABASE " + project)
+	devstack.DatabaseOf(t, stack, "postgres").Exec("CREATE DATABASE " + project)
 	for _, server := range []struct{ variable, url, usualPort string }{
-		{"DATABASE_URL", stack.Database(t, project).URL(), "5432"},
+		{"DATABASE_URL", devstack.DatabaseOf(t, stack, project).URL(), "5432"},
 		{"REDIS_URL", stack.Redis(), "6379"},
 		{"ELASTICSEARCH_URL", stack.Elasticsearch(), "9200"},
-		{"MEILISEARCH_URL", stack.Meilisearch(), "7700"},
+		{"MEILISEARCH_URL", stack.URL("meilisearch"), "7700"},
 	} {
 		if server.url == "" {
 			continue

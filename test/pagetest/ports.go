@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Pages use the ports from firstPort on. Each run replaces them by free ones.
@@ -20,7 +20,7 @@ type portMap map[string]string
 
 // newPortMap maps the ports of pages to free ones.
 func newPortMap() (portMap, error) {
-	free, err := devstack.FreePorts(portCount)
+	free, err := servers.FreePorts(portCount)
 	ports := portMap{}
 	for i, port := range free {
 		ports[strconv.Itoa(firstPort+i)] = strconv.Itoa(port)

@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lanternist/lanternist/internal/outgoing"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/test/natstest"
@@ -227,7 +228,7 @@ func rabbitService(t *testing.T) *service {
 }
 
 func redisService(t *testing.T) *service {
-	address := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "redis-server"}}).Redis()
+	address := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "redis-server"}}).Redis()
 	options, err := redis.ParseURL(address)
 	must(t, err)
 	reader := redis.NewClient(options)

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -51,7 +52,7 @@ func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
 	r.subjects = slices.DeleteFunc(newSubjects(t, r.rows, testplan.Seed(t)), func(s *subject) bool { return !only.MatchString(s.name) })
 
 	// In the shared server, each load would wait for the transactions of other tests.
-	options := devstack.PostgresOptions{Settings: map[string]string{"jit": "off", "autovacuum": "off"}}
+	options := servers.PostgresOptions{Settings: map[string]string{"jit": "off", "autovacuum": "off"}}
 	server := devstack.PostgresServer(t, options)
 	for _, locale := range locales {
 		r.try(t, server, locale, func(s *subject) bool {

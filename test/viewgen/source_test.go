@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -44,7 +45,7 @@ func newSource(t *testing.T) *source {
 			t.Fatal(err)
 		}
 	}
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"jit": "off"}}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"jit": "off"}}).Database()
 	db.Exec(viewgen.Types, "CREATE PUBLICATION lanternist FOR ALL TABLES", "SELECT pg_create_logical_replication_slot('lanternist', 'pgoutput')")
 	s := &source{cfg: cdc.DefaultConfig(), conn: db.Conn(t.Context()), transactions: make(chan cdc.Transaction), ended: make(chan struct{})}
 	s.cfg.URL, s.cfg.Tables = db.URL(), []string{"public.*"}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -26,7 +27,7 @@ func TestRecoverIsRecommended(t *testing.T) {
 }
 
 func TestStandbyThatLacksTheSlot(t *testing.T) {
-	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
+	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	db := primary.Database()
 	db.Exec(`SELECT pg_create_logical_replication_slot('s', 'pgoutput', failover => true)`)
 	standby := primary.Standby(t)

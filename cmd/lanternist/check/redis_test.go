@@ -7,11 +7,12 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestFixOfAnEvictionPolicy(t *testing.T) {
-	url := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}}).Redis()
+	url := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}}).Redis()
 	server := redis.NewClient(&redis.Options{Addr: strings.TrimPrefix(url, "redis://")})
 	defer server.Close()
 	for name, value := range map[string]string{"maxmemory": "100mb", "maxmemory-policy": "allkeys-lru"} {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -88,7 +89,7 @@ func (p *project) expect(r *Report, outcomes string, fails bool, text string) {
 func (p *project) predict() *Report { return Predict(p.t.Context(), p.file, p.saved) }
 
 func stockPostgres(t *testing.T) *devstack.Server {
-	return devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
+	return devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
 }
 
 func TestPredict(t *testing.T) {

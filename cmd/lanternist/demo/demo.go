@@ -23,7 +23,7 @@ import (
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // Options configure the demonstration and its output.
@@ -70,7 +70,7 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 	say := c.say
 	say("Starting Postgres …")
 	began := time.Now()
-	stack, err := devstack.Start(ctx, devstack.Options{Postgres: &devstack.PostgresOptions{Version: c.Postgres}, Progress: o.Messages})
+	stack, err := servers.Start(ctx, servers.Options{Postgres: &servers.PostgresOptions{Version: c.Postgres}, Progress: o.Messages})
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("start Postgres: %w", err))
 	}

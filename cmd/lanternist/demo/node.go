@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const (
@@ -42,7 +42,7 @@ func (c *cluster) supervise(ctx context.Context, n *node) error {
 		cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, stopWithin
 		cmd.Stderr = &nodeLog{name: n.name, say: c.say}
 		var noted error
-		err := devstack.RunChild(cmd, func() { noted = c.setProcess(n, cmd.Process.Pid) })
+		err := servers.RunChild(cmd, func() { noted = c.setProcess(n, cmd.Process.Pid) })
 		if noted = errors.Join(noted, c.setProcess(n, 0)); noted != nil || ctx.Err() != nil {
 			return noted
 		}

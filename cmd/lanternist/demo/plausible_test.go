@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -96,7 +97,7 @@ func TestPlausibleShopHasItsSize(t *testing.T) {
 // configureDemo creates the smallest shop and the files of its daemon. An error in the daemon's log fails the test.
 func configureDemo(t *testing.T, out io.Writer) *demonstration {
 	t.Helper()
-	ctx, server := t.Context(), devstack.PostgresServer(t, devstack.PostgresOptions{})
+	ctx, server := t.Context(), devstack.PostgresServer(t, servers.PostgresOptions{})
 	log := slog.New(slog.NewTextHandler(failing{t}, &slog.HandlerOptions{Level: slog.LevelError}))
 	c := &demonstration{Options: Options{
 		Workers: 2, Seed: testplan.Seed(t), Listen: FreeAddress(ctx, "127.0.0.1:0"), Out: out,

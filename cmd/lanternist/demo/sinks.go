@@ -13,7 +13,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 // joinWithin is the longest time for a service to start, including its download.
@@ -23,13 +23,13 @@ const joinWithin = 10 * time.Minute
 type demoSink struct {
 	name    string // for messages
 	section string // of the configuration
-	options devstack.Options
-	url     func(*devstack.Stack) string
+	options servers.Options
+	url     func(*servers.Stack) string
 }
 
 var demoSinks = []demoSink{
-	{"Redis", "redis", devstack.Options{Redis: &devstack.RedisOptions{}}, (*devstack.Stack).Redis},
-	{"Elasticsearch", "elasticsearch", devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{}}, (*devstack.Stack).Elasticsearch},
+	{"Redis", "redis", servers.Options{Redis: &servers.RedisOptions{}}, (*servers.Stack).Redis},
+	{"Elasticsearch", "elasticsearch", servers.Options{Elasticsearch: &servers.ElasticsearchOptions{}}, (*servers.Stack).Elasticsearch},
 }
 
 // services start beside the demo. When a service answers, it is added to the daemon's configuration.
@@ -43,7 +43,7 @@ type services struct {
 	settled sync.WaitGroup // done when each has joined or is known to be missing
 
 	mu     sync.Mutex
-	stacks []*devstack.Stack
+	stacks []*servers.Stack
 	errs   []error
 }
 
@@ -71,7 +71,7 @@ func (s *services) join(ctx context.Context, n deployment, service demoSink) err
 	ctx, cancel := context.WithTimeoutCause(ctx, joinWithin, fmt.Errorf("it was not up after %s", joinWithin))
 	defer cancel()
 	service.options.Progress = s.progress
-	stack, err := devstack.Start(ctx, service.options)
+	stack, err := servers.Start(ctx, service.options)
 	if err != nil {
 		return errors.Join(err, context.Cause(ctx))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/preview"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 )
@@ -53,7 +54,7 @@ func TestMissing(t *testing.T) {
 // TestLeastRights uses a server without logical replication, and its standby.
 func TestLeastRights(t *testing.T) {
 	needServices(t)
-	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
+	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
 	db := server.Database()
 	db.Exec(shop, "REVOKE ALL ON SCHEMA public FROM public; ALTER TABLE lines ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION p FOR TABLE orders")
 	db.Exec("CREATE ROLE reader LOGIN PASSWORD 'test'")

@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/awstest"
@@ -123,7 +124,7 @@ func TestRotationAtWebhook(t *testing.T) {
 }
 
 func TestRotationAtRedis(t *testing.T) {
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "redis-server"}})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "redis-server"}})
 	address := strings.TrimPrefix(stack.Redis(), "redis://")
 	admin := redis.NewClient(&redis.Options{Addr: address})
 	defer admin.Close()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/relaytest"
@@ -16,7 +17,7 @@ import (
 
 // server is a Redis of one test, and a client of its own.
 type server struct {
-	*devstack.Stack
+	*servers.Stack
 	client *redis.Client
 }
 
@@ -24,19 +25,19 @@ type server struct {
 // that LANTERNIST_REDIS_URL names. The option Program prevents that.
 func start(t *testing.T) server {
 	t.Helper()
-	return startWith(t, devstack.RedisOptions{Program: "redis-server"})
+	return startWith(t, servers.RedisOptions{Program: "redis-server"})
 }
 
 // startNew starts a Redis that drops repeated messages.
 func startNew(t *testing.T) server {
 	t.Helper()
-	return startWith(t, devstack.RedisOptions{Version: "8.8.0"})
+	return startWith(t, servers.RedisOptions{Version: "8.8.0"})
 }
 
-func startWith(t *testing.T, options devstack.RedisOptions) server {
+func startWith(t *testing.T, options servers.RedisOptions) server {
 	t.Helper()
 	options.Persist = true
-	stack := devstack.PrivateStack(t, devstack.Options{Redis: &options})
+	stack := devstack.PrivateStack(t, servers.Options{Redis: &options})
 	o, err := redis.ParseURL(stack.Redis())
 	if err != nil {
 		t.Fatal(err)

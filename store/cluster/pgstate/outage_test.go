@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -161,7 +162,7 @@ func TestFaultRestart(t *testing.T) {
 		Promise: "Nothing that was acknowledged is lost.",
 		Answer:  "nothing: the writer continues after the restart",
 	})
-	ctx, server := t.Context(), devstack.PostgresServer(t, devstack.PostgresOptions{})
+	ctx, server := t.Context(), devstack.PostgresServer(t, servers.PostgresOptions{})
 	db := server.Database()
 	s := open(t, db.URL(), "")
 	fence := take(t, s)

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestRestoreEndsTheTermBeforeTheNextWrite(t *testing.T) {
 	t.Parallel()
-	ctx, server := t.Context(), devstack.PostgresServer(t, devstack.PostgresOptions{})
+	ctx, server := t.Context(), devstack.PostgresServer(t, servers.PostgresOptions{})
 	s, err := Open(ctx, Config{URL: server.URL(), Outlast: true}, quiet)
 	check(t, err)
 	defer s.Close()

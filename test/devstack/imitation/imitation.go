@@ -6,11 +6,11 @@ package imitation
 import (
 	"github.com/alicebob/miniredis/v2"
 
-	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 func init() {
-	devstack.Imitate = func(address string) (devstack.Imitation, error) {
+	servers.Imitate = func(address string) (servers.Imitation, error) {
 		m := miniredis.NewMiniRedis()
 		return m, m.StartAddr(address)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/url"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -40,7 +41,7 @@ func mislead(withTables bool) func(*world) error {
 
 func (y *world) otherDatabase(withTables bool) (host string, db *session) {
 	if y.other == nil {
-		y.other = devstack.PostgresServer(y.t, devstack.PostgresOptions{Settings: map[string]string{"autovacuum": "off"}})
+		y.other = devstack.PostgresServer(y.t, servers.PostgresOptions{Settings: map[string]string{"autovacuum": "off"}})
 	}
 	admin := newSession(y.run, y.other.URL())
 	defer admin.close()

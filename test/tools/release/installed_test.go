@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -94,7 +95,7 @@ func TestReleaseImageServesADocument(t *testing.T) {
 	if err != nil || !x509.NewCertPool().AppendCertsFromPEM(certificates) {
 		t.Errorf("the image has no CAs: %v", err)
 	}
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE notes (id int PRIMARY KEY, body text)", "INSERT INTO notes VALUES (1, 'from a container')")
 	address := harness.Address(t)
 	config := fmt.Sprintf(containerConfig, address)

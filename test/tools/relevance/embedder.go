@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -42,7 +43,7 @@ type embedder struct {
 
 // openEmbedder returns an embedder whose file is in devstack's cache.
 func openEmbedder(model string) (*embedder, error) {
-	dir, err := devstack.CacheDir()
+	dir, err := servers.CacheDir()
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -18,12 +19,14 @@ type meiliServer string
 // rankMeilisearch starts a Meilisearch with its default ranking rules, and sends it the queries.
 func (s *session) rankMeilisearch(ctx context.Context, products []product, queries []shopQuery) (_ []ranking, err error) {
 	fmt.Fprintf(s.progress, "%s: loading the documents\n", meilisearch)
-	stack, err := devstack.Start(ctx, devstack.Options{Meilisearch: true, Progress: s.progress})
+	stack, err := servers.Start(ctx, servers.Options{
+		Others: map[string]servers.Starter{"meilisearch": devstack.StartMeilisearch}, Progress: s.progress,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("start the server: %w", err)
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	m := meiliServer(stack.Meilisearch())
+	m := meiliServer(stack.URL("meilisearch"))
 	if err := m.change(ctx, http.MethodPatch, "/indexes/products/settings", map[string][]string{
 		"searchableAttributes": {"name", "brand", "category", "description"}, "sortableAttributes": {"sold"},
 	}); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/gobuild"
 )
@@ -37,10 +38,11 @@ func measure(ctx context.Context, o options, out, progress io.Writer) (err error
 		return err
 	}
 	settings := map[string]string{"fsync": "off", "shared_buffers": "1GB", "max_wal_size": "8GB"}
-	stack, err := devstack.Start(ctx, devstack.Options{
-		Postgres: &devstack.PostgresOptions{Vectors: !o.words, Settings: settings},
-		Model:    !o.words, Progress: progress,
-	})
+	options := servers.Options{Postgres: &servers.PostgresOptions{Vectors: !o.words, Settings: settings}, Progress: progress}
+	if !o.words {
+		options.Others = map[string]servers.Starter{"model": devstack.StartModel}
+	}
+	stack, err := servers.Start(ctx, options)
 	if err != nil {
 		return fmt.Errorf("start services: %w", err)
 	}
@@ -52,7 +54,7 @@ func measure(ctx context.Context, o options, out, progress io.Writer) (err error
 	case o.catalog:
 		return s.measureRanks(ctx, out)
 	}
-	return s.measureJudged(ctx, stack.Model(), out)
+	return s.measureJudged(ctx, stack.URL("model"), out)
 }
 
 func (s *session) buildDaemon(ctx context.Context) error {
@@ -134,14 +136,14 @@ func (s *session) startSink(ctx context.Context, engine string) (address string,
 	if err := os.Unsetenv("LANTERNIST_ELASTICSEARCH_URL"); err != nil {
 		return "", nil, err
 	}
-	server := &devstack.ElasticsearchOptions{}
+	server := &servers.ElasticsearchOptions{}
 	if s.keystrokes > 0 {
 		server.Heap, server.Fast = "2g", true
 	}
 	if engine != elasticsearch {
 		server.Release = engine
 	}
-	stack, err := devstack.Start(ctx, devstack.Options{Elasticsearch: server, Progress: s.progress})
+	stack, err := servers.Start(ctx, servers.Options{Elasticsearch: server, Progress: s.progress})
 	if err != nil {
 		return "", nil, fmt.Errorf("start the server: %w", err)
 	}
