@@ -25,8 +25,8 @@ TESTRUN = TMPDIR=$(TEST_TMPDIR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_E
 	$(GO) run ./test/tools/testrun $(if $(CI),-strict) $(if $(SIZE),-timeout 3h) $(TESTFLAGS)
 
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
-RACE_WHOLE := ./store/journal ./store/cluster/... ./httpapi/access/...
-RACE_SHORT := ./store/mirror ./projectors ./httpapi ./daemon $(addprefix ./daemon/,callers capture confirm kind node schedule sinkreader sinks)
+RACE_WHOLE := ./store/journal ./store/cluster/... ./httpapi/access/... ./httpapi/live
+RACE_SHORT := ./store/mirror ./projectors ./httpapi ./daemon $(addprefix ./daemon/,callers capture follow kind node schedule sinks)
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 

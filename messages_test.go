@@ -73,7 +73,7 @@ func TestStoredReasonsAreWritten(t *testing.T) {
 }
 
 var (
-	notProduct = regexp.MustCompile(`^(\..+|bench|build|clients|docs|e2e|examples|internal/(testing|tools|console/web/lib))$|test$|testdata$`)
+	notProduct = regexp.MustCompile(`^(\..+|build|clients|docs|examples|internal/servers|httpapi/console/web/lib)$|test$|testdata$`)
 	// matcher matches the functions that look into their first argument.
 	matcher = regexp.MustCompile(`^(strings|bytes)\.(Contains|HasPrefix|HasSuffix|Cut\w*|Index|LastIndex|EqualFold)$|\.(MatchString|Find(All)?String\w*)$`)
 	// message matches the code of an expression that has a message.

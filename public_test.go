@@ -18,7 +18,7 @@ var public = []string{
 }
 
 func TestPublicPackagesDoNotImportTheDaemon(t *testing.T) {
-	daemon := regexp.MustCompile(`^` + module + `/(journal|mirror|control|views|projectors)(/|$)`)
+	daemon := regexp.MustCompile(`^` + module + `/(store|views|projectors)(/|$)`)
 	prometheus := regexp.MustCompile(`^github.com/prometheus/`)
 	for _, name := range public {
 		hasMetrics := name == "eventstore/decider" // RunnerConfig.Metrics is a prometheus.Registerer

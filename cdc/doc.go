@@ -23,4 +23,11 @@
 //     that a Session copied and the row that the Reader receives agree byte for byte.
 //
 // What a change means (events, their types and versions), and what is done with it, is left to others.
+//
+// The other packages of this folder:
+//
+//	ingest    moves transactions into journal and mirror, loads tables, and recovers after migrations and gaps
+//	identity  records which source, slot, journal and mirror belong together
+//
+// The folder may import schemas and the folders below it in ARCHITECTURE.md.
 package cdc

@@ -24,4 +24,6 @@
 //
 // Except for the inbox of Once, the package stores nothing. Only Wait, Await and Follow repeat requests. docs/reading/api.md
 // describes the API and its answers, and docs/search/search.md describes searches.
+//
+// The folder may import migrations and the folders below it in ARCHITECTURE.md.
 package client

@@ -30,7 +30,7 @@ import (
 	"github.com/lanternist/lanternist/views/plan"
 )
 
-// model has everything that outlasts a process. The source, the sinks and the engine's keys in the control store are in
+// model has everything that outlasts a process. The source, the sinks and the daemon's keys in the control store are in
 // memory. Reconcile, the projectors, the mirror and the journal are the real ones.
 type model struct {
 	t        *testing.T

@@ -61,7 +61,7 @@ func (s modelSink) Drop(_ context.Context, view string) error {
 	})
 }
 
-// modelStore has the generations of a projector. It fails the test if the engine breaks a rule.
+// modelStore has the generations of a projector. It fails the test if the daemon breaks a rule.
 type modelStore struct {
 	*modelDaemon
 	view      *views.View

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/vectors"
 )
 
-// Process has the parts of the engine that outlive the roles of a node, and opens the engine for each role.
+// Process has the parts of the daemon that outlive the roles of a node, and opens a deployment for each role.
 type Process struct {
 	options Options
 	log     *slog.Logger

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// maxMethods is how many methods a type of the engine or a package below it may have, including promoted ones.
+// maxMethods is how many methods a type of the daemon or a package below it may have, including promoted ones.
 const maxMethods = 40
 
 // declaredType has the methods that a type declares, and the types that it embeds.

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,6 +22,8 @@ var corePages = []string{
 	"README.md", "docs/start/tutorial.md",
 	"docs/guides/materialized-view.md", "docs/guides/schema-changes.md",
 }
+
+var update = flag.Bool("update", false, "write real outputs into example pages")
 
 // TestExamples runs the example pages of the core. With -update, it writes the real outputs into them.
 func TestExamples(t *testing.T) {

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,4 +26,13 @@ func TestReadmeAndPackageHaveOneMap(t *testing.T) {
 	if len(want) == 0 || !slices.Equal(got, want) {
 		t.Errorf("doc.go has the folders %q, and README.md has %q", got, want)
 	}
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }

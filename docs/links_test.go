@@ -1,4 +1,3 @@
-// Package docs only has tests of the pages beside it.
 package docs
 
 import (

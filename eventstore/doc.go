@@ -9,4 +9,12 @@
 // The SQL functions of package migrations keep these rules, not this package, so that they hold for every client. The
 // database has no order among streams that can be followed: an event with a lower position may commit later. To follow
 // events, read the journal.
+//
+// The other packages of this folder:
+//
+//	decider  commands on streams, and processes that are written in Go
+//	folds    tables that are computed from streams
+//	process  what a process decides; below it, processfile reads its YAML, executor runs it, and inspect reads it
+//
+// The folder may import projectors and the folders below it in ARCHITECTURE.md.
 package eventstore

@@ -8,4 +8,6 @@
 //   - Every function has a fixed search_path, so the settings of a caller's session do not affect it.
 //
 // A migration that has been released is never changed. A later one changes what it created.
+//
+// The folder may import event and the folders below it in ARCHITECTURE.md.
 package migrations

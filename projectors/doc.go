@@ -34,4 +34,18 @@
 //
 // Package sink has what sinks implement. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.
+//
+// The other packages of this folder:
+//
+//	sink                     the contract that every sink implements, and the classes of errors
+//	search, cache, postgres  the sinks: Elasticsearch, Redis and Postgres
+//	vectors                  calls embedders, and keeps their results
+//	verify                   compares sinks with their definitions
+//	asof, history            views as of a moment; earlier states of one document
+//	stream                   hands the journal's events to a handler
+//	envelopes, consumers     the form of events for consumers; which of them each consumer gets
+//	relay, queue, audit      deliver them to brokers and webhooks, to workers, and to an index
+//	tracing                  continues traces from a commit to its documents
+//
+// The folder may import views and the folders below it in ARCHITECTURE.md.
 package projectors

@@ -110,10 +110,10 @@ func phaseDiagram() string {
 	return "```mermaid\nstateDiagram-v2\n    state active {\n" + active.String() + "    }\n" + strings.Join(edges, "\n") + "\n```\n"
 }
 
-func TestArchitectureHasThePhases(t *testing.T) {
-	page, err := os.ReadFile("../ARCHITECTURE.md")
+func TestDesignHasThePhases(t *testing.T) {
+	page, err := os.ReadFile("DESIGN.md")
 	check(t, err)
 	if want := phaseDiagram(); !strings.Contains(string(page), want) {
-		t.Errorf("ARCHITECTURE.md lacks this diagram:\n%s", want)
+		t.Errorf("DESIGN.md lacks this diagram:\n%s", want)
 	}
 }

@@ -1,14 +1,3 @@
-// Package schemas stores every version of every captured table's definition, and derives event
-// types and JSON Schemas from them.
-//
-// A definition is identical to another when relation, qualified name, columns (name, type, not null, number), key and
-// replica identity are. Each definition gets an ID, unique over all tables, that journal entries and mirror
-// rows refer to, and for its table a Version, which goes up by one when the columns change. Both are durable
-// before Register returns, and are never given twice. A definition with other labels of an enum, another collation or
-// another base of a domain gets its own ID, and keeps the Version. So does one that completes an incomplete definition.
-//
-// Invariants: a Schema returned by the registry is immutable; Schema(id) answers for every ID ever given, so
-// that old journal entries stay readable. How a row is written as JSON is left to package row.
 package schemas
 
 import (

@@ -12,6 +12,18 @@
 //
 // Writing documents to sinks, versions, retries and the order of work are left to package projectors.
 //
+// The other packages of this folder:
+//
+//	query             what readers ask of any sink, and what they get
+//	words, match      what a word is, and how a query matches and scores
+//	typed, searchbox  from typed text to a query; the steps of such a search on any engine
+//	embedding         the text from which a vector is made
+//	trust             up to which position a view can be trusted
+//	plan              what differs between a deployment and a configuration
+//	starter           the views and settings that init guesses
+//
+// The folder may import cdc and the folders below it in ARCHITECTURE.md.
+//
 // # Definitions
 //
 //	view: order_summary              # lower-case letters, digits, _

@@ -98,11 +98,11 @@ func TestDiagramOfTables(t *testing.T) {
 		}
 	}
 	diagram += "```\n"
-	page, err := os.ReadFile("../../ARCHITECTURE.md")
+	page, err := os.ReadFile("DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), diagram) {
-		t.Errorf("ARCHITECTURE.md lacks this diagram:\n%s", diagram)
+		t.Errorf("DESIGN.md lacks this diagram:\n%s", diagram)
 	}
 }

@@ -45,7 +45,7 @@ type FollowOptions struct {
 }
 
 // Follower keeps the mirror of a node equal to the leader's. It applies the journal, and loads the tables that the
-// leader has loaded; see package cluster. It writes only to the mirror. In the source it creates only temporary slots.
+// leader has loaded; see cluster.LoadKeeper. It writes only to the mirror. In the source it creates only temporary slots.
 // Its methods are safe for concurrent use.
 type Follower struct {
 	cfg      *config.Config

@@ -77,7 +77,7 @@ func isAny(err error, targets ...error) bool {
 	return false
 }
 
-// step moves the mirror to the leader's position. The order matters: see package cluster.
+// step moves the mirror to the leader's position. The order matters: see cluster.LoadKeeper.
 func (f *Follower) step(ctx context.Context) error {
 	var to position
 	p, _, live := f.feed.Last()

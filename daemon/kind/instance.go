@@ -16,7 +16,7 @@ import (
 
 // Instance is an open object. Its kind sets the fields; each may be nil.
 type Instance struct {
-	// Projector appears in status and metrics. The API replays it, and redrives its dead letters. The engine ends the
+	// Projector appears in status and metrics. The API replays it, and redrives its dead letters. The daemon ends the
 	// claim that its name has on the journal when the object is removed.
 	Projector interface {
 		httpapi.Replayer
@@ -30,7 +30,7 @@ type Instance struct {
 	// Close releases connections. It is called once: after tasks, replays and redrives have ended, or to end them if
 	// they do not stop in time.
 	Close func() error
-	// Release frees the resources that a replacement would reuse. The engine calls it after Close when it removes
+	// Release frees the resources that a replacement would reuse. The daemon calls it after Close when it removes
 	// the object.
 	Release func()
 	// Backlog returns what a removal would delete. It does no I/O.
@@ -39,7 +39,7 @@ type Instance struct {
 	Value any
 }
 
-// Handle is the engine's side of an instance: it runs the work of the instance, and stops it. It is safe for concurrent
+// Handle is the daemon's side of an instance: it runs the work of the instance, and stops it. It is safe for concurrent
 // use.
 type Handle struct {
 	*Instance

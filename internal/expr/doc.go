@@ -13,7 +13,7 @@
 //  4. plan.go replaces each planned call by one that handles nulls and decimals (call.go), or that evaluates its
 //     arguments only as far as needed (logic.go). Other values reach cel-go's own function.
 //
-// Callers supply variables and their values. Package expr converts columns, and package expr writes results.
+// Callers supply variables and their values.
 //
 // column.go and json.go convert values from columns and to JSON. rule.go compiles the expressions of access rules.
 package expr

@@ -12,7 +12,7 @@ import (
 // The linter cannot check this, because it does not tell the creation of a value from a pointer to its type.
 func TestNoOtherPackageBuildsClients(t *testing.T) {
 	creation := regexp.MustCompile(`(?m)[^*\w](http\.(Client|Transport)|tls\.Config)([{)]|$)`)
-	exempt := regexp.MustCompile(`^(\..+|bench|clients?|examples|internal/(testing|tools|cloud/outgoing))$|test(data|\.go)?$`)
+	exempt := regexp.MustCompile(`^(\..+|clients?|examples|internal/(servers|outgoing))$|test(data|\.go)?$`)
 	const server = "httpapi/connections.go"
 	root := os.DirFS("../..")
 	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {

@@ -23,7 +23,7 @@ import (
 //   - An event is skipped only if the journal has a later one for its document, or the document is withdrawn.
 //   - A document is sent only if the journal has its checksum, unless the journal is full.
 //
-// Package postgres writes the ledger, and the engine captures it. DESIGN.md has the reasons.
+// Package postgres writes the ledger, and the daemon captures it. DESIGN.md has the reasons.
 
 const (
 	// sendEvery is the number of changes after which a document is sent although it has changed again. A consumer that
