@@ -17,8 +17,8 @@ import (
 // DiffMax is the largest number of fields that Diff returns.
 const DiffMax = 20
 
-// Difference is a value that differs. Without Got or Want, the value is missing on that side.
-type Difference struct {
+// Field is a value that differs. Without Got or Want, the value is missing on that side.
+type Field struct {
 	Path string          `json:"path"` // "items[2].sku"; "" is the whole document
 	Got  json.RawMessage `json:"got,omitempty"`
 	Want json.RawMessage `json:"want,omitempty"`
@@ -30,14 +30,14 @@ func Same(got, want []byte) bool {
 }
 
 // Diff returns the fields in which a document differs from the expected one, at most DiffMax.
-func Diff(got, want []byte) []Difference { return DiffUpTo(DiffMax, got, want) }
+func Diff(got, want []byte) []Field { return DiffUpTo(DiffMax, got, want) }
 
 // DiffUpTo is Diff with another limit.
-func DiffUpTo(most int, got, want []byte) []Difference {
+func DiffUpTo(most int, got, want []byte) []Field {
 	a, errA := decodeValue(got)
 	b, errB := decodeValue(want)
 	if errA != nil || errB != nil {
-		return []Difference{{Got: show(got, errA), Want: show(want, errB)}}
+		return []Field{{Got: show(got, errA), Want: show(want, errB)}}
 	}
 	d := differ{most: most}
 	d.value("", a, b)
@@ -75,11 +75,11 @@ func encode(v any) json.RawMessage {
 }
 
 type differ struct {
-	fields []Difference
+	fields []Field
 	most   int
 }
 
-func (d *differ) add(f Difference) {
+func (d *differ) add(f Field) {
 	if len(d.fields) < d.most {
 		d.fields = append(d.fields, f)
 	}
@@ -106,7 +106,7 @@ func (d *differ) value(path string, got, want any) {
 			return
 		}
 	}
-	d.add(Difference{Path: path, Got: encode(got), Want: encode(want)})
+	d.add(Field{Path: path, Got: encode(got), Want: encode(want)})
 }
 
 // scalar reports whether a decoded value can be compared with ==.
@@ -130,9 +130,9 @@ func (d *differ) object(path string, got, want map[string]any) {
 		w, has := want[name]
 		switch {
 		case !had:
-			d.add(Difference{Path: at, Want: encode(w)})
+			d.add(Field{Path: at, Want: encode(w)})
 		case !has:
-			d.add(Difference{Path: at, Got: encode(g)})
+			d.add(Field{Path: at, Got: encode(g)})
 		default:
 			d.value(at, g, w)
 		}
@@ -144,9 +144,9 @@ func (d *differ) list(path string, got, want []any) {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		switch {
 		case i >= len(got):
-			d.add(Difference{Path: at, Want: encode(want[i])})
+			d.add(Field{Path: at, Want: encode(want[i])})
 		case i >= len(want):
-			d.add(Difference{Path: at, Got: encode(got[i])})
+			d.add(Field{Path: at, Got: encode(got[i])})
 		default:
 			d.value(at, got[i], want[i])
 		}

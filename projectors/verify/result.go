@@ -99,7 +99,7 @@ type Difference struct {
 }
 
 // Field is a field with a wrong value.
-type Field = jsonscan.Difference
+type Field = jsonscan.Field
 
 // Progress is the progress of a comparison.
 type Progress struct {
