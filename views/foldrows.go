@@ -6,7 +6,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 )
 
-// These repeat names of the packages folds and domain, which import this one.
+// These repeat names of the packages folds and envelopes, which import this one.
 const (
 	firstFoldOID    = 1<<32 - 1<<16
 	foldNamespace   = "folds"
