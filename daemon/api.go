@@ -51,7 +51,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		Changes: n, Source: n.capture, Outages: n.capture,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store, Folds: n.folds,
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
-		Translator: translator, Consumers: n.host.consumers,
+		Translator: translator, Consumers: n.host.consumers, Ages: &n.options.access.Ages,
 		Warnings: func() []string {
 			now := n.state.get()
 			return slices.Concat(events.RuleWarnings(translator, now.tables.captured()), events.OutboxWarnings(now.config, n.stores.Registry, now.tables.captured()),
@@ -116,7 +116,7 @@ func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Con
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
 		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,
-		Origins: a.Origins, Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness, Ages: &a.Ages,
+		Origins: a.Origins, Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness,
 	}
 }
 

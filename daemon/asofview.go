@@ -30,7 +30,7 @@ func MakeAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, view st
 		}
 		made, err := d.host.past.Freeze(ctx, now, moment, into, progress)
 		if err == nil {
-			shown := httpapi.FrozenStatusOf(made)
+			shown := httpapi.FrozenStatusOf(&made.Record)
 			status = &shown
 		}
 		return err

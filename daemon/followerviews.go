@@ -49,6 +49,7 @@ func (f *FollowerViews) NewAPI(ctx context.Context, feed *capture.Follower, node
 		return nil, err
 	}
 	parts := httpapi.Parts{Node: node, Source: feed, Load: feed.LoadStatus, Metrics: prometheus.NewRegistry(), Translator: translator, Claims: claims}
+	parts.Ages = &f.options.access.Ages
 	return rs.newServer(roleConfig(rs.cfg, f.options, rs.lineage), parts, verifier{source: source, folds: feed.Folds, ask: feed.RequestPosition}, nil)
 }
 

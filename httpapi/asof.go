@@ -119,7 +119,7 @@ func (s *asofRoutes) asofPlan(plan *asof.Plan) jobPlan {
 			if err := s.views.put(v); err != nil {
 				return err
 			}
-			status := frozenStatus(&made.Record)
+			status := FrozenStatusOf(&made.Record)
 			detail.result, detail.checkpoint = &status, made.Checkpoint
 			j.change(func(any) any { return detail })
 			return nil

@@ -123,3 +123,18 @@ func (g *gate) awaitChange(ctx context.Context, r *http.Request, n need) bool {
 	}
 	return false
 }
+
+// admission records how a restricted caller was authenticated.
+type admission struct {
+	credential string
+	changed    <-chan struct{} // from Config.accessChanged, before the authentication
+}
+
+// admissionKey is the context key of an Admission.
+type admissionKey struct{}
+
+// hasExpired reports whether t has passed. The zero time never expires.
+func hasExpired(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
+
+// errExpired refuses a live query whose credential has expired.
+var errExpired = &access.Refusal{Reason: "the credential has expired"}

@@ -14,3 +14,12 @@ func discardUnusedBody(ctx huma.Context, next func(huma.Context)) {
 	}
 	next(ctx)
 }
+
+// Limits of appends. Their bodies are larger than those of other requests, so fewer are read at once.
+const (
+	maxAppendBytes = 1 << 20
+	maxAppends     = 128
+)
+
+// maxNodeBodyBytes bounds the body of a request between nodes, which can have the definitions of all views.
+const maxNodeBodyBytes = 16 << 20

@@ -34,7 +34,7 @@ func (b claimsBasis) outdated(ctx context.Context) bool {
 
 // isStale reports whether the mirror is older than access.max_staleness.
 func (b claimsBasis) isStale(ctx context.Context) bool {
-	bound := b.views.cfg.maxStaleness()
+	bound := maxStaleness(b.views.cfg)
 	return bound != 0 && !b.views.clock.within(ctx, bound, b.views.mirroredLSN)
 }
 

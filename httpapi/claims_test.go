@@ -49,7 +49,7 @@ func newClaimsWorld(t *testing.T, change ...func(*Config)) *claimsWorld {
 	must(t, err)
 	compiled, err := views.Compile(defs, []*row.Schema{w.table})
 	must(t, err)
-	s.views.wait, s.views.claims = s.wait, rules.NewClaimsStore(s.mirror, s.journal, func(string) (rules.ClaimsSource, error) {
+	s.views.wait, s.views.claims = s.reads.wait, rules.NewClaimsStore(s.mirror, s.journal, func(string) (rules.ClaimsSource, error) {
 		if w.paused.Load() {
 			return rules.ClaimsSource{}, errors.New(marker)
 		}

@@ -41,8 +41,6 @@ type Config struct {
 	MaxStaleness func() time.Duration
 	// Reopens reports whether another Server follows at once in the Lobby, and answers waiting reads. Optional.
 	Reopens func() bool
-	// Ages has the ages of positions from earlier servers of the process, for MaxStaleness. Default: none.
-	Ages *Ages
 	// Tuning returns the current synonyms and other settings of a view's searches. Default: no view has any.
 	Tuning func(view string) searchbox.Tuning
 	// Embed returns the vector of a searched text. Default: searches by meaning use words alone.
@@ -234,4 +232,21 @@ func isLoopback(host string) bool {
 	}
 	ip, err := netip.ParseAddr(host)
 	return err == nil && ip.Unmap().IsLoopback()
+}
+
+// The places that a document is read from: the values of wait_for, and of the header Lanternist-Read-From.
+const (
+	fromSink   = "sink"
+	fromMirror = "mirror"
+)
+
+// policyOf returns the current policy of a view, or nil.
+func (c *Config) policyOf(view string) *rules.Policy {
+	switch {
+	case c.Policy != nil:
+		return c.Policy(view)
+	case c.Rules != nil:
+		return rules.PolicyOf(c.Rules(view))
+	}
+	return nil
 }

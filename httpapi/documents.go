@@ -142,11 +142,11 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	}
 	doc := got.docs[0]
 	if doc.Body == nil {
-		missing := problem(codeDocumentNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
+		missing := got.pos.problem(codeDocumentNotFound, "view %s has no document %q", r.name(), in.ID)
 		if r.view.Definition.NeedsExactIDs() {
 			missing.Detail += "; its ids are compared by their exact text, so an equal value in another spelling finds nothing"
 		}
-		missing.headers.Set("Lanternist-Read-From", got.from)
+		missing.GetHeaders().Set("Lanternist-Read-From", got.from)
 		return nil, missing
 	}
 	out := &getOutput{
@@ -237,7 +237,7 @@ func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id str
 	}
 	switch {
 	case failed && (doc.Body == nil || version > doc.Version):
-		return document{}, documentFailed(r.name(), id).at(pos)
+		return document{}, pos.addTo(documentFailed(r.name(), id))
 	case err != nil:
 		return doc, sinkProblem(ctx, s.log, r.view, r.projector(), err)
 	}
@@ -258,7 +258,7 @@ func (s *documentRoutes) readRestricted(ctx context.Context, r *viewReader, id s
 	}
 	version, _, err := s.letters.Failed(ctx, r.projector().Status().Projector, id)
 	if err != nil {
-		return document{}, r.lettersProblem(ctx, err).at(pos)
+		return document{}, pos.addTo(r.lettersProblem(ctx, err))
 	}
 	if version > doc.Version {
 		return document{ID: id}, nil

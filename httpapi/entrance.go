@@ -25,6 +25,7 @@ import (
 // Entrance listens on the API's port while the daemon starts. It answers health, readiness, status, metrics and
 // whoami, and every other request with 503 and the reason. Leave hands its listener over to the Server.
 type Entrance struct {
+	cfg      *Config
 	gate     *gate
 	started  time.Time
 	http     *http.Server
@@ -58,7 +59,7 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 		return nil, fmt.Errorf("http: %w", err)
 	}
 	e := &Entrance{
-		gate: newGate(&cfg, log, newRequestMetrics(), nil), started: time.Now(),
+		cfg: &cfg, gate: newGate(&cfg, log, nil), started: time.Now(),
 		listener: listener.(*net.TCPListener), served: make(chan error, 1),
 	}
 	e.Report("")
@@ -132,23 +133,24 @@ func (l lentListener) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
 
 func (e *Entrance) routes() http.Handler {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(e.gate.metrics.requests, e.gate.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return 0 }))
+	registry.MustRegister(append(e.gate.Collectors(), newGauge(readyMetric, readyHelp, func() float64 { return 0 }))...)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+healthPath, func(w http.ResponseWriter, r *http.Request) {
-		writeBody(w, healthOf(r.Context(), e.gate.cfg, e.disks.Waiting(), "starting").Body)
+		writeBody(w, healthOf(r.Context(), e.cfg, e.disks.Waiting(), "starting").Body)
 	})
 	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
-		status := unknownStatus(e.gate.cfg, e.started, e.why())
+		status := unknownStatus(e.cfg, e.started, e.why())
 		status.Disks = append(status.Disks, e.disks.Waiting()...)
 		writeBody(w, status)
 	})
 	mux.HandleFunc("GET "+whoamiPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if access.FromContext(r.Context()).ClaimsFrom != nil {
-			writeProblem(w, claimsUnavailable())
+		body, refusal := WhoamiWithoutViews(r.Context())
+		if refusal != nil {
+			writeProblem(w, refusal)
 			return
 		}
-		writeBody(w, whoami(r.Context()))
+		writeBody(w, body)
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
@@ -158,15 +160,15 @@ func (e *Entrance) routes() http.Handler {
 		}
 		reason := ""
 		// With authentication, omit the reason: this route is public, and the reason may name users.
-		if !e.gate.cfg.authenticates() {
+		if !e.cfg.authenticates() {
 			reason = ": " + e.why()
 		}
 		writeProblem(w, problem(codeNotReady, "not ready: the daemon is starting%s", reason))
 	})
-	console.Register(mux, e.gate.cfg.authenticates())
+	console.Register(mux, e.cfg.authenticates())
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		reason := ""
-		if e.gate.cfg.allows(r.Context(), access.Monitor) {
+		if e.cfg.allows(r.Context(), access.Monitor) {
 			reason = ": " + e.why()
 		}
 		p := problem(codeUnavailable, "the daemon is starting%s", reason)

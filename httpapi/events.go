@@ -32,10 +32,10 @@ type eventRoutes struct {
 	letters      *deadletter.Store
 	log          *slog.Logger
 	names        eventNames
+	reads        *Service
 	schemas      Schemas
 	translator   *envelopes.Translator
 	views        *servedViews
-	wait         *waiter
 }
 
 // EventsFilter selects the events of a request.

@@ -25,24 +25,11 @@ import (
 // eventStoreRoutes appends to streams and reads them.
 type eventStoreRoutes struct {
 	cfg        *Config
-	documents  *documentRoutes
+	reads      *Service
 	log        *slog.Logger
 	store      *eventstore.Store
 	translator *envelopes.Translator
 	views      *servedViews
-}
-
-// Limits of appends. Their bodies are larger than those of other requests, so fewer are read at once.
-const (
-	maxAppendBytes = 1 << 20
-	maxAppends     = 128
-)
-
-const streamsPath = "/v1/streams"
-
-// isAppend reports whether a POST request to a path is an append.
-func isAppend(path string) bool {
-	return path == streamsPath || strings.HasPrefix(path, streamsPath+"/")
 }
 
 // NewEvent is an event that a client appends.
@@ -151,7 +138,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if in.Project == "" {
 		return out, nil
 	}
-	document, err := s.documents.getProjected(ctx, &getInput{View: in.Project, ID: in.ID, WaitFor: in.WaitFor, Freshness: Freshness{After: out.Position, Wait: in.Wait}})
+	document, err := s.reads.Projected(ctx, in.Project, in.ID, in.WaitFor, Freshness{After: out.Position, Wait: in.Wait})
 	if err != nil {
 		why, ok := errors.AsType[*Problem](err)
 		if !ok {
@@ -172,11 +159,10 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 
 // checkProject determines which document the answer to an append includes, and sets in.ID. Its error is a Problem.
 func (s *eventStoreRoutes) checkProject(ctx context.Context, in *appendInput) error {
-	r, err := s.views.open(ctx, in.Project)
+	v, err := s.views.Readable(ctx, in.Project)
 	if err != nil {
 		return err
 	}
-	v := r.view
 	if _, err := s.cfg.waitTime(in.Wait); err != nil {
 		return err
 	}

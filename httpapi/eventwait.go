@@ -9,10 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
-	"github.com/lanternist/lanternist/store/mirror"
 )
 
 type eventWaitInput struct {
@@ -41,23 +39,6 @@ func (s *eventRoutes) registerEventWait(api huma.API) {
 		http.StatusNotFound, http.StatusGone, http.StatusServiceUnavailable, http.StatusGatewayTimeout), s.waitForEvent)
 }
 
-// polled is a projector that does not signal changes, so its status must be polled. A changed configuration may
-// replace it meanwhile.
-type polled struct {
-	views *servedViews
-	first Replayer
-}
-
-func (p polled) Watermark() (mirror.Progress, <-chan struct{}) {
-	status := p.first.Status()
-	if status.State == projectors.StateStopped {
-		if now, err := p.views.projector(status.Projector); err == nil {
-			status = now.Status()
-		}
-	}
-	return mirror.Progress{Offset: status.Offset, LSN: status.LSN}, nil
-}
-
 // waitForEvent answers when the projector's watermark has passed the event's transaction, even if the projector had
 // nothing to do for it.
 func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*eventWaitOutput, error) {
@@ -76,25 +57,17 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	if err != nil {
 		return nil, err
 	}
-	ctx, drained := untilDrained(ctx, s.ending)
-	defer drained()
-	ctx, cancel = context.WithDeadline(ctx, until)
-	defer cancel()
-	var mark marked = polled{s.views, p}
-	if m := traitsOf(p).marked; m != nil {
-		mark = m
-	}
-	last, err := s.wait.await(ctx, mark, goal{offset: found.Place.Offset})
-	reached := s.cfg.tokenAt(last.at.LSN)
+	at, err := s.reads.AwaitOffset(ctx, p, found.Place.Offset, until)
+	reached := s.cfg.tokenAt(at.LSN)
 	if err == nil {
 		return &eventWaitOutput{Body: eventWaitBody{
 			EventID: found.ID, EventType: found.Type, Offset: found.Place.String(), Projector: in.Projector, Position: reached,
 		}}, nil
 	}
-	refused := s.wait.refusal(ctx, p.Status(), err)
-	if refused == nil {
+	refused, ok := errors.AsType[*Problem](err)
+	if !ok {
 		refused = problem(codeTokenNotReached, "projector %s is at offset %d, and has not reached event %s at %s in time",
-			in.Projector, uint64(last.at.Offset), found.ID, found.Place)
+			in.Projector, uint64(at.Offset), found.ID, found.Place)
 	}
 	refused.Wanted, refused.Reached = s.cfg.tokenAt(found.Transaction.LSN), reached
 	return nil, refused.retryAfter(time.Second)

@@ -27,7 +27,7 @@ func TestWaitForEvent(t *testing.T) {
 	answers := make(chan eventWaitBody, 1)
 	go func() { answers <- into[eventWaitBody](t, w.get(path+"&wait=30s").want(t, 200)) }()
 	devstack.Eventually(t, time.Minute, func() error {
-		if n := len(w.server.wait.places); n != 1 {
+		if n := w.server.reads.Waiting(); n != 1 {
 			return fmt.Errorf("%d are waiting", n)
 		}
 		return nil

@@ -18,12 +18,12 @@ const maxFoldReads = 4
 
 // foldRoutes reads the rows of folds, also as they were earlier.
 type foldRoutes struct {
-	cfg     *Config
-	folds   *folds.Set // may be nil
-	log     *slog.Logger
-	outages Outages       // may be nil
-	reads   chan struct{} // has an element for each request that folds
-	wait    *waiter
+	cfg    *Config
+	folds  *folds.Set // may be nil
+	log    *slog.Logger
+	outage func() *Outage // may be nil
+	reads  chan struct{}  // has an element for each request that folds
+	wait   *waiter
 }
 
 type foldInput struct {
@@ -95,7 +95,7 @@ func (s *foldRoutes) reach(ctx context.Context, f Freshness) error {
 	defer drained()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	if s.outages != nil && s.outages.Outage() != nil { // the token may be of another server's log
+	if s.outage != nil && s.outage() != nil { // the token may be of another server's log
 		if leave, err := s.wait.enter(); err == nil {
 			<-ctx.Done() // an outage lasts as long as this server
 			leave()

@@ -267,7 +267,7 @@ func TestStreamOutlivesOtherChanges(t *testing.T) {
 	g.keys.Edit(report)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/status/stream", nil)
 	r.Header.Set("Authorization", accesstest.Authorization("monitor"))
-	ctx, stop := newGate(g.server.cfg, quiet, newRequestMetrics(), nil).whilePermitted(r, parseNeed("monitor"))
+	ctx, stop := newGate(g.server.cfg, quiet, nil).whilePermitted(r, parseNeed("monitor"))
 	defer stop()
 	for i := range 3 {
 		if i > 0 {

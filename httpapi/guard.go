@@ -2,9 +2,7 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
-	"maps"
 	"net"
 	"net/http"
 	"runtime/debug"
@@ -13,22 +11,26 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/access"
-	"github.com/lanternist/lanternist/httpapi/console"
 )
 
 // gate answers or refuses requests before a route does, and counts them.
 type gate struct {
-	cfg     *Config
-	log     *slog.Logger
-	metrics *metrics
-	node    Node // nil unless it guards the port of a node of a cluster
-	limiter *access.Limiter
-	audit   *auditLog
+	cfg      *Config
+	log      *slog.Logger
+	metrics  *metrics
+	fromNode func(*http.Request) bool // nil unless it guards the port of a node of a cluster
+	limiter  *access.Limiter
+	audit    *auditLog
 }
 
-func newGate(cfg *Config, log *slog.Logger, metrics *metrics, node Node) *gate {
-	return &gate{cfg: cfg, log: log, metrics: metrics, node: node, limiter: access.NewLimiter(), audit: newAuditLog(log)}
+// newGate returns a gate. On the port of a node of a cluster, fromNode reports whether a node has sent a request.
+// Elsewhere it is nil.
+func newGate(cfg *Config, log *slog.Logger, fromNode func(*http.Request) bool) *gate {
+	return &gate{cfg: cfg, log: log, metrics: newRequestMetrics(), fromNode: fromNode, limiter: access.NewLimiter(), audit: newAuditLog(log)}
 }
+
+// Limiter returns the limiter that the gate applies to callers.
+func (g *gate) Limiter() *access.Limiter { return g.limiter }
 
 // guard checks every request before it is handled: web pages of other origins may only do what http.cors allows, the
 // number of requests in flight is bounded, and a credential with the route's scope is required. next finds the principal
@@ -99,7 +101,7 @@ func (g *gate) boundBody(next http.Handler) http.Handler {
 	appending := make(chan struct{}, maxAppends)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		size := int64(maxBodyBytes)
-		if g.node != nil && strings.HasPrefix(r.URL.Path, NodesPath) {
+		if g.fromNode != nil && strings.HasPrefix(r.URL.Path, NodesPath) {
 			size = maxNodeBodyBytes
 		}
 		if isApply(r) { // its checks have no overall time limit, and the client needs their result
@@ -137,17 +139,6 @@ func (g *gate) withoutPrefix(next http.Handler) http.Handler {
 		next.ServeHTTP(w, r)
 	})
 }
-
-// isPublic reports whether a request needs no credential. The route of subscriptions checks its ticket itself.
-func isPublic(r *http.Request) bool {
-	return isProbe(r.URL.Path) || console.Serves(r.URL.EscapedPath()) || strings.HasPrefix(r.URL.Path, subscriptionsPath)
-}
-
-// isApply reports whether a request, whose path has no prefix, starts an apply.
-func isApply(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Path == "/v1/apply" }
-
-// isProbe reports whether a path is that of health or readiness.
-func isProbe(path string) bool { return path == healthPath || path == readyPath }
 
 // count measures requests by route and status.
 func (g *gate) count(next http.Handler) http.Handler {
@@ -217,12 +208,3 @@ func (r *statusRecorder) Write(b []byte) (int, error) {
 
 // Unwrap lets http.ResponseController reach the original writer.
 func (r *statusRecorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
-
-// writeProblem answers with a problem outside of an operation. It ignores write errors: the client may have
-// disconnected.
-func writeProblem(w http.ResponseWriter, p *Problem) {
-	maps.Copy(w.Header(), p.headers)
-	w.Header().Set("Content-Type", "application/problem+json")
-	w.WriteHeader(p.Status)
-	_ = json.NewEncoder(w).Encode(p)
-}

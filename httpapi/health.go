@@ -12,11 +12,6 @@ import (
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-const (
-	healthPath = "/healthz"
-	readyPath  = "/readyz"
-)
-
 // The values of the parameter "for".
 const (
 	readyForReads    = "reads"    // for load balancers

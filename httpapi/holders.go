@@ -6,16 +6,70 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
 )
+
+// Holders reaches the other nodes of a cluster, and the views that they run.
+type Holders interface {
+	// Holder returns the name of the other node that runs a view. It returns "" if this node runs it, or none does.
+	Holder(view string) string
+	// View returns a view that is read from its sinks, or nil.
+	View(name string) *View
+	// AskHolders sends a GET to each other node that runs views. These answer only for themselves.
+	AskHolders(ctx context.Context, path string) []Answer
+	// Get answers a GET as if a client had sent it.
+	Get(ctx context.Context, target string) Answer
+}
+
+// Answer is the answer of a node to another node.
+type Answer struct {
+	Node   string
+	Views  []string // that the node runs
+	Status int
+	Header http.Header
+	Body   []byte
+	Err    error // set if the node has not answered
+}
+
+// Position is how far a generation of a view is.
+type Position struct {
+	Generation int
+	Offset     event.Offset
+	LSN        pglogrepl.LSN
+	// Time is when the documents were known to reflect everything that the source had sent.
+	Time time.Time
+	// Current is like Time, for access.max_staleness. It is zero unless the holder has confirmed it since its start.
+	Current time.Time
+	// Withholds reports that the generation may have documents of a tenant whose schema is gone.
+	Withholds bool
+}
+
+// Positions returns the position of each projector of a view, by its name.
+func (s *Service) Positions() map[string]Position {
+	all := map[string]Position{}
+	for _, v := range s.views.all() {
+		for _, p := range v.projectors() {
+			status := p.Status()
+			progress, _ := p.Watermark()
+			pos := s.wait.position(p, readScope{}, progress)
+			tenants, known := tenantsOf(p)
+			all[status.Projector] = Position{
+				Generation: status.Generation, Offset: pos.offset, LSN: pos.lsn, Time: pos.at,
+				Current: readScope{}.currentAt(p, s.views.mirror, s.views.clock.currentAt(pos.lsn)), Withholds: !known || len(tenants.gone) > 0,
+			}
+		}
+	}
+	return all
+}
 
 // askHolders calls use with the answer of each other node that runs views. It returns the views of nodes that have not
 // answered, each with the reason. Without a cluster it does nothing.
-func askHolders[T any](ctx context.Context, node Node, path string, use func(views []string, body *T)) (missing []string) {
+func askHolders[T any](ctx context.Context, node Holders, path string, use func(views []string, body *T)) (missing []string) {
 	if node == nil {
 		return nil
 	}
@@ -44,50 +98,6 @@ func incomplete(missing []string) error {
 	return problem(codeUnavailable, "%s", strings.Join(missing, "; ")).retryAfter(time.Second)
 }
 
-// clusterStatus returns Status with the projectors, jobs and dead letters of the other nodes.
-func (s *Server) clusterStatus(ctx context.Context) Status {
-	status := s.Status()
-	if s.node == nil {
-		return status
-	}
-	missing := askHolders(ctx, s.node, "/v1/status", func(views []string, other *Status) {
-		theirs := func(d deadletter.Depth) bool { return slices.Contains(views, viewOfProjector(d.Projector)) }
-		replace := func(own, others []deadletter.Depth) []deadletter.Depth {
-			others = slices.DeleteFunc(others, func(d deadletter.Depth) bool { return !theirs(d) })
-			return append(slices.DeleteFunc(own, theirs), others...)
-		}
-		status.Projectors, status.Jobs = append(status.Projectors, other.Projectors...), append(status.Jobs, other.Jobs...)
-		status.NotReady = append(status.NotReady, other.NotReady...)
-		status.DeadLetters = replace(status.DeadLetters, other.DeadLetters)
-		status.InactiveDeadLetters = replace(status.InactiveDeadLetters, other.InactiveDeadLetters)
-	})
-	sortProjectors(status.Projectors)
-	sortJobs(status.Jobs)
-	status.Cluster = new(s.node.Cluster())
-	if len(missing) == 0 && status.Cluster.Leader == status.Cluster.Node {
-		missing = withoutProjector(&status)
-	}
-	status.NotReady = append(status.NotReady, missing...)
-	status.Ready = len(status.NotReady) == 0
-	return status
-}
-
-// withoutProjector returns a reason for each view that no node runs. A duty that was released without a successor does
-// not count: its view was removed, or a node takes it with the next heartbeat.
-func withoutProjector(status *Status) (reasons []string) {
-	for _, d := range status.Cluster.Duties {
-		view, isView := strings.CutPrefix(d.Name, "view/")
-		released := d.Term > 0 && d.Node == "" && d.Next == ""
-		if isView && !released && !slices.ContainsFunc(status.Projectors, func(p ProjectorStatus) bool { return p.View == view }) {
-			reasons = append(reasons, "no node runs view "+view)
-		}
-	}
-	return reasons
-}
-
-// viewOfProjector returns the view of a projector that is named "<view>.<sink>".
-func viewOfProjector(name string) string { return name[:max(0, strings.LastIndexByte(name, '.'))] }
-
 // holder returns the other node that runs a view, or "".
 func (s *servedViews) holder(view string) string {
 	if s.node == nil || view == "" {
@@ -114,4 +124,19 @@ func (s *documentRoutes) getProjected(ctx context.Context, in *getInput) (*getOu
 		return nil, refused
 	}
 	return &getOutput{Version: answer.Header.Get("Lanternist-Version"), ReadFrom: answer.Header.Get("Lanternist-Read-From"), Body: answer.Body}, nil
+}
+
+// Projection is a document, and the headers of the read that has returned it.
+type Projection struct {
+	Version, ReadFrom string
+	Body              json.RawMessage
+}
+
+// Projected reads the document for the answer to an append, as a read by id does.
+func (s *Service) Projected(ctx context.Context, view, id, waitFor string, f Freshness) (Projection, error) {
+	out, err := s.documents.getProjected(ctx, &getInput{View: view, ID: id, WaitFor: waitFor, Freshness: f})
+	if err != nil {
+		return Projection{}, err
+	}
+	return Projection{Version: out.Version, ReadFrom: out.ReadFrom, Body: out.Body}, nil
 }

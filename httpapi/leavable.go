@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -15,6 +17,26 @@ type leavable struct {
 }
 
 type leavableKey struct{}
+
+// ServeLeavable passes a request to serve. It reports false if serve has left a read to the next server: nothing is
+// written then, and r can be served again with repeated set. prefix is Config.Prefix.
+func ServeLeavable(w http.ResponseWriter, r *http.Request, prefix string, repeated bool, serve http.HandlerFunc) (answered bool) {
+	if !mayLeave(r.Method, strings.TrimPrefix(r.URL.Path, prefix)) {
+		serve(w, r)
+		return true
+	}
+	answer, body := &leavable{ResponseWriter: w, repeated: repeated}, &bytes.Buffer{}
+	attempt := r.WithContext(context.WithValue(r.Context(), leavableKey{}, answer))
+	attempt.URL = new(*r.URL) // a Server changes the query
+	if r.Method == http.MethodPost {
+		attempt.Body = io.NopCloser(io.TeeReader(r.Body, body))
+	}
+	if serve(answer, attempt); answer.left {
+		clear(w.Header())
+		r.Body = io.NopCloser(body)
+	}
+	return !answer.left
+}
 
 // mayLeave reports whether a request is a read that can wait. path has no prefix.
 func mayLeave(method, path string) bool {

@@ -20,9 +20,6 @@ import (
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
-// subscriptionsPath begins the URL of a ticket.
-const subscriptionsPath = "/v1/subscriptions/"
-
 // liveRoutes answers live queries, and issues their tickets.
 type liveRoutes struct {
 	cfg     *Config
@@ -44,12 +41,12 @@ type liveRoutes struct {
 	detached sync.WaitGroup // the goroutines of streams whose handlers have returned
 }
 
-func newLiveRoutes(s *Server) *liveRoutes {
+func newLiveRoutes(s *Service) *liveRoutes {
 	hubs := live.New(live.Config{Memory: s.cfg.LiveMemory, Subscriptions: 2 * s.cfg.MaxLive}) // a ticket's streams may overlap
-	context.AfterFunc(s.ending, hubs.Close)
+	context.AfterFunc(s.parts.Ending, hubs.Close)
 	return &liveRoutes{
-		cfg: s.cfg, journal: s.journal, log: s.log, mirror: s.mirror, views: s.views, wait: s.wait,
-		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: access.NewLimiter(), metrics: newLiveMetrics(),
+		cfg: s.cfg, journal: s.parts.Journal, log: s.log, mirror: s.parts.Mirror, views: s.views, wait: s.wait,
+		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: s.parts.Limiter, metrics: newLiveMetrics(),
 		carried: newLivePlaces(s.cfg.MaxLive + sharedWaiting), sharedLimiter: access.NewLimiter(),
 	}
 }
@@ -228,11 +225,8 @@ func (s *liveRoutes) problemStream(events []byte, p *Problem) *huma.StreamRespon
 	}}
 }
 
-// The refusals of a live query that ask the client for a new credential.
-var (
-	errTicket  = &access.Refusal{Reason: "the ticket is not known or has expired; request a new one"}
-	errExpired = &access.Refusal{Reason: "the credential has expired"}
-)
+// errTicket refuses a live query, and asks the client for a new ticket.
+var errTicket = &access.Refusal{Reason: "the ticket is not known or has expired; request a new one"}
 
 // issueTicket runs the checks of a live query that need no sink, and returns its ticket.
 func (s *liveRoutes) issueTicket(ctx context.Context, request *liveRequest) (*ticketOutput, error) {

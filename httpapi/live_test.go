@@ -110,7 +110,7 @@ func TestLiveRefusals(t *testing.T) {
 func (w *liveWorld) awaitPlaces(want int) {
 	w.t.Helper()
 	devstack.Eventually(w.t, livePatience, func() error {
-		if got := w.server.liveQueries.places.count(); got != want {
+		if got := w.server.reads.liveQueries.places.count(); got != want {
 			return fmt.Errorf("%d places are taken, want %d", got, want)
 		}
 		return nil

@@ -24,7 +24,7 @@ func TestLiveClientsThatVanishFreeTheirPlaces(t *testing.T) {
 		cfg.TLSCert, cfg.TLSKey = c.cert, key
 		listener, err := cfg.listen(t.Context(), quiet)
 		must(t, err)
-		server := newHTTPServer(&cfg, newHandlerGroup(t.Context()), &strangers{idle: livePatience}, quiet)
+		server := newHTTPServer(newHandlerGroup(t.Context()).ctx, &cfg, &strangers{idle: livePatience}, quiet)
 		server.Handler = w.server.Handler()
 		go server.Serve(listener)
 		defer server.Close()
@@ -41,7 +41,7 @@ func TestLiveClientsThatVanishFreeTheirPlaces(t *testing.T) {
 	}
 	// The clients close their connections after livePatience.
 	devstack.Eventually(t, livePatience*2/3, func() error {
-		if n := w.server.liveQueries.places.count(); n > 0 {
+		if n := w.server.reads.liveQueries.places.count(); n > 0 {
 			return fmt.Errorf("%d places are taken", n)
 		}
 		return nil

@@ -30,8 +30,8 @@ const liveWriteBytes = 32 << 10
 // liveBuffers is a pool of *[]byte. A stream holds a buffer only while it writes.
 var liveBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// borrowBuffer gives the writer an empty buffer until giveBack is called.
-func (w *sseWriter) borrowBuffer() (giveBack func()) {
+// borrowBuffer gives a writer an empty buffer until giveBack is called.
+func borrowBuffer(w *sseWriter) (giveBack func()) {
 	pooled := liveBuffers.Get().(*[]byte)
 	w.buf = (*pooled)[:0]
 	return func() {
@@ -47,7 +47,7 @@ func (w *sseWriter) borrowBuffer() (giveBack func()) {
 func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
 	batch := st.batch
 	st.batch = live.Batch{}
-	defer st.borrowBuffer()()
+	defer borrowBuffer(&st.sseWriter)()
 	defer st.subscription.Sent()
 	if batch.IDs != nil {
 		st.buf = appendRetry(st.buf, time.Second, retrySpread)

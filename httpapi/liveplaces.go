@@ -216,9 +216,6 @@ func (l *livePlaces) wake(t *liveTicket) {
 	delete(l.callers[t.caller].idle, t)
 }
 
-// hasExpired reports whether t has passed. The zero time never expires.
-func hasExpired(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
-
 // earliest returns the earlier of two times. The zero time is later than all others.
 func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {

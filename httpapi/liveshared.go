@@ -16,11 +16,8 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access"
 )
 
-const (
-	sharedLivePath = "/v1/live"
-	// sharedWaiting is how many queries of shared connections may exceed a limit of places. They wait for a place.
-	sharedWaiting = 100
-)
+// sharedWaiting is how many queries of shared connections may exceed a limit of places. They wait for a place.
+const sharedWaiting = 100
 
 type sharedLiveInput struct {
 	Body sharedLiveBody
@@ -163,7 +160,7 @@ func (c *sharedConnection) send(q *sharedQuery, events []byte) error {
 		return c.err
 	}
 	w := &c.writer
-	defer w.borrowBuffer()()
+	defer borrowBuffer(w)()
 	if q != nil && q != c.named {
 		w.buf = append(appendJSON(append(w.buf, "event: query\ndata: {\"key\":"...), q.Key), "}\n\n"...)
 		c.named = q

@@ -118,8 +118,6 @@ type sharedAnswer struct {
 	problem  int         // the status in the "problem" event, or 0
 }
 
-type sharedAnswerKey struct{}
-
 // sharedAnswerOf returns nil unless a sharedQuery has made the request.
 func sharedAnswerOf(r *http.Request) *sharedAnswer {
 	a, _ := r.Context().Value(sharedAnswerKey{}).(*sharedAnswer)

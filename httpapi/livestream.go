@@ -231,3 +231,19 @@ func isClosed(c <-chan struct{}) bool {
 		return false
 	}
 }
+
+// verifyInterval is the least time between two verifications of a stream's JWT.
+const verifyInterval = time.Second
+
+// verifyAgain returns nil while the stream's JWT is valid. Heartbeats call it, too.
+func (st *liveStream) verifyAgain(ctx context.Context) *liveEnd {
+	if !st.hasJWT || time.Since(st.verified) < verifyInterval {
+		return nil
+	}
+	cfg := st.routes.cfg
+	if _, err := cfg.authenticate(ctx, st.request.credential); err != nil {
+		return &liveEnd{reason: endAccess, problem: cfg.unauthenticated(err)}
+	}
+	st.verified = time.Now()
+	return nil
+}

@@ -90,7 +90,7 @@ func TestTicketExpires(t *testing.T) {
 	if got := into[ticketBody](t, w.ask(http.MethodPost, "guest", "/1").want(t, 200)).Expires; !got.Equal(soon) {
 		t.Errorf("the ticket expires at %v, and its key at %v", got, soon)
 	}
-	w.server.liveQueries.places.life = 200 * time.Millisecond
+	w.server.reads.liveQueries.places.life = 200 * time.Millisecond
 	c := livetest.Follow(t, livetest.Config{URL: w.http.URL + w.ticketFor("member", "/1")})
 	w.awaitMetric("lanternist_live_tickets", "1")
 	devstack.Eventually(t, livePatience, func() error {
@@ -105,7 +105,7 @@ func TestTicketExpires(t *testing.T) {
 func TestTicketsOfClosedPagesGiveWay(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory, func(c *Config) { c.MaxLive = 3 })
-	places := w.server.liveQueries.places
+	places := w.server.reads.liveQueries.places
 	places.grace = time.Hour
 	w.apply(t, ticketRules, func(c ticketCallers) { c["member"].Limits = access.Limits{Live: 2} })
 	kept := w.follow("", w.ticketFor("member", "/1")).want("start []")

@@ -82,7 +82,7 @@ func newLiveWorld(t *testing.T, sink liveSink, change ...func(*Config)) *liveWor
 	w.streams = w.http.Client().Transport
 	w.http.Client().Transport = &openapitest.Transport{Next: w.streams, Document: describedAPI(t, parts), Prefix: cfg.Prefix, Report: t.Error}
 	t.Cleanup(func() {
-		w.server.liveQueries.hubs.Close()
+		w.server.reads.liveQueries.hubs.Close()
 		w.http.Client().Transport = w.streams
 		w.http.Close()
 	})

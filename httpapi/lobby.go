@@ -1,14 +1,11 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -44,7 +41,7 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	}
 	ctx = context.WithoutCancel(ctx)
 	l := &Lobby{
-		cfg: *e.gate.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(),
+		cfg: *e.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(),
 		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout}, disks: &e.disks,
 	}
 	l.cfg.Listener = e.listener
@@ -57,7 +54,7 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	}
 	e.lobby = l
 	ended, end := context.WithCancelCause(ctx)
-	l.http, l.ended = newHTTPServer(&l.cfg, l.handlers, &l.strangers, log), ended
+	l.http, l.ended = newHTTPServer(l.handlers.ctx, &l.cfg, &l.strangers, log), ended
 	l.http.Handler = http.HandlerFunc(l.serve)
 	go func() { end(fmt.Errorf("serve http on %s: %w", l.cfg.Listen, l.http.Serve(listener))) }()
 	return l, nil
@@ -110,21 +107,9 @@ func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct
 // serveEntered serves a request after Lobby.enter. It reports false if the next Server must answer instead.
 func (s *Server) serveEntered(w http.ResponseWriter, r *http.Request, repeated bool) (answered bool) {
 	defer s.handlers.running.RUnlock()
-	if !mayLeave(r.Method, strings.TrimPrefix(r.URL.Path, s.cfg.Prefix)) {
+	return ServeLeavable(w, r, s.cfg.Prefix, repeated, func(w http.ResponseWriter, r *http.Request) {
 		serveUntil(s.handlers.ctx, s.handler, w, r)
-		return true
-	}
-	answer, body := &leavable{ResponseWriter: w, repeated: repeated}, &bytes.Buffer{}
-	attempt := r.WithContext(context.WithValue(r.Context(), leavableKey{}, answer))
-	attempt.URL = new(*r.URL) // a Server changes the query
-	if r.Method == http.MethodPost {
-		attempt.Body = io.NopCloser(io.TeeReader(r.Body, body))
-	}
-	if serveUntil(s.handlers.ctx, s.handler, answer, attempt); answer.left {
-		clear(w.Header())
-		r.Body = io.NopCloser(body)
-	}
-	return !answer.left
+	})
 }
 
 // serveUntil cuts a request off when a context ends, even if its client neither sends nor reads.

@@ -5,54 +5,18 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/lanternist/lanternist/internal/output"
 )
 
-// metrics has the metrics of requests and of their waits.
-type metrics struct {
-	requests  *prometheus.CounterVec
-	durations *prometheus.HistogramVec
-	waits     prometheus.Histogram
-	composed  *prometheus.CounterVec
-}
-
-// secondsBuckets cover the range from a cached read to a long wait.
-var secondsBuckets = append(output.DurationBuckets[:], 30)
-
-// newRequestMetrics creates the metrics of requests.
-func newRequestMetrics() *metrics {
-	composed := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "lanternist_http_mirror_reads_total", Help: "Attempts to answer a read by id from the mirror.",
-	}, []string{"outcome"})
-	for _, outcome := range []string{outcomeComposed, outcomeFailed, outcomeTooLarge, outcomeUnavailable} {
-		composed.WithLabelValues(outcome)
-	}
-	return &metrics{
-		composed: composed,
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "lanternist_http_requests_total", Help: "Requests answered.",
-		}, []string{"route", "status"}),
-		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "lanternist_http_request_seconds", Help: "Time to answer, waiting included.", Buckets: secondsBuckets,
-		}, []string{"route"}),
-		waits: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "lanternist_http_wait_seconds", Help: "Time that requests waited for their token. Requests that did not have to wait are not counted.", Buckets: secondsBuckets,
-		}),
-	}
-}
-
 func (s *Server) registerMetrics(registry prometheus.Registerer) error {
-	all := append(s.resourceMetrics(), s.metrics.waits, s.metrics.composed, jobMetrics{s}, heldMetric{s},
-		newGauge("lanternist_http_composing", "Requests that compose documents from the mirror now.", func() float64 { return float64(len(s.mirrorReads.slots)) }),
-		newGauge("lanternist_http_waiting", "Requests that wait for a token now.", func() float64 { return float64(len(s.wait.places)) }),
+	all := append(s.resourceMetrics(), jobMetrics{s}, heldMetric{s},
 		newGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
 		newGauge("lanternist_source_connected", "1 while changes are received from Postgres, or could be.", func() float64 { return truth(s.source.Stats().Connected) }),
 		newGauge("lanternist_source_silent_seconds", "Time since Postgres last answered.", s.sourceSilence),
 	)
-	all = append(all, s.liveQueries.collectors()...)
+	all = append(all, s.reads.Collectors()...)
 	if s.node == nil { // otherwise they belong to the Port
-		all = append(all, s.metrics.requests, s.metrics.durations, s.liveQueries.metrics.shared,
+		all = append(all, s.gate.Collectors()...)
+		all = append(all, s.reads.SharedConnections(),
 			newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
 	}
 	for _, c := range all {
@@ -67,11 +31,6 @@ const (
 	readyMetric = "lanternist_ready"
 	readyHelp   = "1 when every view can be read and is kept up to date, as /readyz reports."
 )
-
-// newGauge returns a gauge that is read at each scrape.
-func newGauge(name, help string, read func() float64) prometheus.Collector {
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, read)
-}
 
 // sourceSilence returns the seconds since the source last answered, or since the start if it has not answered yet.
 func (s *Server) sourceSilence() float64 {

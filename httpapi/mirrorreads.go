@@ -15,12 +15,6 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// The places that a document is read from: the values of wait_for, and of the header Lanternist-Read-From.
-const (
-	fromSink   = "sink"
-	fromMirror = "mirror"
-)
-
 // sinkHeadStart is how long a read waits for the sink before it may compose. A sink that keeps up answers within it,
 // and reading it costs less.
 const sinkHeadStart = 10 * time.Millisecond

@@ -52,7 +52,7 @@ func newMirrorWorld(t *testing.T, change func(*Config, *Parts)) *mirrorWorld {
 	w.docs.get = func(id string) (query.Document, error) {
 		return query.Document{ID: id, Body: []byte(sinkBody), Version: 1}, nil
 	}
-	w.server.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
+	w.server.reads.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
 	w.advance(0x10, 1)
 	w.apply(0x20, 2)
 	return w
@@ -101,7 +101,7 @@ func (w *mirrorWorld) await(what string, want int, count func() int) {
 
 func (w *mirrorWorld) awaitWaiting(n int) {
 	w.t.Helper()
-	w.await("waiting requests", n, func() int { return len(w.server.wait.places) })
+	w.await("waiting requests", n, func() int { return w.server.reads.Waiting() })
 }
 
 func (w *mirrorWorld) awaitCalls(n int) {
@@ -222,7 +222,7 @@ func TestReadWhileTheSinkFails(t *testing.T) {
 func TestReadWhileTheSinkHangs(t *testing.T) {
 	t.Parallel()
 	w := newMirrorWorld(t, nil)
-	reads, proceed := w.server.mirrorReads.sinkReads, make(chan struct{})
+	reads, proceed := w.server.reads.mirrorReads.sinkReads, make(chan struct{})
 	reads.patience, reads.places = time.Millisecond, make(chan struct{}, 2)
 	defer reads.stop()
 	answer := w.docs.get

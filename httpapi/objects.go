@@ -1,10 +1,6 @@
 package httpapi
 
-import (
-	"slices"
-
-	"github.com/lanternist/lanternist/event"
-)
+import "slices"
 
 // Objects are the parts of relays, queues and processes that the API uses, at one moment.
 type Objects struct {
@@ -13,14 +9,6 @@ type Objects struct {
 	ExistingRows ExistingRows
 	// Kept returns the backlogs of removed relays and queues. It does no I/O, and may be nil.
 	Kept func() []KeptBacklog
-}
-
-// KeptBacklog is what is stored of a relay or a queue that is no longer configured.
-type KeptBacklog struct {
-	Projector string       `json:"projector"`
-	Offset    event.Offset `json:"offset" doc:"It has read the journal up to this offset."`
-	Messages  int          `json:"messages" doc:"Unacknowledged messages of a queue, with its dead letters. They do not expire."`
-	Expired   bool         `json:"expired" doc:"The journal and its archive no longer have all events after the offset."`
 }
 
 // allObjects returns a function that returns the fixed objects and the present ones of Parts.Objects.

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 )
@@ -14,23 +13,6 @@ type Outages interface {
 	Outage() *Outage
 	// AcceptGap durably accepts the gap of the present outage, if there is one. The daemon then continues by itself.
 	AcceptGap(context.Context) (AcceptedGap, error)
-}
-
-// Outage describes why a running daemon does not read its source.
-type Outage struct {
-	Since   time.Time `json:"since"`
-	Reasons []string  `json:"reasons" doc:"Codes, such as slot-missing or source-unavailable."`
-	What    []string  `json:"what" doc:"The same as sentences."`
-	Next    string    `json:"next" doc:"What ends it. It begins with the word nothing if the daemon needs no person."`
-	Heals   bool      `json:"heals,omitempty" doc:"True if the daemon needs no person to end it."`
-	System  string    `json:"system,omitempty" doc:"The identifier of the system to which source.url has last led."`
-}
-
-// AcceptedGap is the result of accepting a gap.
-type AcceptedGap struct {
-	Accepted   bool   `json:"accepted" doc:"False if there was no gap."`
-	From       string `json:"from,omitempty" doc:"The position after which changes are missing."`
-	NewJournal bool   `json:"new_journal" doc:"The journal cannot be continued, and a new one begins."`
 }
 
 type acceptedGapOutput struct {

@@ -72,7 +72,7 @@ func (s *documentRoutes) wasWithdrawn(ctx context.Context, r *viewReader, missin
 func documentFailed(view, id string) *Problem {
 	p := problem(codeDocumentFailed, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter "+
 		"or was discarded; see: lanternist deadletters list --view %s", id, view, view)
-	p.headers.Set("Lanternist-Outdated", "true")
+	p.GetHeaders().Set("Lanternist-Outdated", "true")
 	return p
 }
 

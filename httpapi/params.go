@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/docpath"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -336,3 +338,31 @@ func (q *queryReader) unknown(name string) string {
 
 // nameBytesMax bounds the work done for a name that is wrong anyway.
 const nameBytesMax = 64
+
+// ViewInput names a view.
+type ViewInput struct {
+	View string `path:"view" doc:"Name of the view."`
+}
+
+// describeDocumentID adds the parameter that takes any id to the routes of one document.
+func describeDocumentID(_ *huma.OpenAPI, op *huma.Operation) {
+	if strings.HasPrefix(op.Path, "/v1/views/{view}/{id}") {
+		op.Parameters = append(op.Parameters, &huma.Param{
+			Name: docpath.Parameter, In: "query", Schema: &huma.Schema{Type: huma.TypeString},
+			Description: "The id, if the path has - in its place. It takes every id, also search, .. and the empty one.",
+		})
+	}
+}
+
+// documentID checks an id in the query. The path must have the placeholder, because a proxy may allow requests by
+// their paths.
+func (q *queryReader) documentID(r *http.Request) {
+	ids := q.given[docpath.Parameter]
+	switch {
+	case len(ids) != 1 || q.declared(docpath.Parameter) == nil:
+	case r.PathValue("id") != docpath.Placeholder:
+		q.fail(docpath.Parameter, ids[0], "write %s in place of the id in the path", docpath.Placeholder)
+	default:
+		q.read[docpath.Parameter] = ids // also the empty id
+	}
+}

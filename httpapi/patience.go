@@ -20,12 +20,6 @@ const (
 // The bounds of the pause between two attempts.
 const repeatPauseMin, repeatPauseMax = 5 * time.Millisecond, 100 * time.Millisecond
 
-// passesWithin marks a problem that may end by itself within some time.
-func (p *Problem) passesWithin(d time.Duration) *Problem {
-	p.patience = d
-	return p
-}
-
 // awaitRepeat reports whether to retry a failed read, and pauses first if so. A stopping server passes the read to its
 // successor, because its projectors open nothing more. A read of a frozen view is never retried: nothing repairs it.
 func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Time) bool {

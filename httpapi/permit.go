@@ -35,7 +35,7 @@ func (g *gate) permit(next http.Handler) http.Handler {
 			mux.Handle(pattern, handler)
 		}
 	}
-	if g.node != nil {
+	if g.fromNode != nil {
 		mux.Handle(NodesPath, g.require(parseNeed(needsNode), next))
 	}
 	mux.HandleFunc("/", notFound(mux))
@@ -82,7 +82,7 @@ func (g *gate) require(n need, next http.Handler) http.Handler {
 // admit applies the limits of a principal. A live query does not count as in flight, because it has its own limit.
 func (g *gate) admit(p *access.Principal, r *http.Request) (release func(), _ *Problem) {
 	if r.Pattern == liveDocumentRoute || r.Pattern == liveListRoute || r.Pattern == sharedLiveRoute {
-		if sharedAnswerOf(r) != nil { // its connection has paced it
+		if r.Context().Value(sharedAnswerKey{}) != nil { // its connection has paced it
 			return func() {}, nil
 		}
 		return func() {}, admitLive(g.limiter, p, costOf(r))
@@ -128,7 +128,7 @@ func (g *gate) refuse(w http.ResponseWriter, r *http.Request, p *Problem, reason
 
 // isFromNode reports whether a node of the cluster has sent a request.
 func (g *gate) isFromNode(r *http.Request) bool {
-	return g.node != nil && g.node.IsFromNode(r)
+	return g.fromNode != nil && g.fromNode(r)
 }
 
 func isStream(r *http.Request) bool {
@@ -149,3 +149,6 @@ func costOf(r *http.Request) int {
 	}
 	return costRead
 }
+
+// sharedAnswerKey is the context key that marks a query of a shared connection. Its value receives the answer.
+type sharedAnswerKey struct{}

@@ -15,12 +15,6 @@ import (
 	"github.com/lanternist/lanternist/internal/disk"
 )
 
-// NodesPath begins the paths of the routes between the nodes of a cluster.
-const NodesPath = "/v1/cluster/internal/"
-
-// maxNodeBodyBytes bounds the body of a request between nodes, which can have the definitions of all views.
-const maxNodeBodyBytes = 16 << 20
-
 // Port is the port of a node of a cluster. It checks every request as a Server does, and stays open while the node's
 // Servers start and stop.
 type Port struct {
@@ -51,11 +45,11 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 		return nil, err
 	}
 	p := &Port{
-		cfg: cfg, log: log, started: time.Now(), general: general, disks: disks, gate: newGate(&cfg, log, newRequestMetrics(), node),
+		cfg: cfg, log: log, started: time.Now(), general: general, disks: disks, gate: newGate(&cfg, log, node.IsFromNode),
 		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })
-	for _, c := range []prometheus.Collector{p.gate.metrics.requests, p.gate.metrics.durations, ready, general.liveQueries.metrics.shared} {
+	for _, c := range append(p.gate.Collectors(), ready, general.reads.SharedConnections()) {
 		if err := registry.Register(c); err != nil {
 			return nil, fmt.Errorf("http: register metrics: %w", err)
 		}
@@ -63,7 +57,7 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 	if p.listener, err = cfg.listen(ctx, log); err != nil {
 		return nil, err
 	}
-	p.http = newHTTPServer(&p.cfg, p.handlers, &p.strangers, log)
+	p.http = newHTTPServer(p.handlers.ctx, &p.cfg, &p.strangers, log)
 	return p, nil
 }
 
@@ -91,7 +85,8 @@ func (p *Port) Status(reason string) Status {
 // Serve passes the permitted requests to next, without Config.Prefix. It returns nil after Close.
 func (p *Port) Serve(next http.Handler) error {
 	guarded := p.gate.guard(next)
-	p.general.liveQueries.port, p.http.Handler = guarded, p.handlers.track(guarded)
+	p.general.reads.SetPort(guarded)
+	p.http.Handler = p.handlers.track(guarded)
 	if err := p.http.Serve(p.listener); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve http on %s: %w", p.cfg.Listen, err)
 	}
@@ -106,14 +101,4 @@ func (p *Port) Close() error {
 		return fmt.Errorf("stop http server: %w", err)
 	}
 	return nil
-}
-
-// Refuse answers with a problem that has the general code of its status. If retryAfter is not 0, the client is asked
-// to try again after that time.
-func Refuse(w http.ResponseWriter, status int, retryAfter time.Duration, detail string) {
-	p := problem(generalCode(status), "%s", detail)
-	if retryAfter > 0 {
-		p = p.retryAfter(retryAfter)
-	}
-	writeProblem(w, p)
 }

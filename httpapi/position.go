@@ -50,3 +50,16 @@ func (h PositionHeaders) all() iter.Seq2[string, string] {
 			(h.AsOf == "" || yield("Lanternist-As-Of", h.AsOf))
 	}
 }
+
+// problem returns a problem with the headers of the position.
+func (p position) problem(code errorCode, format string, args ...any) *Problem {
+	return p.addTo(problem(code, format, args...))
+}
+
+// addTo adds the headers of the position to a problem.
+func (p position) addTo(refusal *Problem) *Problem {
+	for name, value := range p.headers().all() {
+		refusal.GetHeaders().Set(name, value)
+	}
+	return refusal
+}

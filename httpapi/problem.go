@@ -1,23 +1,15 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-
-	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/views"
-	"github.com/lanternist/lanternist/views/query"
 )
 
 // Problem is the body of an error: RFC 9457, with a code, and more members for clients that wait.
@@ -30,10 +22,14 @@ type Problem struct {
 	Stream         string `json:"stream,omitempty" doc:"The stream that does not have the expected version, after a conflict."`
 	CurrentVersion *int64 `json:"current_version,omitempty" doc:"The version that the stream has, after a conflict."`
 
-	headers  http.Header
-	public   string        // the Detail for a restricted caller; "" for the fixed text of the status
-	replaced bool          // the view was replaced, and the request may succeed with the new one
-	patience time.Duration // see passesWithin
+	// Public is the Detail for a restricted caller; "" for the fixed text of the status.
+	public string `json:"-"`
+	// Replaced reports that the view was replaced, and that the request may succeed with the new one.
+	replaced bool `json:"-"`
+	// Patience is set by PassesWithin.
+	patience time.Duration `json:"-"`
+
+	headers http.Header
 }
 
 // NotRunHeader marks the answer to a request that a node of a cluster may send again.
@@ -108,79 +104,30 @@ func (p *Problem) retryAfter(d time.Duration) *Problem {
 	return p
 }
 
-// at adds the position that the answer reflects.
-func (p *Problem) at(pos position) *Problem {
-	for name, value := range pos.headers().all() {
-		p.headers.Set(name, value)
-	}
-	return p
-}
-
 // statusClientGone is the status that metrics count if the client has disconnected.
 const statusClientGone = 499
 
-// sinkProblem returns the problem of a read that failed. The sink's own message is only logged, because it may name
-// hosts. If the sink seems to have lost data, the projector checks that.
-func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, err error) error {
-	if already, ok := errors.AsType[*Problem](err); ok {
-		return already
-	}
-	frozen := traitsOf(p).frozen != nil
-	open, refused := errors.AsType[*sink.OpenError](err)
-	switch {
-	case refused:
-		log.Debug("sink not read: its circuit is open", "view", v.name(), "error", err)
-		return problem(codeSinkUnavailable, "the sink of view %s has not answered since %s", v.name(), open.Since.UTC().Format(time.RFC3339)).
-			retryAfter(open.RetryAfter).passesWithin(reconnectPatience)
-	case errors.Is(err, projectors.ErrForeign):
-		return problem(codeViewFailed, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, sink.Hint(err))
-	case errors.Is(err, query.ErrUpgrading):
-		return upgradeProblem(p)
-	case errors.Is(err, cache.ErrEvicts):
-		p.Recheck()
-		return problem(codeViewFailed, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, sink.Hint(err)).
-			retryAfter(5 * time.Second)
-	case frozen && (errors.Is(err, query.ErrUnavailable) || errors.Is(err, query.ErrNotReady)):
-		return problem(codeViewFailed, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
-			"remove it with: lanternist rebuild --drop %s", v.name(), v.name())
-	case errors.Is(err, views.ErrEvaluate), errors.Is(err, views.ErrTooLarge): // Redis lacks the document, so it was composed
-		return problem(codeDocumentFailed, "a requested document of view %s cannot be composed; see: lanternist deadletters list --view %s", v.name(), v.name())
-	case errors.Is(err, query.ErrBadQuery):
-		return problem(codeInvalidRequest, "%v", err)
-	case errors.Is(err, query.ErrCursorExpired):
-		return problem(codeCursorExpired, "the cursor has expired: begin with the first page")
-	case errors.Is(err, query.ErrUnavailable), errors.Is(err, query.ErrNotReady):
-		p.Recheck()
-		return notBuilt(v, p)
-	case errors.Is(err, query.ErrNoLookup):
-		return problem(codeViewBuilding, "view %s is being rebuilt with this lookup", v.name()).retryAfter(5 * time.Second)
-	case ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded):
-		return problem(codeClientGone, "the client has gone")
-	case errors.Is(err, context.DeadlineExceeded):
-		log.Debug("sink did not answer in time", "view", v.name(), "error", err)
-		return problem(codeTimeout, "the sink of view %s did not answer in time", v.name()).retryAfter(time.Second)
-	case sink.Class(err) == sink.Transient:
-		log.Debug("read failed", "view", v.name(), "error", err)
-		return problem(codeSinkUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second).
-			passesWithin(reconnectPatience)
-	}
-	log.Error("read failed", "view", v.name(), "error", err, "hint", sink.Hint(err))
-	return problem(codeInternalError, "the sink of view %s cannot be read; see the log", v.name())
+// passesWithin marks a problem that may end by itself within some time.
+func (p *Problem) passesWithin(d time.Duration) *Problem {
+	p.patience = d
+	return p
 }
 
-// notBuilt answers readers of a view that has no documents yet. It states the reason when the view cannot be built.
-func notBuilt(v *View, p Projector) *Problem {
-	status := p.Status()
-	if status.Error == "" || status.Generation != 0 && status.State != projectors.StateStopped {
-		building := problem(codeViewBuilding, "view %s is being built", v.name()).retryAfter(time.Second)
-		if status.Generation != 0 && status.State != projectors.StateBuilding {
-			return building.passesWithin(reopenPatience)
-		}
-		return building
+// writeProblem answers with a problem outside of an operation. It ignores write errors: the client may have
+// disconnected.
+func writeProblem(w http.ResponseWriter, p *Problem) {
+	maps.Copy(w.Header(), p.headers)
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(p.Status)
+	_ = json.NewEncoder(w).Encode(p)
+}
+
+// Refuse answers with a problem that has the general code of its status. If retryAfter is not 0, the client is asked
+// to try again after that time.
+func Refuse(w http.ResponseWriter, status int, retryAfter time.Duration, detail string) {
+	p := problem(generalCode(status), "%s", detail)
+	if retryAfter > 0 {
+		p = p.retryAfter(retryAfter)
 	}
-	reason := status.Error
-	if status.Hint != "" {
-		reason += "; " + status.Hint
-	}
-	return problem(codeViewFailed, "view %s cannot be built: %s", v.name(), reason).retryAfter(5 * time.Second)
+	writeProblem(w, p)
 }

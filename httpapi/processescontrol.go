@@ -13,14 +13,6 @@ import (
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
-// InstanceRequest is an operator's request to an instance.
-type InstanceRequest struct {
-	Why     string    `json:"why" minLength:"1" maxLength:"1000" doc:"The reason, which the history keeps."`
-	Step    string    `json:"step,omitempty" maxLength:"64" doc:"The step to skip. Required for skip, and refused for the other requests."`
-	By      string    `json:"by,omitempty" maxLength:"200" doc:"Who asks."`
-	EventID uuid.UUID `json:"event_id,omitzero" required:"false" format:"uuid" doc:"A request that is repeated with the same ID is stored once."`
-}
-
 type askInstanceInput struct {
 	InstancePath
 	Body InstanceRequest
@@ -46,12 +38,6 @@ type purgeInstancesInput struct {
 	Body struct {
 		Older string `json:"older" maxLength:"32" doc:"How long ago an instance must have ended, such as 90d."`
 	}
-}
-
-// PurgedInstances is the result of a purge.
-type PurgedInstances struct {
-	Purged int64 `json:"purged"`
-	More   bool  `json:"more" doc:"Whether the time ran out. Repeat the request."`
 }
 
 func (r *processRoutes) registerControl(g *sqlRoutes) {

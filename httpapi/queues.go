@@ -22,7 +22,8 @@ type queueRoutes struct {
 	cfg     *Config
 	log     *slog.Logger
 	objects func() Objects
-	wait    *waiter
+	ending  context.Context
+	reads   *Service
 }
 
 // QueueInput names a queue.
@@ -53,7 +54,7 @@ type pullOutput struct {
 }
 
 func registerQueues(api huma.API, s *Server) {
-	r := &queueRoutes{cfg: s.cfg, log: s.log, objects: s.objects, wait: s.wait}
+	r := &queueRoutes{cfg: s.cfg, log: s.log, objects: s.objects, ending: s.ending, reads: s.reads}
 	post := func(verb, summary string) huma.Operation {
 		op := get(verb+"-messages", "/v1/queues/{queue}/"+verb, "queues", summary, 404, 422, 503)
 		op.Method = http.MethodPost
@@ -121,13 +122,12 @@ func (r *queueRoutes) pull(ctx context.Context, in *pullInput) (*pullOutput, err
 
 // await reports whether a message became available before the deadline, and before the server began to stop.
 func (r *queueRoutes) await(ctx context.Context, q *queue.Queue, deadline time.Time) (bool, error) {
-	select {
-	case r.wait.places <- struct{}{}:
-		defer func() { <-r.wait.places }()
-	default:
-		return false, errBusy
+	leave, err := r.reads.EnterWait()
+	if err != nil {
+		return false, err
 	}
-	ctx, drained := untilDrained(ctx, r.wait.ending)
+	defer leave()
+	ctx, drained := untilDrained(ctx, r.ending)
 	defer drained()
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
-
 	"github.com/lanternist/lanternist/event"
 )
 
@@ -28,8 +26,7 @@ func NewReader(cfg Config, find func(name string) *View, log *slog.Logger) (http
 	}
 	cfg = cfg.withDefaults()
 	mux := http.NewServeMux()
-	api := humago.New(mux, apiConfig(&cfg))
-	api.UseMiddleware(discardUnusedBody, readQuery(api.OpenAPI().Components.Schemas))
+	api := newAPI(mux, &cfg, marshalJSON)
 	views, wait := &servedViews{elsewhere: find, cfg: &cfg, log: log}, &waiter{cfg: &cfg, log: log}
 	(&documentRoutes{cfg: &cfg, ending: context.Background(), log: log, views: views, wait: wait}).registerDocuments(api)
 	(&searchRoutes{cfg: &cfg, log: log, views: views, wait: wait}).registerSearch(api)

@@ -14,11 +14,6 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// ViewInput names a view.
-type ViewInput struct {
-	View string `path:"view" doc:"Name of the view."`
-}
-
 type rebuildInput struct {
 	ViewInput
 	Sink string `query:"sink" enum:"cache,postgres,search" doc:"Only in this sink. Default: in each sink that the view is in."`

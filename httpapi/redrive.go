@@ -16,13 +16,6 @@ import (
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
-// Redriver is a projector whose dead letters can be tried again. It is a *projectors.Runner or a *stream.Projector.
-type Redriver interface {
-	// Redrive tries letters of this projector again, in their order. When it returns, the letters that the sink has
-	// accepted are gone.
-	Redrive(ctx context.Context, letters []deadletter.Letter) error
-}
-
 const (
 	kindRedrive    = "redrive"
 	kindDiscard    = "discard"
@@ -211,7 +204,7 @@ func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refus
 	}
 	p, err := s.views.projector(l.Projector)
 	if err == nil {
-		if r := traitsOf(p).redriver; r != nil {
+		if r := RedriverOf(p); r != nil {
 			if l.View == "" {
 				return r, "delivered again, with the later events of its key that wait for it", ""
 			}

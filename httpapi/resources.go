@@ -8,30 +8,6 @@ import (
 	"github.com/lanternist/lanternist/internal/disk"
 )
 
-// SlotStatus is what the source keeps for the daemon's slot.
-type SlotStatus struct {
-	Restart       string      `json:"restart" doc:"The beginning of the log that the source keeps for the slot."`
-	RetainedBytes uint64      `json:"retained_bytes" doc:"Size of the log that the source keeps for the slot."`
-	LimitBytes    uint64      `json:"limit_bytes,omitempty" doc:"max_slot_wal_keep_size: the source invalidates a slot that retains more. Absent without a limit."`
-	WALStatus     string      `json:"wal_status" doc:"As in pg_replication_slots: reserved, extended, unreserved or lost."`
-	Seen          time.Time   `json:"seen" doc:"When the source was asked."`
-	Holder        *SlotHolder `json:"holder,omitempty" doc:"The oldest open transaction that writes, when it is older than ten seconds: the source keeps its log from that transaction's beginning."`
-	Refused       []string    `json:"refused_writes,omitempty" doc:"Tables on which the server refuses updates and deletes because they are published, each with the reason and the fix."`
-}
-
-// SlotHolder is an open transaction on the source.
-type SlotHolder struct {
-	PID         int     `json:"pid,omitempty" doc:"Process id of the session; absent for a prepared transaction."`
-	Prepared    string  `json:"prepared,omitempty" doc:"The name of a prepared transaction."`
-	XID         uint32  `json:"xid"`
-	Database    string  `json:"database,omitempty"`
-	User        string  `json:"user,omitempty"`
-	Application string  `json:"application,omitempty"`
-	State       string  `json:"state,omitempty" doc:"As in pg_stat_activity, if the daemon's role may see it."`
-	Seconds     float64 `json:"seconds,omitempty" doc:"Age of the transaction, if the daemon's role may see it."`
-	Text        string  `json:"text" doc:"A description of the transaction, and how to end it."`
-}
-
 // disks returns the stores that wait for their disk.
 func (s *Server) disks() []disk.Waiting {
 	waiting := []disk.Waiting{}

@@ -17,12 +17,6 @@ type rollbackInput struct {
 	AllowAccessChange bool `query:"allow_access_change" doc:"Roll back even if that changes what the access rules compare or show."`
 }
 
-// ruledProjector is a Projector that knows the access rules of its view.
-type ruledProjector interface {
-	// CheckRollback returns an error if a rollback would change what the rules compare or show.
-	CheckRollback() error
-}
-
 type generationsOutput struct {
 	Body generationsBody
 }
@@ -54,8 +48,8 @@ func (s *viewRoutes) checkRollback(in *rollbackInput) error {
 		return nil
 	}
 	for sink, p := range v.projectors() {
-		if ruled := traitsOf(p).ruled; ruled != nil && (in.Sink == "" || in.Sink == sink) {
-			if err := ruled.CheckRollback(); err != nil {
+		if in.Sink == "" || in.Sink == sink {
+			if err := CheckRollback(p); err != nil {
 				return problem(codeConflict, "%v", err)
 			}
 		}

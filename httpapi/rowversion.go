@@ -85,10 +85,10 @@ func (s *documentRoutes) rowProblem(ctx context.Context, r *viewReader, in *getI
 		return s.wait.problem(ctx, r.projector(), goal{}, goal{projector: r.projector()}.check(r.projector()), pos, err)
 	}
 	if shown == 0 {
-		return problem(codeTokenNotReached, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).at(pos).retryAfter(time.Second)
+		return pos.problem(codeTokenNotReached, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).retryAfter(time.Second)
 	}
-	return problem(codeTokenNotReached, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, r.name(), in.MinRow, shown).
-		at(pos).retryAfter(time.Second)
+	return pos.problem(codeTokenNotReached, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, r.name(), in.MinRow, shown).
+		retryAfter(time.Second)
 }
 
 // rowVersion returns the number in a field of a document; 0 if the field is missing.

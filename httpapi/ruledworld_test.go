@@ -196,7 +196,7 @@ func newRuledWorld(t *testing.T, sink ticketSink, rows tickets) *ruledWorld {
 	w.world = newWorld(t, func(cfg *Config, parts *Parts) {
 		cfg.Access, cfg.Rules, w.mirror = ticketUsers, w.rulesOf, parts.Mirror
 	})
-	w.server.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
+	w.server.reads.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
 	w.advance(0x10, sinkOffset)
 	must(t, w.mirror.Begin().Commit(mirrorOffset, 0x20, true))
 	must(t, w.server.PutView(sink(w)))

@@ -81,7 +81,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	if p := access.FromContext(ctx); p != nil && !p.Restricted() && (p.Has(access.Monitor) || p.Has(access.Operate)) && r.view.frozen() == nil {
 		ctx = query.WithHint(ctx, &hint)
 	}
-	result, err := r.search(ctx, request, s.cfg.searchBox(r.name()))
+	result, err := r.search(ctx, request, searchBox(s.cfg, r.name()))
 	if text := hint.Load(); text != nil {
 		if p, failed := errors.AsType[*Problem](err); failed {
 			p.Detail += "; " + *text
@@ -109,7 +109,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 }
 
 // searchBox returns the settings of a view's searches, without an engine.
-func (c *Config) searchBox(view string) searchbox.Box {
+func searchBox(c *Config, view string) searchbox.Box {
 	box := searchbox.Box{Embed: c.Embed}
 	if c.Tuning != nil {
 		box.Tuning = c.Tuning(view)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -18,7 +17,7 @@ import (
 type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
-	objects func() Objects          // has the projectors of events; may be nil
+	streams func() []Replayer       // returns the projectors of events; may be nil
 	changed broadcast.Signal        // notified when a view is added, replaced or removed
 
 	cfg    *Config
@@ -34,7 +33,7 @@ type servedViews struct {
 	claims    *rules.ClaimsStore // nil without Parts.Claims
 	wait      *waiter            // set with claims
 
-	node      Node                    // nil without a cluster
+	node      Holders                 // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil
 }
 
@@ -142,8 +141,8 @@ func (s *servedViews) projectors() []Replayer {
 			all = append(all, p)
 		}
 	}
-	if s.objects != nil {
-		all = append(all, s.objects().Streams...)
+	if s.streams != nil {
+		all = append(all, s.streams()...)
 	}
 	return all
 }
@@ -183,16 +182,12 @@ func (s *servedViews) statuses() []ProjectorStatus {
 	return all
 }
 
-func sortProjectors(all []ProjectorStatus) {
-	slices.SortFunc(all, func(a, b ProjectorStatus) int { return strings.Compare(a.Projector, b.Projector) })
-}
-
 // frozen returns the states of the views as of moments.
 func (s *servedViews) frozen() []FrozenStatus {
 	all := []FrozenStatus{}
 	for _, v := range s.all() {
 		if f := v.frozen(); f != nil {
-			all = append(all, frozenStatus(&f.view.Record))
+			all = append(all, FrozenStatusOf(&f.view.Record))
 		}
 	}
 	return all

@@ -12,7 +12,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
@@ -30,13 +29,6 @@ import (
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 )
-
-// Source is what the API needs of a *cdc.Reader.
-type Source interface {
-	// RequestKeepalive asks the source where its log ends now. It is cheap to call often.
-	RequestKeepalive()
-	Stats() cdc.Stats
-}
 
 // Parts are the components that the API uses. They are required unless their comment says otherwise.
 type Parts struct {
@@ -112,6 +104,8 @@ type Parts struct {
 	Events func() uint64
 	// Personal returns the columns of a table that have personal data. Optional.
 	Personal func(*row.Schema) []string
+	// Ages has the ages of positions from earlier servers of the process, for Config.MaxStaleness. Optional.
+	Ages *Ages
 	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
 	Node Node
 	// Confirmer finds the migrations before a token. Default: Node, if that is one. Without one, positions are trusted.
@@ -151,17 +145,13 @@ type Server struct {
 	objects      func() Objects
 	eventStreams chan struct{} // has an element for each open stream
 
-	follower     *transactions
-	wait         *waiter
-	runConfirmer func(context.Context) // may be nil
-	mirrorReads  *mirrorReader
+	reads        *Service
+	gate         *gate           // on a node, the Port has the gate in use
 	ending       context.Context // ends when the server begins to stop, which ends all waits
 	end          context.CancelFunc
-	metrics      *metrics
 	jobs         *jobs
 	watch        watch
 	live         *statusFeed
-	liveQueries  *liveRoutes
 	personal     func(*row.Schema) []string
 	archiver     Archiver
 	changes      *changeRoutes
@@ -184,51 +174,29 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
-	objects := parts.allObjects()
 	s := &Server{
-		cfg: &cfg, views: &servedViews{objects: objects, cfg: &cfg, mirror: parts.Mirror, log: log}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
+		cfg: &cfg, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror, gate: newGate(&cfg, log, nil),
 		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
-		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
-		lobby: parts.Lobby, outages: parts.Outages, recoveries: parts.Recoveries, waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
-		follower: newTransactions(parts.Journal, cfg.RenewableSourceURL.Or(cfg.SourceURL), log), strangers: strangers{idle: strangerIdleTimeout},
+		keeper: parts.Checkpoints, alert: parts.Alert, objects: parts.allObjects(), started: time.Now(),
+		lobby: parts.Lobby, outages: parts.Outages, recoveries: parts.Recoveries, waitingDisks: parts.Disks, slotStatus: parts.Slot,
+		strangers: strangers{idle: strangerIdleTimeout},
 	}
 	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
-		s.views.node, s.views.elsewhere, s.handlers = s.node, s.node.View, newHandlerGroup(context.Background())
+		s.handlers = newHandlerGroup(context.Background())
 	}
 	s.changes = &changeRoutes{changes: parts.Changes, jobs: s.jobs, log: log}
 	if s.consumers == nil {
 		s.consumers = &consumers.Set{}
 	}
 	s.ending, s.end = context.WithCancel(context.Background())
-	s.views.ending = s.ending
 	s.live = newStatusFeed(s, parts.Events)
 	if s.personal = parts.Personal; s.personal == nil {
 		s.personal = func(*row.Schema) []string { return nil }
 	}
-	s.wait = &waiter{
-		cfg: &cfg, log: log, source: parts.Source, transactions: s.follower, places: make(chan struct{}, cfg.MaxWaiters),
-		waited: s.metrics.waits, ending: s.ending, started: s.started, mirror: parts.Mirror, confirmer: parts.Confirmer,
-	}
-	if s.runConfirmer = parts.RunConfirmer; parts.Confirmer == nil {
-		s.wait.confirmer, _ = parts.Node.(Confirmer)
-	}
-	s.views.clock = &sourceClock{wait: s.wait, logEnd: cfg.logEnd}
-	if cfg.Ages != nil && parts.Journal != nil {
-		s.views.clock.inherit(cfg.Ages, parts.Journal.Identity())
-	}
-	if parts.Source != nil {
-		s.views.sourceLag = s.SourceLag
-	}
 	s.withheld, s.preparation = parts.WithheldClaims, parts.Preparation
-	if parts.Claims != nil {
-		s.views.claims, s.views.wait = rules.NewClaimsStore(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
-	}
-	s.mirrorReads = &mirrorReader{
-		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
-		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,
-	}
-	s.liveQueries = newLiveRoutes(s)
+	s.reads = NewService(s.cfg, s.readParts(&parts), log)
+	s.views = s.reads.Views()
 	for _, v := range parts.Views {
 		if err := s.PutView(v); err != nil {
 			return nil, err
@@ -243,6 +211,29 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	}
 	return s, nil
 }
+
+// readParts returns the components that reads use.
+func (s *Server) readParts(parts *Parts) ServiceParts {
+	p := ServiceParts{
+		Source: parts.Source, Journal: parts.Journal, Mirror: parts.Mirror, Letters: parts.Letters, History: parts.History, Folds: parts.Folds,
+		Comparison: parts.Comparison, Claims: parts.Claims, Ages: parts.Ages, Holders: parts.Node, Confirmer: parts.Confirmer,
+		RunConfirmer: parts.RunConfirmer, Personal: s.personal, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
+		Streams: func() []Replayer { return s.objects().Streams },
+	}
+	if p.Confirmer == nil {
+		p.Confirmer, _ = parts.Node.(Confirmer)
+	}
+	if parts.Source != nil {
+		p.SourceLag = s.SourceLag
+	}
+	if parts.Outages != nil {
+		p.Outage = parts.Outages.Outage
+	}
+	return p
+}
+
+// Reads returns the part of the server that answers reads.
+func (s *Server) Reads() *Service { return s.reads }
 
 // PutView serves a view from now on. It replaces a view of the same name.
 func (s *Server) PutView(v *View) error { return s.views.put(v) }
@@ -279,7 +270,7 @@ func (s *Server) Run(ctx context.Context) error {
 	address := listener.Addr()
 	s.address.Store(&address)
 	handlers := newHandlerGroup(context.WithoutCancel(ctx))
-	server := newHTTPServer(s.cfg, handlers, &s.strangers, s.log)
+	server := newHTTPServer(handlers.ctx, s.cfg, &s.strangers, s.log)
 	server.Handler = handlers.track(s.handler)
 	stopBackground := s.startBackground(ctx)
 	defer stopBackground()
@@ -306,21 +297,6 @@ func (s *Server) Run(ctx context.Context) error {
 // Drain ends the waits of requests for a token or for events, because nothing new will come. These requests are
 // answered at once; others continue. It may be called before the context of Run ends.
 func (s *Server) Drain() { s.end() }
-
-// newHTTPServer returns a server with the limits of a configuration, and without a handler.
-func newHTTPServer(cfg *Config, handlers *handlerGroup, strangers *strangers, log *slog.Logger) *http.Server {
-	return &http.Server{
-		BaseContext:       func(net.Listener) context.Context { return handlers.ctx },
-		ConnContext:       strangers.add,
-		ConnState:         strangers.onState,
-		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       readBodyTimeout,
-		WriteTimeout:      cfg.MaxWait + cfg.ReadTimeout + 10*time.Second,
-		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    maxHeaderBytes,
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}
-}
 
 // shutdown waits for requests in flight, and ends them after a timeout.
 func shutdown(server *http.Server, timeout time.Duration, log *slog.Logger) error {

@@ -371,7 +371,7 @@ func TestRun(t *testing.T) {
 		answered <- err
 	}()
 	devstack.Eventually(t, time.Minute, func() error {
-		if len(w.server.wait.places) != 1 {
+		if w.server.reads.Waiting() != 1 {
 			return errors.New("not waiting")
 		}
 		return nil
@@ -400,13 +400,13 @@ func TestTransactionsFromTheJournal(t *testing.T) {
 	head := w.journal.Head().Offset
 	go func() {
 		defer close(ended)
-		w.server.follower.run(ctx, head)
+		w.server.reads.follower.run(ctx, head)
 	}()
 	appendOrders(t, w, 2)
 	w.docs.get = anything
 	w.cache.advance(0x2030, event.NewOffset(2, 0))
 	devstack.Eventually(t, time.Minute, func() error {
-		if _, _, err := w.server.follower.resolve(ctx, 702); err != nil {
+		if _, _, err := w.server.reads.follower.resolve(ctx, 702); err != nil {
 			return err
 		}
 		return nil

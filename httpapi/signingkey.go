@@ -1,31 +1,13 @@
 package httpapi
 
 import (
-	"context"
 	"net/http"
-	"time"
 
 	"github.com/lanternist/lanternist/httpapi/access"
 )
 
 // An issuer removes a signing key without notice, and its keys are fetched only when a token is verified. So a request
 // that stays open verifies its JWT again.
-
-// verifyInterval is the least time between two verifications of a stream's JWT.
-const verifyInterval = time.Second
-
-// verifyAgain returns nil while the stream's JWT is valid. Heartbeats call it, too.
-func (st *liveStream) verifyAgain(ctx context.Context) *liveEnd {
-	if !st.hasJWT || time.Since(st.verified) < verifyInterval {
-		return nil
-	}
-	cfg := st.routes.cfg
-	if _, err := cfg.authenticate(ctx, st.request.credential); err != nil {
-		return &liveEnd{reason: endAccess, problem: cfg.unauthenticated(err)}
-	}
-	st.verified = time.Now()
-	return nil
-}
 
 // verifiedWriter verifies the JWT of a read again when its answer begins, because the read may have waited. If the JWT
 // is no longer valid, it sends the refusal in place of the answer.

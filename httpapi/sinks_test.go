@@ -82,7 +82,7 @@ func TestTransactionsOfRealSource(t *testing.T) {
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE t (id int)`)
 	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.SourceURL = db.URL() })
-	transactions := w.server.follower
+	transactions := w.server.reads.follower
 	t.Cleanup(transactions.disconnect)
 	w.docs.get = anything
 	ctx := t.Context()

@@ -65,7 +65,7 @@ func (c *sourceClock) run(ctx context.Context) {
 	var floor pglogrepl.LSN
 	known, logged := false, false
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; {
-		if pause = clockInterval; c.wait.cfg.maxStaleness() == 0 {
+		if pause = clockInterval; maxStaleness(c.wait.cfg) == 0 {
 			c.began.Store(nil)
 			continue
 		}
@@ -129,7 +129,7 @@ func (c *sourceClock) currentAt(lsn pglogrepl.LSN) time.Time {
 
 func (c *sourceClock) warming() bool {
 	began := c.began.Load()
-	return c.wait.cfg.maxStaleness() != 0 && (began == nil || time.Since(*began) < clockWarmUp)
+	return maxStaleness(c.wait.cfg) != 0 && (began == nil || time.Since(*began) < clockWarmUp)
 }
 
 // within reports whether a position is at most as old as bound. During clockWarmUp, it waits for this to hold.
@@ -143,7 +143,7 @@ func (c *sourceClock) within(ctx context.Context, bound time.Duration, lsn func(
 }
 
 // logEnd returns the end of the source's log, or 0 if there is no source to ask. It leaves no session open.
-func (c *Config) logEnd(ctx context.Context) (end pglogrepl.LSN, err error) {
+func logEnd(ctx context.Context, c *Config) (end pglogrepl.LSN, err error) {
 	if c.SourceURL == "" {
 		return 0, nil
 	}

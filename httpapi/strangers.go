@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -54,5 +55,21 @@ func (s *strangers) onState(conn net.Conn, state http.ConnState) {
 func trustConnection(ctx context.Context) {
 	if v, ok := ctx.Value(visitorKey{}).(*visitor); ok {
 		v.trusted.Store(true)
+	}
+}
+
+// newHTTPServer returns a server with the limits of a configuration, and without a handler. The contexts of its
+// requests derive from base.
+func newHTTPServer(base context.Context, cfg *Config, strangers *strangers, log *slog.Logger) *http.Server {
+	return &http.Server{
+		BaseContext:       func(net.Listener) context.Context { return base },
+		ConnContext:       strangers.add,
+		ConnState:         strangers.onState,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       readBodyTimeout,
+		WriteTimeout:      cfg.MaxWait + cfg.ReadTimeout + 10*time.Second,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 }

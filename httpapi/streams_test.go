@@ -45,7 +45,7 @@ func TestStreamProjector(t *testing.T) {
 	p, err := stream.New(stream.Config{Name: "relay"}, r, stream.Parts{Journal: w.journal, Control: store, Letters: w.letters}, quiet)
 	must(t, err)
 	streams := []Replayer{p}
-	w.server.views.objects = func() Objects { return Objects{Streams: streams} }
+	w.server.objects = func() Objects { return Objects{Streams: streams} }
 	appendOrders(t, w, 5)
 	all := allEvents(t, w, "")
 	w.get("/readyz").want(t, 200) // although it does not run

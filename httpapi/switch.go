@@ -9,14 +9,6 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access"
 )
 
-// admission records how a restricted caller was authenticated.
-type admission struct {
-	credential string
-	changed    <-chan struct{} // from Config.accessChanged, before the authentication
-}
-
-type admissionKey struct{}
-
 // asOneVersion runs a read so that a restricted caller's principal, claims, rules and documents all come from one
 // version of the files. If access changes, it authenticates and reads again. During a switch, it first waits for the
 // promotions. If the read then fails, it waits for the end of the switch.

@@ -64,3 +64,20 @@ func traitsOf(projector Replayer) (t traits) {
 	t.tenants, _ = p.(tenantProjector)
 	return t
 }
+
+// ruledProjector is a Projector that knows the access rules of its view.
+type ruledProjector interface {
+	// CheckRollback returns an error if a rollback would change what the rules compare or show.
+	CheckRollback() error
+}
+
+// RedriverOf returns a projector as a Redriver, or nil if it is none.
+func RedriverOf(p Replayer) Redriver { return traitsOf(p).redriver }
+
+// CheckRollback returns an error if a rollback of a projector would change what the rules compare or show.
+func CheckRollback(p Projector) error {
+	if ruled := traitsOf(p).ruled; ruled != nil {
+		return ruled.CheckRollback()
+	}
+	return nil
+}

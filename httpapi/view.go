@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -111,4 +112,11 @@ func (v *View) reader() (Projector, func(ctx context.Context, id string) (docume
 		}
 		return document{ID: id, Body: hit.Source, Version: hit.Version, Definition: hit.Definition}, err
 	}
+}
+
+// Redriver is a projector whose dead letters can be tried again. It is a *projectors.Runner or a *stream.Projector.
+type Redriver interface {
+	// Redrive tries letters of this projector again, in their order. When it returns, the letters that the sink has
+	// accepted are gone.
+	Redrive(ctx context.Context, letters []deadletter.Letter) error
 }

@@ -118,7 +118,7 @@ func (r *viewReader) staleAfter() time.Duration {
 	if !r.restricted() || len(r.grant.Conditions()) == 0 {
 		return 0
 	}
-	return r.views.cfg.maxStaleness()
+	return maxStaleness(r.views.cfg)
 }
 
 // checkAge returns a Problem if the documents of a projector are too old for the caller.
@@ -178,18 +178,7 @@ func (s *servedViews) isWarningDue(view, why string) bool {
 	return false
 }
 
-// policyOf returns the current policy of a view, or nil.
-func (c *Config) policyOf(view string) *rules.Policy {
-	switch {
-	case c.Policy != nil:
-		return c.Policy(view)
-	case c.Rules != nil:
-		return rules.PolicyOf(c.Rules(view))
-	}
-	return nil
-}
-
-func (c *Config) maxStaleness() time.Duration {
+func maxStaleness(c *Config) time.Duration {
 	if c.MaxStaleness == nil {
 		return 0
 	}

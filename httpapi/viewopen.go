@@ -142,3 +142,12 @@ func keepPrivate(ctx huma.Context, next func(huma.Context)) {
 	}
 	next(ctx)
 }
+
+// Readable returns a view if the caller may read it. It returns no documents. Its error is a Problem.
+func (s *servedViews) Readable(ctx context.Context, name string) (*View, error) {
+	r, err := s.open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return r.view, nil
+}

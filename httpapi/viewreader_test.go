@@ -221,7 +221,7 @@ func TestReadWithoutPrincipalIsRefused(t *testing.T) {
 	w := newRuledWorld(t, inMemory, nil)
 	wantStatus(t, "open", errorOf(w.server.views.open(t.Context(), "tickets")), http.StatusInternalServerError)
 	wantStatus(t, "refuseRestricted", w.server.views.refuseRestricted(t.Context(), "search"), http.StatusInternalServerError)
-	wantStatus(t, "list", errorOf(w.server.listViews(t.Context(), nil)), http.StatusInternalServerError)
+	wantStatus(t, "list", errorOf(w.server.reads.listViews(t.Context(), nil)), http.StatusInternalServerError)
 }
 
 func TestViewsOfACaller(t *testing.T) {

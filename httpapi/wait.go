@@ -201,7 +201,7 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, last await
 		refused.Wanted = w.cfg.tokenAt(want.lsn)
 	}
 	refused.Reached = pos.token()
-	return refused.at(pos).retryAfter(time.Second)
+	return pos.addTo(refused).retryAfter(time.Second)
 }
 
 // refusal returns the reason why a wait failed, or nil if it only timed out.
@@ -268,18 +268,5 @@ func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error
 	progress, _ := p.Watermark()
 	pos := w.position(p, readScope{}, progress)
 	late.Reached = pos.token()
-	return late.at(pos)
-}
-
-// errEnding is the cause with which waiting requests end when the server begins to stop.
-var errEnding = errors.New("the daemon is stopping")
-
-// untilDrained returns a child of ctx that is also canceled by ending, when the server begins to stop.
-func untilDrained(ctx, ending context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(ending, func() { cancel(errEnding) })
-	return ctx, func() {
-		stop()
-		cancel(nil)
-	}
+	return pos.addTo(late)
 }

@@ -148,19 +148,19 @@ func TestClientGoesAway(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		_, err := w.server.wait.reach(ctx, w.cache, readScope{}, Freshness{After: "0/20", Wait: "30s"}, 0)
+		_, err := w.server.reads.wait.reach(ctx, w.cache, readScope{}, Freshness{After: "0/20", Wait: "30s"}, 0)
 		done <- err
 	}()
 	devstack.Eventually(t, time.Minute, func() error {
-		if n := len(w.server.wait.places); n != 1 {
+		if n := w.server.reads.Waiting(); n != 1 {
 			return fmt.Errorf("%d are waiting", n)
 		}
 		return nil
 	})
 	cancel()
 	p, ok := errors.AsType[*Problem](<-done)
-	if !ok || p.Status != statusClientGone || len(w.server.wait.places) != 0 {
-		t.Errorf("got %+v, %d are waiting", p, len(w.server.wait.places))
+	if !ok || p.Status != statusClientGone || w.server.reads.Waiting() != 0 {
+		t.Errorf("got %+v, %d are waiting", p, w.server.reads.Waiting())
 	}
 }
 
@@ -168,7 +168,7 @@ func TestStaleness(t *testing.T) {
 	w := newWorld(t, nil)
 	w.cache.advance(0x20, 9)
 	stale := func() time.Duration {
-		return time.Since(w.server.wait.position(w.cache, readScope{}, w.cache.progress).at)
+		return time.Since(w.server.reads.wait.position(w.cache, readScope{}, w.cache.progress).at)
 	}
 
 	w.source.stats.Keepalive.Time, w.source.stats.Keepalive.WALEnd = time.Now().Add(-time.Hour), 0x20
@@ -201,7 +201,7 @@ func TestTransactionTokens(t *testing.T) {
 	w.docs.get = anything
 	w.cache.advance(0x20, 9)
 	asked := map[uint64]int{}
-	w.server.wait.transactions = outcomes(func(xid uint64) (Outcome, pglogrepl.LSN, error) {
+	w.server.reads.wait.transactions = outcomes(func(xid uint64) (Outcome, pglogrepl.LSN, error) {
 		asked[xid]++
 		switch xid {
 		case 1:

@@ -9,8 +9,6 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access"
 )
 
-const whoamiPath = "/v1/whoami"
-
 type whoamiOutput struct {
 	CacheControl string `header:"Cache-Control" hidden:"true"`
 	Body         whoamiBody
@@ -42,4 +40,13 @@ func whoami(ctx context.Context) whoamiBody {
 		Name: p.Name, Issuer: p.Issuer, Restricted: p.Restricted(), Scopes: append([]access.Scope{}, p.Scopes...), Claims: p.Claims,
 		Expires: p.Expires.UTC(),
 	}
+}
+
+// WhoamiWithoutViews returns the body of /v1/whoami for a daemon that is starting. It refuses a caller whose claims
+// come from a view.
+func WhoamiWithoutViews(ctx context.Context) (any, *Problem) {
+	if access.FromContext(ctx).ClaimsFrom != nil {
+		return nil, claimsUnavailable()
+	}
+	return whoami(ctx), nil
 }

@@ -70,5 +70,5 @@ func (f *Front) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		httpapi.Refuse(w, http.StatusServiceUnavailable, 0, "node "+f.peers.self+" is not the leader")
 		return
 	}
-	writeJSON(w, s.local.Confirm(r.Context(), q))
+	writeJSON(w, s.local.Reads().Confirm(r.Context(), q))
 }

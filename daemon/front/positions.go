@@ -49,7 +49,7 @@ func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
 	s := f.state.Load()
 	var own map[string]httpapi.Position
 	if s.local != nil {
-		own = s.local.Positions()
+		own = s.local.Reads().Positions()
 	}
 	writeJSON(w, positionsBody{Leading: s.leads(), Projectors: encodePositions(own)})
 }
