@@ -15,6 +15,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/resources"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -73,7 +75,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 
 // newServer creates the API of a daemon or a follower, and makes it read the views from their projectors. It completes
 // parts and check with what all roles have. others returns the statuses of the projectors of events, and may be nil.
-func (rs *runners) newServer(cfg httpapi.Config, parts httpapi.Parts, check verifier, others func() []projectors.Status) (*httpapi.Server, error) {
+func (rs *runners) newServer(cfg route.Config, parts httpapi.Parts, check verifier, others func() []projectors.Status) (*httpapi.Server, error) {
 	s, registry := rs.stores, parts.Metrics
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	err := errors.Join(
@@ -96,7 +98,7 @@ func (rs *runners) newServer(cfg httpapi.Config, parts httpapi.Parts, check veri
 }
 
 // roleConfig returns the configuration of the API of a daemon or a follower.
-func roleConfig(c *config.Config, o Options, lineage capture.Lineage) httpapi.Config {
+func roleConfig(c *config.Config, o Options, lineage capture.Lineage) route.Config {
 	cfg := apiConfig(c, o.Version, o.access)
 	cfg.Epoch, cfg.Deployment, cfg.Embed = lineage.Epoch, lineage.Deployment, o.embedders.Query
 	cfg.RulesNeedCredential = o.slot == nil
@@ -104,13 +106,13 @@ func roleConfig(c *config.Config, o Options, lineage capture.Lineage) httpapi.Co
 }
 
 // apiConfig returns the configuration of the API.
-func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Config {
+func apiConfig(c *config.Config, version string, a *callers.Control) route.Config {
 	connections, live := resources.Connections(c)
 	prefix := c.HTTP.Prefix
 	if c.HTTP.Token.IsZero() && a.Authenticator() == nil {
 		prefix = "" // the requests of a proxy find no route
 	}
-	return httpapi.Config{
+	return route.Config{
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
 		Prefix: prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), RenewableSourceURL: c.Source.URL.Renewable(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
@@ -134,4 +136,4 @@ func (s *stateStore) heldProjectors() (all []*projectors.Runner) {
 }
 
 // LoadStatus returns the progress of loading tables.
-func (n *Daemon) LoadStatus() httpapi.LoadStatus { return n.capture.LoadStatus() }
+func (n *Daemon) LoadStatus() wire.LoadStatus { return n.capture.LoadStatus() }

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
@@ -50,7 +50,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 
 // openTarget opens the sinks of a target, and captures its tables.
 func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyProgress) error {
-	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
+	progress.set(kindTable, plan.Add, wire.StepRunning, "")
 	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "capture tables", Locks: []string{lockTables}, Run: func(ctx context.Context) error {
 		if err := r.runners.recordRules(ctx, false); err != nil {
 			return err
@@ -61,7 +61,7 @@ func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyP
 		return r.captureTables(ctx, t)
 	}}})
 	if err != nil {
-		progress.set(kindTable, plan.Add, httpapi.StepFailed, err.Error())
+		progress.set(kindTable, plan.Add, wire.StepFailed, err.Error())
 	}
 	return err
 }
@@ -180,16 +180,16 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 
 // finishApply releases the tables that the target does not have, and updates the record.
 func (r *reconciler) finishApply(ctx context.Context, progress *applyProgress) error {
-	progress.set(kindTable, plan.Remove, httpapi.StepRunning, "")
+	progress.set(kindTable, plan.Remove, wire.StepRunning, "")
 	note := ""
 	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "finish apply", Locks: []string{lockTables}, Run: func(ctx context.Context) (err error) {
 		note, err = r.release(ctx)
 		return errors.Join(err, r.recorder.record(ctx))
 	}}})
 	if err != nil {
-		progress.set(kindTable, plan.Remove, httpapi.StepFailed, err.Error())
+		progress.set(kindTable, plan.Remove, wire.StepFailed, err.Error())
 		return err
 	}
-	progress.set(kindTable, plan.Remove, httpapi.StepDone, note)
+	progress.set(kindTable, plan.Remove, wire.StepDone, note)
 	return progress.addLetters(ctx)
 }

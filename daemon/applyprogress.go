@@ -10,14 +10,14 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
-// The kinds of httpapi.Step.
+// The kinds of wire.Step.
 const (
 	kindTable     = "table"
 	kindColumn    = "column"
@@ -32,23 +32,23 @@ type applyProgress struct {
 	state   *stateStore
 	steps   *schedule.Scheduler
 	plan    *plan.Plan
-	list    []httpapi.Step // one for each part of the plan; those of plan.Tables come first
-	earlier []*runner      // the projectors before the apply
-	begun   bool           // the configuration is the target
-	every   time.Duration  // between two reports
-	load    func() httpapi.LoadStatus
-	report  func([]httpapi.Step)
+	list    []wire.Step   // one for each part of the plan; those of plan.Tables come first
+	earlier []*runner     // the projectors before the apply
+	begun   bool          // the configuration is the target
+	every   time.Duration // between two reports
+	load    func() wire.LoadStatus
+	report  func([]wire.Step)
 }
 
 // newApplyProgress returns the progress of a plan before its first step. load returns the progress of all tables that
 // are being loaded.
-func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatus, report func([]httpapi.Step)) *applyProgress {
+func newApplyProgress(r *reconciler, p *plan.Plan, load func() wire.LoadStatus, report func([]wire.Step)) *applyProgress {
 	a := &applyProgress{
 		stores: r.stores, state: r.state, steps: r.steps, plan: p, earlier: r.state.get().projectors(), every: 100 * time.Millisecond,
 		load: load, report: report,
 	}
 	add := func(action plan.Action, kind, subject string) {
-		a.list = append(a.list, httpapi.Step{Action: action, Kind: kind, Subject: subject, State: httpapi.StepWaiting})
+		a.list = append(a.list, wire.Step{Action: action, Kind: kind, Subject: subject, State: wire.StepWaiting})
 	}
 	for _, t := range p.Tables {
 		add(t.Action, kindTable, t.Name)
@@ -69,7 +69,7 @@ func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatu
 	}
 	// The plan does not have what an earlier apply has begun, and what a projector has failed to build by itself.
 	for _, p := range a.earlier {
-		listed := slices.ContainsFunc(a.list, func(s httpapi.Step) bool { return s.Kind == kindProjector && s.Subject == p.Name() })
+		listed := slices.ContainsFunc(a.list, func(s wire.Step) bool { return s.Kind == kindProjector && s.Subject == p.Name() })
 		if !listed && a.plan.Stage != plan.StagePrepare && (p.filling() || failedOwnBuild(p) != nil) {
 			add(plan.Rebuild, kindProjector, p.Name())
 		}
@@ -95,7 +95,7 @@ func (a *applyProgress) await(ctx context.Context, q schedule.Request) error {
 }
 
 // set sets the state and the text of all parts of one kind and action.
-func (a *applyProgress) set(kind string, action plan.Action, state httpapi.StepState, text string) {
+func (a *applyProgress) set(kind string, action plan.Action, state wire.StepState, text string) {
 	for i := range a.list {
 		if s := &a.list[i]; s.Kind == kind && s.Action == action {
 			s.State, s.Error = state, text
@@ -110,7 +110,7 @@ func (a *applyProgress) update() {
 		switch s := &a.list[i]; {
 		case s.Kind == kindObject && (a.begun || a.plan.Stage == ""):
 			setStep(s, true, now.object(s.Subject).isSettled(), failures[objectStepName(s.Subject)])
-		case !a.begun && (a.plan.Stage == "" || s.State == httpapi.StepFailed):
+		case !a.begun && (a.plan.Stage == "" || s.State == wire.StepFailed):
 		case s.Kind == kindTable && s.Action == plan.Add:
 			a.updateTable(s, a.plan.Tables[i].OID)
 		case s.Kind == kindColumn:
@@ -127,22 +127,22 @@ func (a *applyProgress) update() {
 }
 
 // setStep sets the state of one part.
-func setStep(s *httpapi.Step, running, done bool, err error) {
+func setStep(s *wire.Step, running, done bool, err error) {
 	s.Error, s.Retrying = "", ""
 	s.Refused, _ = errors.AsType[*projectors.MissingError](err)
 	switch {
 	case errors.Is(err, sink.ErrBlocked):
-		s.State, s.Retrying = httpapi.StepRunning, err.Error()
+		s.State, s.Retrying = wire.StepRunning, err.Error()
 	case err != nil:
-		s.State, s.Error = httpapi.StepFailed, err.Error()
+		s.State, s.Error = wire.StepFailed, err.Error()
 	case done:
-		s.State = httpapi.StepDone
+		s.State = wire.StepDone
 	case running:
-		s.State = httpapi.StepRunning
+		s.State = wire.StepRunning
 	}
 }
 
-func (a *applyProgress) updateTable(s *httpapi.Step, oid uint32) {
+func (a *applyProgress) updateTable(s *wire.Step, oid uint32) {
 	loaded := a.stores.Mirror.Loaded(oid)
 	if load := a.load(); !loaded && load.Total > 0 {
 		s.Done, s.Total = load.Rows, load.Total
@@ -155,7 +155,7 @@ func (a *applyProgress) updateTable(s *httpapi.Step, oid uint32) {
 	}
 }
 
-func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures map[string]error) {
+func (a *applyProgress) updateProjector(s *wire.Step, now *state, failures map[string]error) {
 	p := now.projector(s.Subject)
 	switch {
 	case s.Action == plan.Remove:
@@ -177,7 +177,7 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 		}
 		setStep(s, building, done, failures[buildName(s.Subject)])
 	}
-	if p == nil || s.Action == plan.Remove || s.State == httpapi.StepDone || s.State == httpapi.StepFailed {
+	if p == nil || s.Action == plan.Remove || s.State == wire.StepDone || s.State == wire.StepFailed {
 		return
 	}
 	if status := p.Status(); status.State == projectors.StateRetrying {
@@ -188,7 +188,7 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 }
 
 // showPrepared sets the parts of a prepared view's projectors.
-func (a *applyProgress) showPrepared(status httpapi.PreparedView, failure error, builders []*runner) {
+func (a *applyProgress) showPrepared(status wire.PreparedView, failure error, builders []*runner) {
 	for _, p := range builders {
 		for i := range a.list {
 			if s := &a.list[i]; s.Kind == kindProjector && s.Subject == p.Name() {

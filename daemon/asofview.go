@@ -7,7 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/store/mirror/copies"
@@ -17,7 +17,7 @@ import (
 // is made. into is the name of the copy.
 func MakeAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, moment asof.Moment, into string,
 	progress func(asof.Progress),
-) (status *httpapi.FrozenStatus, err error) {
+) (status *wire.FrozenStatus, err error) {
 	d, err := OpenDeployment(ctx, cfg, log, Options{})
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func MakeAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, view st
 		}
 		made, err := d.host.past.Freeze(ctx, now, moment, into, progress)
 		if err == nil {
-			shown := httpapi.FrozenStatusOf(&made.Record)
+			shown := wire.FrozenStatusOf(&made.Record)
 			status = &shown
 		}
 		return err

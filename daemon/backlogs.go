@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views/plan"
@@ -84,13 +84,13 @@ func (h *host) warnOfConsumers(ctx context.Context) {
 }
 
 // keptBacklogs returns the backlogs of removed relays and queues for the status.
-func (s *objectSet) keptBacklogs() (all []httpapi.KeptBacklog) {
+func (s *objectSet) keptBacklogs() (all []wire.KeptBacklog) {
 	for _, o := range s.host.state.get().objects {
 		if o.kept == nil {
 			continue
 		}
 		usable, err := s.host.CanContinue(o.kept.Checkpoint) // the status of the archive has the error
-		all = append(all, httpapi.KeptBacklog{
+		all = append(all, wire.KeptBacklog{
 			Projector: o.name, Offset: o.kept.Checkpoint.Offset, Messages: o.kept.Messages, Expired: err == nil && !usable,
 		})
 	}

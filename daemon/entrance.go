@@ -6,12 +6,12 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 )
 
 // startupConfig returns the configuration of the API as far as it is known without the source.
-func startupConfig(cfg *config.Config, o Options) httpapi.Config {
+func startupConfig(cfg *config.Config, o Options) route.Config {
 	c := apiConfig(cfg, o.Version, o.access)
 	if source, err := pgconnect.Parse(cfg.Source.URL.Renewable()); err == nil {
 		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later

@@ -18,7 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
@@ -275,12 +275,12 @@ func (p *modelDaemon) serve(view string) {
 }
 
 // applyTarget applies a configuration, and returns the last progress that was reported.
-func (p *modelDaemon) applyTarget(t modelTarget, o plan.Options) ([]httpapi.Step, error) {
-	return p.applyWith(p.ctx, t, o, func([]httpapi.Step) {})
+func (p *modelDaemon) applyTarget(t modelTarget, o plan.Options) ([]wire.Step, error) {
+	return p.applyWith(p.ctx, t, o, func([]wire.Step) {})
 }
 
 // applyWith is applyTarget with a context, and with a function that receives each progress.
-func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Options, report func([]httpapi.Step)) (last []httpapi.Step, err error) {
+func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Options, report func([]wire.Step)) (last []wire.Step, err error) {
 	tables, err := p.model.source.matching(t.names())
 	if err != nil {
 		return nil, err
@@ -299,7 +299,7 @@ func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Optio
 		}
 	}
 	progress := newApplyProgress(p.reconciler, plan.New(p.recorder.deployed(p.state.get()), wanted, o),
-		func() httpapi.LoadStatus { return httpapi.LoadStatus{} }, func(steps []httpapi.Step) {
+		func() wire.LoadStatus { return wire.LoadStatus{} }, func(steps []wire.Step) {
 			last = steps
 			report(steps)
 		})

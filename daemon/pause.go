@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
@@ -174,7 +174,7 @@ func (ps *pauser) reasonsOf(v *views.View, now *state) (reasons follow.Pauses, h
 }
 
 // describe adds the paused projectors that use a table, and what its acknowledgement does for them.
-func (ps *pauser) describe(t *httpapi.TableSchema) {
+func (ps *pauser) describe(t *wire.TableSchema) {
 	now, helps, suffices := ps.state.get(), false, true
 	alone := follow.Catalog{Follows: now.tables.follows, Known: map[uint32]*row.Schema{t.OID: now.tables.latest[t.OID]}}
 	for _, r := range now.projectors() {

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/callers"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/vectors"
 )
 
@@ -35,7 +35,7 @@ func (p *Process) Access() *callers.Control { return p.options.access }
 func (p *Process) Embedders() *vectors.Set { return p.options.embedders }
 
 // APIConfig returns the configuration of the API as far as it is known without the source.
-func (p *Process) APIConfig(cfg *config.Config) httpapi.Config { return startupConfig(cfg, p.options) }
+func (p *Process) APIConfig(cfg *config.Config) route.Config { return startupConfig(cfg, p.options) }
 
 // ServeHangUps calls apply for each SIGHUP until ctx ends. A leader's daemon does that itself.
 func (p *Process) ServeHangUps(ctx context.Context, apply func(context.Context) error) {

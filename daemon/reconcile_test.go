@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -80,7 +80,7 @@ func (p *modelDaemon) mustApply(t modelTarget) {
 	if p.ctx.Err() != nil {
 		return
 	}
-	if err != nil || slices.ContainsFunc(steps, func(s httpapi.Step) bool { return s.State != httpapi.StepDone }) {
+	if err != nil || slices.ContainsFunc(steps, func(s wire.Step) bool { return s.State != wire.StepDone }) {
 		m.t.Fatalf("apply: %v, %+v", err, steps)
 	}
 	m.check(p.readersSee(t))
@@ -281,9 +281,9 @@ func TestFailedApply(t *testing.T) {
 		t.Fatalf("%d attempts: %v", attempts, err)
 	}
 	for _, s := range steps {
-		want := map[string]httpapi.StepState{"one.search": httpapi.StepFailed, "public.b": httpapi.StepWaiting}[s.Subject]
+		want := map[string]wire.StepState{"one.search": wire.StepFailed, "public.b": wire.StepWaiting}[s.Subject]
 		if want == "" {
-			want = httpapi.StepDone
+			want = wire.StepDone
 		}
 		if s.State != want {
 			t.Errorf("%+v, want %s", s, want)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/schedule"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
@@ -219,7 +219,7 @@ func removeStandby(s *state, p *runner) {
 	}
 }
 
-// The states of httpapi.PreparedView.
+// The states of wire.PreparedView.
 const (
 	preparedWaiting  = "waiting"
 	preparedBuilding = "building"
@@ -228,8 +228,8 @@ const (
 )
 
 // statusOfPrepared returns how far a prepared view is. It is built once it has what was committed before a position.
-func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.LSN, allowMissing bool) (httpapi.PreparedView, error) {
-	status := httpapi.PreparedView{View: v.name, State: preparedDone}
+func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.LSN, allowMissing bool) (wire.PreparedView, error) {
+	status := wire.PreparedView{View: v.name, State: preparedDone}
 	list, missing := r.builders(v)
 	failures := r.steps.Failures()
 	var failure error
@@ -265,17 +265,17 @@ func (r *reconciler) statusOfPrepared(now *state, v deployedView, lsn pglogrepl.
 	return status, failure
 }
 
-// describePreparation returns httpapi.Status.Preparation.
-func (r *reconciler) describePreparation() *httpapi.Preparation {
+// describePreparation returns wire.Status.Preparation.
+func (r *reconciler) describePreparation() *wire.Preparation {
 	now := r.state.get()
 	if now.preparation == nil {
 		return nil
 	}
-	described := &httpapi.Preparation{Since: now.preparation.Since, Views: []httpapi.PreparedView{}}
+	described := &wire.Preparation{Since: now.preparation.Since, Views: []wire.PreparedView{}}
 	for _, v := range now.filter(func(v deployedView) bool { return v.prepared != nil }) {
 		status, _ := r.statusOfPrepared(now, v, 0, false) // it has the error's text
 		described.Views = append(described.Views, status)
 	}
-	slices.SortFunc(described.Views, func(a, b httpapi.PreparedView) int { return cmp.Compare(a.View, b.View) })
+	slices.SortFunc(described.Views, func(a, b wire.PreparedView) int { return cmp.Compare(a.View, b.View) })
 	return described
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -31,7 +32,7 @@ type begunApply struct {
 
 // changeOf returns the part of an apply that follows its acceptance.
 func (n *Daemon) changeOf(a *begunApply) *httpapi.Change {
-	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]httpapi.Step)) (err error) {
+	return &httpapi.Change{Plan: a.plan, File: a.file, Run: func(ctx context.Context, steps func([]wire.Step)) (err error) {
 		progress := newApplyProgress(n.reconciler, a.plan, n.LoadStatus, steps)
 		switch {
 		case n.options.carriedApply() == a:

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -53,8 +53,8 @@ func (p *modelDaemon) wantAllowed(t modelTarget, projector string) {
 	m := p.model
 	m.t.Helper()
 	steps, err := p.applyTarget(t, plan.Options{AllowMissing: true})
-	if err != nil || !slices.ContainsFunc(steps, func(s httpapi.Step) bool {
-		return s.Subject == projector && s.State == httpapi.StepDone && s.DeadLetters == 1 && strings.Contains(s.Reason, "mapping conflict")
+	if err != nil || !slices.ContainsFunc(steps, func(s wire.Step) bool {
+		return s.Subject == projector && s.State == wire.StepDone && s.DeadLetters == 1 && strings.Contains(s.Reason, "mapping conflict")
 	}) {
 		m.t.Fatalf("apply: %v, %+v", err, steps)
 	}
@@ -68,7 +68,7 @@ func TestGenerationThatLacksDocumentsIsNotPromoted(t *testing.T) {
 	from := oneView("", sinks.Search)
 	apply := func(p *modelDaemon, to modelTarget) *modelDaemon {
 		steps, err := p.applyTarget(to, plan.Options{})
-		if err == nil || !slices.ContainsFunc(steps, func(s httpapi.Step) bool { return s.Refused != nil && s.State == httpapi.StepFailed }) {
+		if err == nil || !slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Refused != nil && s.State == wire.StepFailed }) {
 			p.model.t.Errorf("apply: %v, %+v", err, steps)
 		}
 		return p
@@ -144,7 +144,7 @@ func TestFirstBuildIsPromotedWithItsLetters(t *testing.T) {
 	p.reach(empty)
 	m.refusing.Store("one.search")
 	steps, err := p.applyTarget(modelTarget{modelTables, []modelView{{"one", "a", "", []string{sinks.Search, sinks.Cache}}}}, plan.Options{})
-	if err != nil || !slices.ContainsFunc(steps, func(s httpapi.Step) bool { return s.Subject == "one.search" && s.DeadLetters == 1 }) {
+	if err != nil || !slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Subject == "one.search" && s.DeadLetters == 1 }) {
 		t.Errorf("apply: %v, %+v", err, steps)
 	}
 }
@@ -164,8 +164,8 @@ func TestApplyReplacesABuildThatKeepsFailing(t *testing.T) {
 	m.beforeCreate.Store(&fail)
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
-	_, err := p.applyWith(ctx, oneView("", sinks.Search), plan.Options{}, func(steps []httpapi.Step) {
-		if slices.ContainsFunc(steps, func(s httpapi.Step) bool { return strings.Contains(s.Retrying, "is ambiguous") }) {
+	_, err := p.applyWith(ctx, oneView("", sinks.Search), plan.Options{}, func(steps []wire.Step) {
+		if slices.ContainsFunc(steps, func(s wire.Step) bool { return strings.Contains(s.Retrying, "is ambiguous") }) {
 			cancel()
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -42,7 +43,7 @@ func (s *servedViews) serve(name string) {
 }
 
 // all returns all views as the API reads them.
-func (s *servedViews) all() (list []*httpapi.View) {
+func (s *servedViews) all() (list []*reads.View) {
 	for _, v := range s.state.get().views {
 		if served := s.view(v); served != nil {
 			list = append(list, served)
@@ -53,7 +54,7 @@ func (s *servedViews) all() (list []*httpapi.View) {
 
 // view returns a view with the sinks that readers use, or nil if it has no file, or no projector on this node.
 // A view that was added to a sink is read from its other sinks until it has documents there.
-func (s *servedViews) view(v deployedView) (served *httpapi.View) {
+func (s *servedViews) view(v deployedView) (served *reads.View) {
 	if v.phase() == phaseMissing {
 		return nil
 	}
@@ -64,7 +65,7 @@ func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 		}
 		now := p.Definition()
 		if served == nil {
-			served = &httpapi.View{Definition: now.View, Added: p.added}
+			served = &reads.View{Definition: now.View, Added: p.added}
 		}
 		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeUnlessAhead(s.stores.Mirror, s.state, now.View))
 	}

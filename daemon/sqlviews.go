@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
 
@@ -37,7 +37,7 @@ func showPrepared(ctx context.Context, now *state, stores *stores.Stores) error 
 // showBlocked adds the error of showPrepared to the part of one projector, so that a command prints it once.
 func (a *applyProgress) showBlocked(err error) {
 	for i := range a.list {
-		if s := &a.list[i]; s.Kind == kindProjector && s.State == httpapi.StepRunning && strings.HasSuffix(s.Subject, "."+sinks.Postgres) {
+		if s := &a.list[i]; s.Kind == kindProjector && s.State == wire.StepRunning && strings.HasSuffix(s.Subject, "."+sinks.Postgres) {
 			setStep(s, true, false, err)
 			return
 		}

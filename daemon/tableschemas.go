@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/used"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/listing"
@@ -30,8 +30,8 @@ type schemaAPI struct {
 }
 
 // TableSchemas implements httpapi.Schemas.
-func (a *schemaAPI) TableSchemas() []httpapi.TableSchema {
-	known, tables := a.state.get().tables, []httpapi.TableSchema{}
+func (a *schemaAPI) TableSchemas() []wire.TableSchema {
+	known, tables := a.state.get().tables, []wire.TableSchema{}
 	for _, s := range a.stores.Registry.Tables() {
 		now, ok := known.latest[s.OID]
 		if !ok || isLedger(s) {
@@ -72,13 +72,13 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 }
 
 // SchemaOf returns a table with all of its versions.
-func SchemaOf(registry *schemas.Registry, s *row.Schema) httpapi.TableSchema {
-	t := httpapi.TableSchema{Table: s.QualifiedName(), OID: s.OID, Version: s.Version, Columns: len(s.Columns), Versions: []httpapi.SchemaVersion{}}
+func SchemaOf(registry *schemas.Registry, s *row.Schema) wire.TableSchema {
+	t := wire.TableSchema{Table: s.QualifiedName(), OID: s.OID, Version: s.Version, Columns: len(s.Columns), Versions: []wire.SchemaVersion{}}
 	var before *row.Schema
 	for _, def := range registry.Distinct(s.OID) {
-		v := httpapi.SchemaVersion{ID: def.ID, Version: def.Version, Table: def.QualifiedName(), Columns: []httpapi.SchemaColumn{}, Key: []string{}}
+		v := wire.SchemaVersion{ID: def.ID, Version: def.Version, Table: def.QualifiedName(), Columns: []wire.SchemaColumn{}, Key: []string{}}
 		for _, c := range def.Columns {
-			v.Columns = append(v.Columns, httpapi.SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})
+			v.Columns = append(v.Columns, wire.SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})
 		}
 		for _, i := range def.Key {
 			v.Key = append(v.Key, def.Columns[i].Name)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // keyMember is the metadata member in which an appended event records the name of the caller's key.
@@ -22,13 +23,13 @@ func (s *eventStoreRoutes) permitAppends(ctx context.Context, appends []eventsto
 	}
 	p := access.FromContext(ctx)
 	for _, a := range appends {
-		if scope := access.Append.Of(categoryOf(a.Stream)); !p.Has(scope) {
-			return forbidden(p, string(scope))
+		if scope := access.Append.Of(route.CategoryOf(a.Stream)); !p.Has(scope) {
+			return route.Forbidden(p, string(scope))
 		}
 		for i := range a.Events {
 			var err error
 			if a.Events[i].Metadata, err = withKey(a.Events[i].Metadata, p.Name); err != nil {
-				return problem(codeInvalidRequest, "event %d for stream %s: %v", i+1, a.Stream, err)
+				return route.NewProblem(route.CodeInvalidRequest, "event %d for stream %s: %v", i+1, a.Stream, err)
 			}
 		}
 	}

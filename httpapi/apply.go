@@ -13,6 +13,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -42,7 +44,7 @@ type Change struct {
 	// called. Optional.
 	Begin func(ctx context.Context) error
 	// Run carries out the plan. If it ended early, the next Prepare and Run continue where it stopped.
-	Run func(ctx context.Context, steps func([]Step)) error
+	Run func(ctx context.Context, steps func([]wire.Step)) error
 }
 
 // RefusedError lists every reason why a configuration cannot be applied.
@@ -80,61 +82,61 @@ type applyOutput struct {
 
 // applyBody is a plan with its progress.
 type applyBody struct {
-	State    string     `json:"state" enum:"planned,running,done,failed"`
-	Started  time.Time  `json:"started,omitzero"`
-	Finished time.Time  `json:"finished,omitzero"`
-	File     string     `json:"file,omitempty" doc:"The configuration file that the daemon has read, on its machine."`
-	Plan     *plan.Plan `json:"plan"`
-	Steps    []Step     `json:"steps"`
-	Error    string     `json:"error,omitempty"`
-	Replaces time.Time  `json:"replaces,omitzero" doc:"The start of the unfinished change that this one has replaced."`
+	State    string      `json:"state" enum:"planned,running,done,failed"`
+	Started  time.Time   `json:"started,omitzero"`
+	Finished time.Time   `json:"finished,omitzero"`
+	File     string      `json:"file,omitempty" doc:"The configuration file that the daemon has read, on its machine."`
+	Plan     *plan.Plan  `json:"plan"`
+	Steps    []wire.Step `json:"steps"`
+	Error    string      `json:"error,omitempty"`
+	Replaces time.Time   `json:"replaces,omitzero" doc:"The start of the unfinished change that this one has replaced."`
 }
 
 func (s *changeRoutes) registerApply(api huma.API) {
-	huma.Register(api, get("get-deployment", "/v1/deployment", "operation", "Read what is deployed: tables, views, consumers, processes and settings", 501), s.getDeployment)
-	start := get("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables, views, consumers and processes", 409, 422, 501)
+	huma.Register(api, route.Get("get-deployment", "/v1/deployment", "operation", "Read what is deployed: tables, views, consumers, processes and settings", 501), s.getDeployment)
+	start := route.Get("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables, views, consumers and processes", 409, 422, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startApply)
-	huma.Register(api, get("get-apply", "/v1/apply", "operation", "Read the progress of the latest change", 404), s.getApply)
+	huma.Register(api, route.Get("get-apply", "/v1/apply", "operation", "Read the progress of the latest change", 404), s.getApply)
 }
 
 func (s *changeRoutes) getDeployment(context.Context, *struct{}) (*deploymentOutput, error) {
 	if s.changes == nil {
-		return nil, problem(codeNotConfigured, "this server does not support changes of its configuration")
+		return nil, route.NewProblem(route.CodeNotConfigured, "this server does not support changes of its configuration")
 	}
 	return &deploymentOutput{Body: s.changes.Deployed()}, nil
 }
 
 func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOutput, error) {
 	if s.changes == nil {
-		return nil, problem(codeNotConfigured, "this server does not support changes of its configuration")
+		return nil, route.NewProblem(route.CodeNotConfigured, "this server does not support changes of its configuration")
 	}
 	if in.Prepare && (in.KeepData || in.AllowMissing || in.DeleteBacklog != "") {
-		return nil, problem(codeInvalidRequest, "prepare removes and promotes nothing; give keep_data, allow_missing and delete_backlog to the apply that follows it")
+		return nil, route.NewProblem(route.CodeInvalidRequest, "prepare removes and promotes nothing; give keep_data, allow_missing and delete_backlog to the apply that follows it")
 	}
 	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing, DeleteBacklogs: in.DeleteBacklog, Prepare: in.Prepare}, in.DryRun)
 	var refused *RefusedError
 	switch {
 	case errors.Is(err, errNoBacklog):
-		return nil, problem(codeInvalidRequest, "nothing was changed: %v", err)
+		return nil, route.NewProblem(route.CodeInvalidRequest, "nothing was changed: %v", err)
 	case errors.As(err, &refused):
 		noun := "problems"
 		if len(refused.Problems) == 1 {
 			noun = "problem"
 		}
-		p := problem(codeInvalidConfiguration, "nothing was changed: the configuration has %d %s", len(refused.Problems), noun)
+		p := route.NewProblem(route.CodeInvalidConfiguration, "nothing was changed: the configuration has %d %s", len(refused.Problems), noun)
 		for _, text := range refused.Problems {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "configuration", Message: text})
 		}
 		return nil, p
 	case errors.Is(err, errPartlyApplied):
 		s.log.Error("configuration not applied", "error", err)
-		return nil, problem(codeUnavailable, "%v", err).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeUnavailable, "%v", err).RetryAfter(time.Second)
 	case errors.Is(err, errServerStops):
-		return nil, problem(codeConflict, "nothing was changed: %v", err)
+		return nil, route.NewProblem(route.CodeConflict, "nothing was changed: %v", err)
 	case err != nil:
 		s.log.Error("configuration not read", "error", err)
-		return nil, problem(codeUnavailable, "nothing was changed: %v", err).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeUnavailable, "nothing was changed: %v", err).RetryAfter(time.Second)
 	case in.DryRun:
 		return &applyOutput{Status: http.StatusOK, Body: *body}, nil
 	}
@@ -144,7 +146,7 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 func (s *changeRoutes) getApply(context.Context, *struct{}) (*applyOutput, error) {
 	j := s.jobs.get(kindApply, applySubject)
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no change was applied since the daemon was started")
+		return nil, route.NewProblem(route.CodeJobNotFound, "no change was applied since the daemon was started")
 	}
 	return &applyOutput{Status: http.StatusOK, Body: applyState(j)}, nil
 }
@@ -183,7 +185,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	if earlier != nil {
 		// A running change with KeepData may not have reached all its views yet, so the new one inherits it.
 		was := applyState(earlier)
-		o.KeepData = o.KeepData || was.State == string(JobRunning) && was.Plan.KeepData
+		o.KeepData = o.KeepData || was.State == string(wire.JobRunning) && was.Plan.KeepData
 	}
 	change, err := s.changes.Prepare(ctx, o)
 	if err != nil {
@@ -193,7 +195,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 		return nil, err
 	}
 	if dryRun {
-		return &applyBody{State: "planned", File: change.File, Plan: change.Plan, Steps: []Step{}}, nil
+		return &applyBody{State: "planned", File: change.File, Plan: change.Plan, Steps: []wire.Step{}}, nil
 	}
 	if change.Begin != nil {
 		if err := change.Begin(ctx); err != nil {
@@ -202,16 +204,16 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	replaces := replaceApply(earlier)
 	j, started := s.jobs.start(jobPlan{
-		kind: kindApply, subject: applySubject, unit: "steps", detail: applyDetail{change.File, change.Plan, []Step{}, replaces},
+		kind: kindApply, subject: applySubject, unit: "steps", detail: applyDetail{change.File, change.Plan, []wire.Step{}, replaces},
 		run: func(ctx context.Context, j *job) error {
-			return change.Run(ctx, func(steps []Step) {
+			return change.Run(ctx, func(steps []wire.Step) {
 				j.change(func(any) any { return applyDetail{change.File, change.Plan, steps, replaces} })
 				done, retrying := int64(0), ""
 				for _, s := range steps {
 					if s.Retrying != "" {
 						retrying = cmp.Or(retrying, s.Subject+": "+s.Retrying)
 					}
-					if s.State == StepDone {
+					if s.State == wire.StepDone {
 						done++
 					}
 				}
@@ -229,12 +231,12 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 
 // replaceApply cancels the job of a change, which may be nil. It returns the job's start time if it was unfinished.
 func replaceApply(j *job) time.Time {
-	if j == nil || j.status().State != JobRunning {
+	if j == nil || j.status().State != wire.JobRunning {
 		return time.Time{}
 	}
 	j.cancel(errApplyReplaced)
 	<-j.ended
-	if status := j.status(); status.State != JobDone {
+	if status := j.status(); status.State != wire.JobDone {
 		return status.Started
 	}
 	return time.Time{}
@@ -244,7 +246,7 @@ func replaceApply(j *job) time.Time {
 type applyDetail struct {
 	file     string
 	plan     *plan.Plan
-	steps    []Step
+	steps    []wire.Step
 	replaces time.Time
 }
 

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -23,8 +25,8 @@ func (c *endlessChanges) Prepare(_ context.Context, o plan.Options) (*Change, er
 	if c.faulty.Load() {
 		return nil, &RefusedError{Problems: []string{"no such column"}}
 	}
-	return &Change{Plan: plan.New(c.Deployed(), c.Deployed(), o), Run: func(ctx context.Context, steps func([]Step)) error {
-		steps([]Step{{Action: plan.Add, Kind: "projector", Subject: "orders.search", State: StepRunning, Retrying: "ambiguous"}})
+	return &Change{Plan: plan.New(c.Deployed(), c.Deployed(), o), Run: func(ctx context.Context, steps func([]wire.Step)) error {
+		steps([]wire.Step{{Action: plan.Add, Kind: "projector", Subject: "orders.search", State: wire.StepRunning, Retrying: "ambiguous"}})
 		c.options <- o
 		<-ctx.Done()
 		c.causes <- context.Cause(ctx)
@@ -34,7 +36,7 @@ func (c *endlessChanges) Prepare(_ context.Context, o plan.Options) (*Change, er
 
 func TestApplyReplacesARunningOne(t *testing.T) {
 	changes := &endlessChanges{options: make(chan plan.Options, 2), causes: make(chan error, 2)}
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Changes = changes })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Changes = changes })
 	first := into[applyBody](t, w.do(http.MethodPost, "/v1/apply?keep_data=true&allow_missing=true").want(t, 202))
 	if o := <-changes.options; !o.AllowMissing || !first.Replaces.IsZero() {
 		t.Errorf("%+v, %+v", o, first)

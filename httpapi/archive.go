@@ -6,6 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
@@ -19,30 +21,30 @@ type Archiver interface {
 
 type archiveOutput struct {
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     ArchiveStatus
+	Body     wire.ArchiveStatus
 }
 
 func (s *Server) registerArchive(api huma.API) {
 	const path = "/v1/journal/archive"
-	start := get("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
+	start := route.Get("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, func(context.Context, *struct{}) (*archiveOutput, error) {
 		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
 		wanted := s.archiver.Request()
-		out := &archiveOutput{Location: path, Body: ArchiveStatusOf(s.archiver.Status())}
+		out := &archiveOutput{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}
 		out.Body.Wanted = wanted // also when it is archived already
 		return out, nil
 	})
-	huma.Register(api, get("get-archive", path, "operation", "Read the state of the journal's archive", 501), func(context.Context, *struct{}) (*archiveOutput, error) {
+	huma.Register(api, route.Get("get-archive", path, "operation", "Read the state of the journal's archive", 501), func(context.Context, *struct{}) (*archiveOutput, error) {
 		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
-		return &archiveOutput{Location: path, Body: ArchiveStatusOf(s.archiver.Status())}, nil
+		return &archiveOutput{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}, nil
 	})
 }
 
-func errNoArchive() *Problem {
-	return problem(codeNotConfigured, "the daemon was started without an archive")
+func errNoArchive() *route.Problem {
+	return route.NewProblem(route.CodeNotConfigured, "the daemon was started without an archive")
 }

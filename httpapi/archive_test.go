@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
@@ -19,7 +21,7 @@ func TestTheArchiveIsAskedFor(t *testing.T) {
 	store := blob.NewMemory()
 	defer store.Close()
 	var archiver *archive.Archiver
-	w := newWorld(t, func(_ *Config, parts *Parts) {
+	w := newWorld(t, func(_ *route.Config, parts *Parts) {
 		id, err := journal.ParseID(parts.Journal.Identity())
 		must(t, err)
 		a := archive.New(func(context.Context) (*blob.Bucket, error) { return store, nil }, id, quiet)
@@ -37,11 +39,11 @@ func TestTheArchiveIsAskedFor(t *testing.T) {
 	}()
 	const path = "/v1/journal/archive"
 	head := w.journal.Head().Offset.Sequence()
-	if started := into[ArchiveStatus](t, w.do(http.MethodPost, path).want(t, 202).header(t, "Location", path)); started.Wanted != head {
+	if started := into[wire.ArchiveStatus](t, w.do(http.MethodPost, path).want(t, 202).header(t, "Location", path)); started.Wanted != head {
 		t.Fatalf("asked: %+v", started)
 	}
 	devstack.Eventually(t, time.Minute, func() error {
-		now := into[ArchiveStatus](t, w.get(path).want(t, 200))
+		now := into[wire.ArchiveStatus](t, w.get(path).want(t, 200))
 		if now.LastBatch != head || now.Files != 1 || now.State != archive.StateRunning || now.Behind != 0 {
 			return fmt.Errorf("%+v", now)
 		}

@@ -9,20 +9,23 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/asof"
 )
 
 // asofRoutes makes and removes views as of a moment.
 type asofRoutes struct {
 	asof  *asof.Service
-	cfg   *Config
+	cfg   *route.Config
 	jobs  *jobs
 	log   *slog.Logger
-	views *servedViews
+	views *reads.Views
 }
 
 type asofInput struct {
-	ViewInput
+	route.ViewInput
 	At   string `query:"at" format:"moment" required:"true" maxLength:"96" doc:"The moment: a time with its zone, by the source's clock, or a position, as in tokens. The view reflects what committed at or before the time, or before the position." example:"2026-01-31T12:00:00Z"`
 	Into string `query:"into" format:"name" required:"true" maxLength:"63" doc:"Name of the new view." example:"orders_last_tuesday"`
 }
@@ -34,18 +37,18 @@ type asofOutput struct {
 
 // asofBody is the progress of making a view as of a moment.
 type asofBody struct {
-	View       string        `json:"view" doc:"The view that the new one is made from."`
-	Name       string        `json:"name" doc:"Name of the new view."`
-	At         string        `json:"at"`
-	Checkpoint string        `json:"checkpoint" doc:"The copy of the mirror from which the view is made."`
-	State      JobState      `json:"state" enum:"running,done,failed"`
-	Started    time.Time     `json:"started"`
-	Finished   time.Time     `json:"finished,omitzero"`
-	Unit       string        `json:"unit" doc:"The unit of done and total: bytes of the checkpoint, batches of the journal, or documents."`
-	Done       int64         `json:"done"`
-	Total      int64         `json:"total"`
-	Result     *FrozenStatus `json:"result,omitempty" doc:"The new view, when it is complete."`
-	Error      string        `json:"error,omitempty"`
+	View       string             `json:"view" doc:"The view that the new one is made from."`
+	Name       string             `json:"name" doc:"Name of the new view."`
+	At         string             `json:"at"`
+	Checkpoint string             `json:"checkpoint" doc:"The copy of the mirror from which the view is made."`
+	State      wire.JobState      `json:"state" enum:"running,done,failed"`
+	Started    time.Time          `json:"started"`
+	Finished   time.Time          `json:"finished,omitzero"`
+	Unit       string             `json:"unit" doc:"The unit of done and total: bytes of the checkpoint, batches of the journal, or documents."`
+	Done       int64              `json:"done"`
+	Total      int64              `json:"total"`
+	Result     *wire.FrozenStatus `json:"result,omitempty" doc:"The new view, when it is complete."`
+	Error      string             `json:"error,omitempty"`
 }
 
 type dropOutput struct {
@@ -56,11 +59,11 @@ type dropOutput struct {
 
 func (s *asofRoutes) registerAsOf(api huma.API) {
 	const path = "/v1/views/{view}/asof"
-	start := get("start-asof", path, "views", "Make a new view that shows this one as of a moment", 404, 409, 410, 422, 501)
+	start := route.Get("start-asof", path, "views", "Make a new view that shows this one as of a moment", 404, 409, 410, 422, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startAsOf)
-	huma.Register(api, get("get-asof", path, "views", "Read the progress of the latest view as of a moment", 404), s.getAsOf)
-	drop := get("drop-asof", path, "views", "Remove a view as of a moment, by its own name", 404, 409, 501)
+	huma.Register(api, route.Get("get-asof", path, "views", "Read the progress of the latest view as of a moment", 404), s.getAsOf)
+	drop := route.Get("drop-asof", path, "views", "Remove a view as of a moment, by its own name", 404, 409, 501)
 	drop.Method = http.MethodDelete
 	huma.Register(api, drop, s.dropAsOf)
 }
@@ -70,23 +73,23 @@ const kindAsOf = "as-of"
 // asofDetail is the detail of the job that makes a view. It is replaced, never changed.
 type asofDetail struct {
 	name, at, checkpoint string
-	result               *FrozenStatus
+	result               *wire.FrozenStatus
 }
 
 func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput, error) {
-	v, err := s.views.following(in.View, "read as of another moment")
+	v, err := s.views.Following(in.View, "read as of another moment")
 	if err != nil {
 		return nil, err
 	}
 	if s.asof == nil {
-		return nil, problem(codeNotConfigured, "this server cannot make views as of moments")
+		return nil, route.NewProblem(route.CodeNotConfigured, "this server cannot make views as of moments")
 	}
 	moment, err := asof.ParseMoment(in.At)
 	if err != nil {
-		return nil, badQuery("at", in.At, "%v", err)
+		return nil, route.BadQuery("at", in.At, "%v", err)
 	}
-	if s.views.get(in.Into) != nil {
-		return nil, problem(codeViewExists, "there is a view %s already", in.Into)
+	if s.views.Get(in.Into) != nil {
+		return nil, route.NewProblem(route.CodeViewExists, "there is a view %s already", in.Into)
 	}
 	plan, err := s.asof.Plan(ctx, v.Definition, moment, in.Into)
 	if err != nil {
@@ -94,9 +97,9 @@ func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput,
 	}
 	j, started := s.jobs.start(s.asofPlan(plan))
 	if !started {
-		return nil, problem(codeJobRunning, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.name(), v.name())
+		return nil, route.NewProblem(route.CodeJobRunning, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.Name(), v.Name())
 	}
-	return &asofOutput{Location: "/v1/views/" + v.name() + "/asof", Body: asofState(j)}, nil
+	return &asofOutput{Location: "/v1/views/" + v.Name() + "/asof", Body: asofState(j)}, nil
 }
 
 // asofPlan returns the job that makes a view and serves it when it is complete.
@@ -112,14 +115,14 @@ func (s *asofRoutes) asofPlan(plan *asof.Plan) jobPlan {
 			if err != nil {
 				return err
 			}
-			v, err := NewFrozen(made)
+			v, err := reads.NewFrozen(made)
 			if err != nil {
 				return err
 			}
-			if err := s.views.put(v); err != nil {
+			if err := s.views.Put(v); err != nil {
 				return err
 			}
-			status := FrozenStatusOf(&made.Record)
+			status := wire.FrozenStatusOf(&made.Record)
 			detail.result, detail.checkpoint = &status, made.Checkpoint
 			j.change(func(any) any { return detail })
 			return nil
@@ -136,37 +139,37 @@ func asofState(j *job) asofBody {
 	}
 }
 
-func (s *asofRoutes) getAsOf(_ context.Context, in *ViewInput) (*asofOutput, error) {
-	v, err := s.views.find(in.View)
+func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*asofOutput, error) {
+	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
 	}
-	j := s.jobs.get(kindAsOf, v.name())
+	j := s.jobs.get(kindAsOf, v.Name())
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no view as of a moment was made of view %s since the daemon was started", v.name())
+		return nil, route.NewProblem(route.CodeJobNotFound, "no view as of a moment was made of view %s since the daemon was started", v.Name())
 	}
 	return &asofOutput{Body: asofState(j)}, nil
 }
 
-func (s *asofRoutes) dropAsOf(ctx context.Context, in *ViewInput) (*dropOutput, error) {
+func (s *asofRoutes) dropAsOf(ctx context.Context, in *route.ViewInput) (*dropOutput, error) {
 	if s.asof == nil {
-		return nil, problem(codeNotConfigured, "this server has no views as of moments")
+		return nil, route.NewProblem(route.CodeNotConfigured, "this server has no views as of moments")
 	}
-	if v := s.views.get(in.View); v != nil && v.frozen() == nil {
-		return nil, problem(codeConflict, "view %s is declared in the configuration and follows the source; only views as of a moment can be dropped", in.View)
+	if v := s.views.Get(in.View); v != nil && v.Frozen() == nil {
+		return nil, route.NewProblem(route.CodeConflict, "view %s is declared in the configuration and follows the source; only views as of a moment can be dropped", in.View)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.MaxWait)
 	defer cancel()
-	err := s.asof.Drop(ctx, in.View, func() { s.views.drop(in.View) })
+	err := s.asof.Drop(ctx, in.View, func() { s.views.Drop(in.View) })
 	switch {
 	case errors.Is(err, asof.ErrUnknown):
-		return nil, problem(codeViewNotFound, "%v", err)
+		return nil, route.NewProblem(route.CodeViewNotFound, "%v", err)
 	case errors.Is(err, asof.ErrBusy):
-		return nil, problem(codeJobRunning, "%v; try again when that has ended", err).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeJobRunning, "%v; try again when that has ended", err).RetryAfter(time.Second)
 	case err != nil:
 		s.log.Warn("view as of a moment not removed", "view", in.View, "error", err)
-		return nil, problem(codeUnavailable, "view %s is no longer served, but its documents could not be removed from the sinks; "+
-			"try again, or they are removed at the next start", in.View).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeUnavailable, "view %s is no longer served, but its documents could not be removed from the sinks; "+
+			"try again, or they are removed at the next start", in.View).RetryAfter(time.Second)
 	}
 	out := &dropOutput{}
 	out.Body.Dropped = in.View
@@ -177,14 +180,14 @@ func (s *asofRoutes) dropAsOf(ctx context.Context, in *ViewInput) (*dropOutput, 
 func (s *asofRoutes) asofProblem(ctx context.Context, in *asofInput, err error) error {
 	switch {
 	case ctx.Err() != nil:
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	case errors.Is(err, asof.ErrUnavailable):
-		return problem(codeHistoryUnavailable, "%v", err)
+		return route.NewProblem(route.CodeHistoryUnavailable, "%v", err)
 	case errors.Is(err, asof.ErrFuture):
-		return badQuery("at", in.At, "%v", err)
+		return route.BadQuery("at", in.At, "%v", err)
 	case errors.Is(err, asof.ErrName):
-		return problem(codeConflict, "%v", err)
+		return route.NewProblem(route.CodeConflict, "%v", err)
 	}
 	s.log.Warn("view as of a moment not planned", "view", in.View, "at", in.At, "error", err)
-	return problem(codeUnavailable, "journal or archive cannot be read now; see the log").retryAfter(time.Second)
+	return route.NewProblem(route.CodeUnavailable, "journal or archive cannot be read now; see the log").RetryAfter(time.Second)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/accesstest"
 )
 
@@ -15,7 +16,7 @@ func TestCertificateFollowsItsFiles(t *testing.T) {
 	cert, key, first := certificate(t)
 	newCert, newKey, second := certificate(t)
 	var log accesstest.Log
-	e, err := Enter(t.Context(), Config{Listen: "127.0.0.1:0", TLSCert: cert, TLSKey: key}, log.Logger(slog.LevelInfo))
+	e, err := Enter(t.Context(), route.Config{Listen: "127.0.0.1:0", TLSCert: cert, TLSKey: key}, log.Logger(slog.LevelInfo))
 	must(t, err)
 	defer func() { must(t, e.Close()) }()
 	want := func(trusted *x509.CertPool, message string) {

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 type checkpointsOutput struct {
@@ -13,8 +16,8 @@ type checkpointsOutput struct {
 }
 
 type checkpointsBody struct {
-	Checkpoints []CheckpointStatus `json:"checkpoints" doc:"Ordered by offset."`
-	Damaged     []string           `json:"damaged,omitempty" doc:"The errors of copies that cannot be read."`
+	Checkpoints []wire.CheckpointStatus `json:"checkpoints" doc:"Ordered by offset."`
+	Damaged     []string                `json:"damaged,omitempty" doc:"The errors of copies that cannot be read."`
 }
 
 type checkpointOutput struct {
@@ -22,8 +25,8 @@ type checkpointOutput struct {
 }
 
 type checkpointBody struct {
-	Job
-	Result *CheckpointStatus `json:"result,omitempty" doc:"The copy, when it is complete."`
+	wire.Job
+	Result *wire.CheckpointStatus `json:"result,omitempty" doc:"The copy, when it is complete."`
 }
 
 const (
@@ -33,15 +36,15 @@ const (
 
 func (s *Server) registerCheckpoints(api huma.API) {
 	const path = "/v1/mirror/checkpoints"
-	huma.Register(api, get("list-checkpoints", path, "operation", "List the stored copies of the mirror", 501, 503), s.listCheckpoints)
-	start := get("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
+	huma.Register(api, route.Get("list-checkpoints", path, "operation", "List the stored copies of the mirror", 501, 503), s.listCheckpoints)
+	start := route.Get("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.makeCheckpoint)
-	huma.Register(api, get("get-checkpoint", path+"/making", "operation", "Read the progress of the latest copy of the mirror", 404),
+	huma.Register(api, route.Get("get-checkpoint", path+"/making", "operation", "Read the progress of the latest copy of the mirror", 404),
 		func(context.Context, *struct{}) (*checkpointOutput, error) {
 			j := s.jobs.get(kindCheckpoint, mirrorSubject)
 			if j == nil {
-				return nil, problem(codeJobNotFound, "no checkpoint was requested since the daemon was started")
+				return nil, route.NewProblem(route.CodeJobNotFound, "no checkpoint was requested since the daemon was started")
 			}
 			return &checkpointOutput{Body: checkpointState(j)}, nil
 		})
@@ -49,12 +52,12 @@ func (s *Server) registerCheckpoints(api huma.API) {
 
 func checkpointState(j *job) checkpointBody {
 	status, detail := j.snapshot()
-	result, _ := detail.(*CheckpointStatus)
+	result, _ := detail.(*wire.CheckpointStatus)
 	return checkpointBody{Job: status, Result: result}
 }
 
-func noArchive() *Problem {
-	return problem(codeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
+func noArchive() *route.Problem {
+	return route.NewProblem(route.CodeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
 }
 
 func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpointsOutput, error) {
@@ -66,11 +69,11 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpoints
 	list, err := s.keeper.List(ctx)
 	if err != nil {
 		s.log.Warn("mirror checkpoints not listed", "error", err)
-		return nil, problem(codeUnavailable, "the archive cannot be read now; see the log").retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeUnavailable, "the archive cannot be read now; see the log").RetryAfter(time.Second)
 	}
-	out := &checkpointsOutput{Body: checkpointsBody{Checkpoints: []CheckpointStatus{}}}
+	out := &checkpointsOutput{Body: checkpointsBody{Checkpoints: []wire.CheckpointStatus{}}}
 	for _, m := range list.Manifests {
-		out.Body.Checkpoints = append(out.Body.Checkpoints, CheckpointStatusOf(m))
+		out.Body.Checkpoints = append(out.Body.Checkpoints, wire.CheckpointStatusOf(m))
 	}
 	for _, d := range list.Damaged {
 		out.Body.Damaged = append(out.Body.Damaged, d.Error())
@@ -87,27 +90,27 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*checkpointOutput, 
 		run: func(ctx context.Context, j *job) error {
 			stored, err := s.keeper.Make(ctx, j.progress)
 			if err == nil {
-				status := CheckpointStatusOf(stored.Manifest)
+				status := wire.CheckpointStatusOf(stored.Manifest)
 				j.change(func(any) any { return &status })
 			}
 			return err
 		},
 	})
 	if !started {
-		return nil, problem(codeJobRunning, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
+		return nil, route.NewProblem(route.CodeJobRunning, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
 	}
 	return &checkpointOutput{Body: checkpointState(j)}, nil
 }
 
 // checkpoints returns what is known about the copies, or nil if no archive is configured.
-func (s *Server) checkpoints() *CheckpointsStatus {
+func (s *Server) checkpoints() *wire.CheckpointsStatus {
 	if s.keeper == nil {
 		return nil
 	}
 	k := s.keeper.Status()
-	status := &CheckpointsStatus{Error: k.Error}
+	status := &wire.CheckpointsStatus{Error: k.Error}
 	if k.Last != nil {
-		last := CheckpointStatusOf(k.Last)
+		last := wire.CheckpointStatusOf(k.Last)
 		status.Last = &last
 	}
 	return status

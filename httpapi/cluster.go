@@ -7,10 +7,13 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 type clusterOutput struct {
-	Body ClusterStatus
+	Body wire.ClusterStatus
 }
 
 type stepDownInput struct {
@@ -19,7 +22,7 @@ type stepDownInput struct {
 }
 
 type stepDownOutput struct {
-	Body Succession
+	Body wire.Succession
 }
 
 // clusterRoutes answers requests about the cluster.
@@ -28,14 +31,14 @@ type clusterRoutes struct {
 }
 
 func (s clusterRoutes) register(api huma.API) {
-	huma.Register(api, get("get-cluster", "/v1/cluster", "operation", "List the nodes of the cluster and their duties", 501), s.getCluster)
-	stepDown := get("step-down", "/v1/cluster/step-down", "operation", "Make another node the leader, and wait until it answers", 409, 501, 504)
+	huma.Register(api, route.Get("get-cluster", "/v1/cluster", "operation", "List the nodes of the cluster and their duties", 501), s.getCluster)
+	stepDown := route.Get("step-down", "/v1/cluster/step-down", "operation", "Make another node the leader, and wait until it answers", 409, 501, 504)
 	stepDown.Method = http.MethodPost
 	huma.Register(api, stepDown, s.stepDown)
 }
 
 func noCluster() error {
-	return problem(codeNotConfigured, "this daemon is not a node of a cluster: its configuration has no cluster section")
+	return route.NewProblem(route.CodeNotConfigured, "this daemon is not a node of a cluster: its configuration has no cluster section")
 }
 
 func (s clusterRoutes) getCluster(context.Context, *struct{}) (*clusterOutput, error) {
@@ -50,28 +53,28 @@ func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*stepDo
 		return nil, noCluster()
 	}
 	if in.Adopt && in.To == "" {
-		return nil, badQuery("to", in.To, "adopt needs the node whose settings are to be stored")
+		return nil, route.BadQuery("to", in.To, "adopt needs the node whose settings are to be stored")
 	}
 	succession, err := s.node.StepDown(ctx, in.To, in.Adopt)
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
-		return nil, problem(codeConflict, "nothing was changed: %s", strings.Join(refused.Problems, "; "))
+		return nil, route.NewProblem(route.CodeConflict, "nothing was changed: %s", strings.Join(refused.Problems, "; "))
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return nil, problem(codeTimeout, "%v; see: lanternist status", err)
+		return nil, route.NewProblem(route.CodeTimeout, "%v; see: lanternist status", err)
 	case err != nil:
-		return nil, problem(codeUnavailable, "%v; see: lanternist status", err)
+		return nil, route.NewProblem(route.CodeUnavailable, "%v; see: lanternist status", err)
 	}
 	return &stepDownOutput{Body: succession}, nil
 }
 
 // describeForwarding adds the answers of a node that forwards a request. huma calls it for each operation.
 func describeForwarding(api *huma.OpenAPI, op *huma.Operation) {
-	if isProbe(op.Path) {
+	if route.IsProbe(op.Path) {
 		return
 	}
-	describeErrors(api, op, http.StatusGatewayTimeout)
+	route.DescribeErrors(api, op, http.StatusGatewayTimeout)
 	if op.Method != http.MethodGet {
-		describeErrors(api, op, http.StatusBadGateway)
+		route.DescribeErrors(api, op, http.StatusBadGateway)
 	}
 }

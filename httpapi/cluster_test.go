@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"context"
-	"errors"
 	"net/http"
 	"testing"
 )
@@ -16,30 +14,5 @@ func TestClusterRoutesWithoutCluster(t *testing.T) {
 	}
 }
 
-// answeringNode is a Node that has one answer to every read.
-type answeringNode struct {
-	Node
-	answer Answer
-	asked  string
-}
-
-func (n *answeringNode) Get(_ context.Context, target string) Answer {
-	n.asked = target
-	return n.answer
-}
-
-func TestAppendReadsDocumentAtHolder(t *testing.T) {
-	node := &answeringNode{answer: Answer{Status: http.StatusOK, Header: http.Header{"Lanternist-Version": {"7"}}, Body: []byte(`{"id":"a/b"}`)}}
-	routes := &documentRoutes{views: &servedViews{node: node}}
-	in := &getInput{View: "orders", ID: "a/b", Freshness: Freshness{After: "0/10", Wait: "1s"}}
-	got, err := routes.getProjected(t.Context(), in)
-	must(t, err)
-	if want := "/v1/views/orders/a%2Fb?after=0%2F10&wait=1s&wait_for="; node.asked != want || got.Version != "7" || string(got.Body) != `{"id":"a/b"}` {
-		t.Errorf("%s is answered with %+v", node.asked, got)
-	}
-	node.answer = Answer{Status: http.StatusGatewayTimeout, Body: []byte(`{"status": 504, "detail": "too late", "reached": "0/5"}`)}
-	_, err = routes.getProjected(t.Context(), in)
-	if p, ok := errors.AsType[*Problem](err); !ok || p.Status != http.StatusGatewayTimeout || p.Detail != "too late" || p.Reached != "0/5" || p.Code != "timeout" {
-		t.Errorf("error %+v", err)
-	}
-}
+// idleNode is a Node whose methods must not be called.
+type idleNode struct{ Node }

@@ -5,16 +5,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // clusterStatus returns Status with the projectors, jobs and dead letters of the other nodes.
-func (s *Server) clusterStatus(ctx context.Context) Status {
+func (s *Server) clusterStatus(ctx context.Context) wire.Status {
 	status := s.Status()
 	if s.node == nil {
 		return status
 	}
-	missing := askHolders(ctx, s.node, "/v1/status", func(views []string, other *Status) {
+	missing := reads.AskHolders(ctx, s.node, "/v1/status", func(views []string, other *wire.Status) {
 		theirs := func(d deadletter.Depth) bool { return slices.Contains(views, viewOfProjector(d.Projector)) }
 		replace := func(own, others []deadletter.Depth) []deadletter.Depth {
 			others = slices.DeleteFunc(others, func(d deadletter.Depth) bool { return !theirs(d) })
@@ -25,7 +27,7 @@ func (s *Server) clusterStatus(ctx context.Context) Status {
 		status.DeadLetters = replace(status.DeadLetters, other.DeadLetters)
 		status.InactiveDeadLetters = replace(status.InactiveDeadLetters, other.InactiveDeadLetters)
 	})
-	sortProjectors(status.Projectors)
+	wire.SortProjectors(status.Projectors)
 	sortJobs(status.Jobs)
 	status.Cluster = new(s.node.Cluster())
 	if len(missing) == 0 && status.Cluster.Leader == status.Cluster.Node {
@@ -38,11 +40,11 @@ func (s *Server) clusterStatus(ctx context.Context) Status {
 
 // withoutProjector returns a reason for each view that no node runs. A duty that was released without a successor does
 // not count: its view was removed, or a node takes it with the next heartbeat.
-func withoutProjector(status *Status) (reasons []string) {
+func withoutProjector(status *wire.Status) (reasons []string) {
 	for _, d := range status.Cluster.Duties {
 		view, isView := strings.CutPrefix(d.Name, "view/")
 		released := d.Term > 0 && d.Node == "" && d.Next == ""
-		if isView && !released && !slices.ContainsFunc(status.Projectors, func(p ProjectorStatus) bool { return p.View == view }) {
+		if isView && !released && !slices.ContainsFunc(status.Projectors, func(p wire.ProjectorStatus) bool { return p.View == view }) {
 			reasons = append(reasons, "no node runs view "+view)
 		}
 	}

@@ -12,12 +12,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 func TestConsoleFilesAloneNeedNoToken(t *testing.T) {
-	w := newWorld(t, func(c *Config, _ *Parts) { c.Token, c.Prefix = "s3cret", "/cdc" })
+	w := newWorld(t, func(c *route.Config, _ *Parts) { c.Token, c.Prefix = "s3cret", "/cdc" })
 	for _, path := range []string{"/ui/", "/cdc/ui/", "/cdc/ui/app.js", "/ui/settings.json"} {
 		w.get(path).want(t, 200)
 	}
@@ -36,13 +38,13 @@ type readOnlyDesigner struct{ Designer }
 func (readOnlyDesigner) Editable() bool { return false }
 
 func TestSavingNeedsEditable(t *testing.T) {
-	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Designer = readOnlyDesigner{} })
+	w := newWorld(t, func(_ *route.Config, parts *Parts) { parts.Designer = readOnlyDesigner{} })
 	w.send(http.MethodPut, "/v1/definitions/a", `{"yaml": "view: a"}`, "Content-Type", "application/json").want(t, 403)
 }
 
 func TestStatusStream(t *testing.T) {
 	var events uint64
-	w := newWorld(t, func(c *Config, parts *Parts) { c.MaxStreams, parts.Events = 1, func() uint64 { return events } })
+	w := newWorld(t, func(c *route.Config, parts *Parts) { c.MaxStreams, parts.Events = 1, func() uint64 { return events } })
 	feed := w.server.live
 	tick := func(journaled uint64) {
 		events += journaled
@@ -60,7 +62,7 @@ func TestStatusStream(t *testing.T) {
 		line, err := lines.ReadString('\n')
 		must(t, err)
 		var message struct {
-			Status Status
+			Status wire.Status
 			Rates  []rateSample
 		}
 		must(t, json.Unmarshal([]byte(strings.TrimPrefix(line, "data: ")), &message))

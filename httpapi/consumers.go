@@ -5,6 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
@@ -17,7 +18,7 @@ type consumersBody struct {
 }
 
 func (s *Server) registerConsumers(api huma.API) {
-	huma.Register(api, get("list-consumers", "/v1/consumers", "events", "List the consumers of events, with the types and versions that they are configured to read and that they have received"),
+	huma.Register(api, route.Get("list-consumers", "/v1/consumers", "events", "List the consumers of events, with the types and versions that they are configured to read and that they have received"),
 		func(context.Context, *struct{}) (*consumersOutput, error) {
 			return &consumersOutput{Body: consumersBody{Consumers: s.consumers.Usage()}}, nil
 		})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
@@ -18,7 +19,7 @@ func TestConsumers(t *testing.T) {
 		"audit": {Mode: consumers.Sourcing}, "pager": {Types: map[string]int{"orders.*": 0}, Mode: consumers.Notification}, "stock": {Types: map[string]int{"items.created": 0}},
 	}, registry)
 	must(t, err)
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Consumers = set })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Consumers = set })
 	appendOrders(t, w, 2)
 	for name, want := range map[string]struct{ events, members int }{"audit": {6, 14}, "pager": {6, 5}, "stock": {}} {
 		body := into[eventsBody](t, w.get("/v1/events?consumer="+name).want(t, 200))

@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 func TestContentType(t *testing.T) {
@@ -26,7 +28,7 @@ func TestContentType(t *testing.T) {
 // A connection that is closed with unread data is reset, and the client loses the rest of the answer.
 func TestUnusedBodyIsRead(t *testing.T) {
 	w := newWorld(t, nil)
-	for size, want := range map[int]int{2: 0, 2 * maxBodyBytes: maxBodyBytes - 1} {
+	for size, want := range map[int]int{2: 0, 2 * route.MaxBodyBytes: route.MaxBodyBytes - 1} {
 		body, answer := strings.NewReader(strings.Repeat(" ", size)), httptest.NewRecorder()
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://localhost"+redrivePath+"?dry_run=true&projector=none", body)
 		w.server.Handler().ServeHTTP(answer, request)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -22,7 +23,7 @@ func asks(origin string, more ...string) []string {
 }
 
 func TestPagesOfListedOrigins(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token, cfg.CORS = "s3cret", []string{listed} })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token, cfg.CORS = "s3cret", []string{listed} })
 	w.docs.get = anything
 	w.cache.rebuild = func(context.Context, projectors.Progress) error { return nil }
 	w.search.rebuild = w.cache.rebuild
@@ -38,7 +39,7 @@ func TestPagesOfListedOrigins(t *testing.T) {
 	}
 	w.do(http.MethodPost, rebuild, asks(listed, token...)...).want(t, 202).header(t, "Access-Control-Allow-Origin", listed)
 	r = w.get("/v1/views/orders/1", asks(listed, token...)...).want(t, 200).header(t, "Access-Control-Allow-Origin", listed)
-	if exposed := strings.Split(r.Header.Get("Access-Control-Expose-Headers"), ", "); !slices.Contains(exposed, "ETag") || !slices.Contains(exposed, "Lanternist-Position") || !slices.Contains(exposed, readFrom) {
+	if exposed := strings.Split(r.Header.Get("Access-Control-Expose-Headers"), ", "); !slices.Contains(exposed, "ETag") || !slices.Contains(exposed, "Lanternist-Position") || !slices.Contains(exposed, "Lanternist-Read-From") {
 		t.Errorf("may read %q", exposed)
 	}
 	w.get("/v1/views/orders/1", asks(listed)...).want(t, 401).header(t, "Access-Control-Allow-Origin", listed) // so that the page can tell why
@@ -50,9 +51,9 @@ func TestPagesOfListedOrigins(t *testing.T) {
 
 func TestPagesOfAPatternSendTheirHeaders(t *testing.T) {
 	const tenant = "https://acme.app.example"
-	w := newWorld(t, func(cfg *Config, _ *Parts) {
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) {
 		cfg.Token, cfg.CORS = "s3cret", []string{other}
-		cfg.Origins = func() []string { return []string{"https://*.app.example", anyOrigin} }
+		cfg.Origins = func() []string { return []string{"https://*.app.example", "*"} }
 	})
 	r := w.do(http.MethodOptions, "/v1/views/orders/1", asks(tenant, "Access-Control-Request-Method", "GET", "Access-Control-Request-Headers", "cache-control,traceparent")...)
 	if got := r.want(t, 204).Header.Get("Access-Control-Allow-Headers"); !strings.Contains(got, "cache-control,traceparent") {
@@ -63,7 +64,7 @@ func TestPagesOfAPatternSendTheirHeaders(t *testing.T) {
 }
 
 func TestPagesFollowEvents(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.CORS = []string{listed} })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.CORS = []string{listed} })
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.http.URL+"/v1/events/stream", nil)
@@ -79,7 +80,7 @@ func TestPagesFollowEvents(t *testing.T) {
 
 // TestPagesOfAllOriginsOnlyRead: "*" names no origin, so requests that change something stay refused.
 func TestPagesOfAllOriginsOnlyRead(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.CORS = []string{"*"} })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.CORS = []string{"*"} })
 	w.docs.get = anything
 	w.get("/v1/views/orders/1", asks(other)...).want(t, 200).header(t, "Access-Control-Allow-Origin", "*")
 	w.do(http.MethodOptions, "/v1/views/orders/1", asks(other, "Access-Control-Request-Method", "GET")...).want(t, 204).header(t, "Access-Control-Allow-Methods", "GET, HEAD")
@@ -88,7 +89,7 @@ func TestPagesOfAllOriginsOnlyRead(t *testing.T) {
 
 // TestPagesMayUseEveryMethodAndHeader compares the lists of methods and headers with those that the API describes.
 func TestPagesMayUseEveryMethodAndHeader(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.CORS = []string{listed} })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.CORS = []string{listed} })
 	var api struct {
 		Paths map[string]map[string]struct {
 			Parameters []struct{ Name, In string }
@@ -96,6 +97,8 @@ func TestPagesMayUseEveryMethodAndHeader(t *testing.T) {
 		}
 	}
 	must(t, json.Unmarshal(w.get("/openapi.json").want(t, 200).body, &api))
+	requestHeaders := strings.Split(w.do(http.MethodOptions, "/v1/views", asks(listed, "Access-Control-Request-Method", "GET")...).Header.Get("Access-Control-Allow-Headers"), ", ")
+	responseHeaders := strings.Split(w.get("/v1/views", asks(listed)...).Header.Get("Access-Control-Expose-Headers"), ", ")
 	sent, read := 0, 0
 	for path, methods := range api.Paths {
 		for method, op := range methods {
@@ -108,13 +111,13 @@ func TestPagesMayUseEveryMethodAndHeader(t *testing.T) {
 				if p.In != "header" {
 					continue
 				}
-				if sent++; !slices.ContainsFunc(corsRequestHeaders, func(name string) bool { return strings.EqualFold(name, p.Name) }) {
+				if sent++; !slices.ContainsFunc(requestHeaders, func(name string) bool { return strings.EqualFold(name, p.Name) }) {
 					t.Errorf("%s: pages may not send %s", path, p.Name)
 				}
 			}
 			for _, response := range op.Responses {
 				for name := range response.Headers {
-					if read++; name != "Content-Type" && !slices.Contains(corsResponseHeaders, name) { // browsers always let pages read the type
+					if read++; name != "Content-Type" && !slices.Contains(responseHeaders, name) { // browsers always let pages read the type
 						t.Errorf("%s: pages may not read %s", path, name)
 					}
 				}

@@ -13,6 +13,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -61,12 +63,12 @@ type tablesBody struct {
 }
 
 type tableEntry struct {
-	Table       string         `json:"table"`
-	Columns     []SchemaColumn `json:"columns"`
-	Key         []string       `json:"key"`
-	Secret      []string       `json:"secret,omitempty" doc:"Columns whose names suggest passwords or keys."`
-	Files       []string       `json:"files,omitempty" doc:"Columns that are binary, or whose names suggest stored files."`
-	ForeignKeys []foreignKey   `json:"foreign_keys"`
+	Table       string              `json:"table"`
+	Columns     []wire.SchemaColumn `json:"columns"`
+	Key         []string            `json:"key"`
+	Secret      []string            `json:"secret,omitempty" doc:"Columns whose names suggest passwords or keys."`
+	Files       []string            `json:"files,omitempty" doc:"Columns that are binary, or whose names suggest stored files."`
+	ForeignKeys []foreignKey        `json:"foreign_keys"`
 }
 
 type foreignKey struct {
@@ -78,7 +80,7 @@ type foreignKey struct {
 }
 
 type saveViewInput struct {
-	ViewInput
+	route.ViewInput
 	Body saveViewRequest
 }
 
@@ -96,17 +98,17 @@ type savedView struct {
 }
 
 func (s *designRoutes) register(api huma.API) {
-	huma.Register(api, get("list-tables", "/v1/tables", "schemas", "List the tables that views can use, with their foreign keys", 501), s.listTables)
-	preview := get("preview-view", "/v1/preview", "views", "Compose documents of a definition without deploying it", 501, 503, 504)
+	huma.Register(api, route.Get("list-tables", "/v1/tables", "schemas", "List the tables that views can use, with their foreign keys", 501), s.listTables)
+	preview := route.Get("preview-view", "/v1/preview", "views", "Compose documents of a definition without deploying it", 501, 503, 504)
 	preview.Method = http.MethodPost
 	huma.Register(api, preview, s.preview)
-	save := get("save-view", "/v1/definitions/{view}", "views", "Write the file of a view, if views.editable is set", 403, 409, 422, 501, 504)
+	save := route.Get("save-view", "/v1/definitions/{view}", "views", "Write the file of a view, if views.editable is set", 403, 409, 422, 501, 504)
 	save.Method = http.MethodPut
 	huma.Register(api, save, s.saveView)
 }
 
 func noDesigner() error {
-	return problem(codeNotConfigured, "this server does not support designing views")
+	return route.NewProblem(route.CodeNotConfigured, "this server does not support designing views")
 }
 
 // compile compiles the text of one view. The error is a *Problem if ctx has ended. Otherwise it lists the mistakes.
@@ -114,9 +116,9 @@ func (s *designRoutes) compile(ctx context.Context, text string) (*views.View, e
 	v, err := s.designer.Compile(ctx, text)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, problem(codeTimeout, "the definition was not compiled within %v; simplify its merge functions", s.timeout)
+		return nil, route.NewProblem(route.CodeTimeout, "the definition was not compiled within %v; simplify its merge functions", s.timeout)
 	case ctx.Err() != nil:
-		return nil, problem(codeClientGone, "the client has gone")
+		return nil, route.NewProblem(route.CodeClientGone, "the client has gone")
 	}
 	return v, err
 }
@@ -137,7 +139,7 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 			if starter.HoldsFile(table, c) && !slices.Contains(table.Key, i) {
 				entry.Files = append(entry.Files, c.Name)
 			}
-			entry.Columns = append(entry.Columns, SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})
+			entry.Columns = append(entry.Columns, wire.SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})
 		}
 		for _, i := range table.Key {
 			entry.Key = append(entry.Key, table.Columns[i].Name)
@@ -165,34 +167,34 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 		return nil, noDesigner()
 	}
 	if !s.designer.Editable() {
-		return nil, problem(codeForbidden, "views cannot be saved through the API; write the file yourself, or set views.editable: true and restart")
+		return nil, route.NewProblem(route.CodeForbidden, "views cannot be saved through the API; write the file yourself, or set views.editable: true and restart")
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	v, err := s.compile(ctx, in.Body.YAML)
-	if stopped, ok := errors.AsType[*Problem](err); ok {
+	if stopped, ok := errors.AsType[*route.Problem](err); ok {
 		return nil, stopped
 	}
 	if err != nil {
-		p := problem(codeInvalidConfiguration, "nothing was saved: the definition has problems")
+		p := route.NewProblem(route.CodeInvalidConfiguration, "nothing was saved: the definition has problems")
 		for _, one := range definitionProblems(err) {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "body.yaml", Message: one.String()})
 		}
 		return nil, p
 	}
 	if v.Name() != in.View {
-		return nil, problem(codeInvalidRequest, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
+		return nil, route.NewProblem(route.CodeInvalidRequest, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
 	}
 	file, err := s.designer.Save(ctx, v.Name(), in.Body.YAML, in.Body.Replace)
 	_, refused := errors.AsType[*RefusedError](err)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return nil, problem(codeViewExists, `nothing was saved: view %s exists; choose another name, or send "replace": true`, v.Name())
+		return nil, route.NewProblem(route.CodeViewExists, `nothing was saved: view %s exists; choose another name, or send "replace": true`, v.Name())
 	case refused:
-		return nil, problem(codeInvalidRequest, "nothing was saved: %v", err)
+		return nil, route.NewProblem(route.CodeInvalidRequest, "nothing was saved: %v", err)
 	case err != nil:
 		s.log.Error("view not saved", "view", v.Name(), "error", err)
-		return nil, problem(codeInternalError, "nothing was saved: %v", err)
+		return nil, route.NewProblem(route.CodeInternalError, "nothing was saved: %v", err)
 	}
 	s.log.Info("view saved", "view", v.Name(), "file", file)
 	return &saveViewOutput{Body: savedView{File: file}}, nil

@@ -17,6 +17,9 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/console"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -25,8 +28,8 @@ import (
 // Entrance listens on the API's port while the daemon starts. It answers health, readiness, status, metrics and
 // whoami, and every other request with 503 and the reason. Leave hands its listener over to the Server.
 type Entrance struct {
-	cfg      *Config
-	gate     *gate
+	cfg      *route.Config
+	gate     *route.Gate
 	started  time.Time
 	http     *http.Server
 	listener *net.TCPListener
@@ -46,8 +49,8 @@ const unknownEpoch = "0-1"
 const leaveTimeout = time.Second
 
 // Enter takes the port, and answers until Leave or Close is called.
-func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error) {
-	cfg = cfg.withDefaults()
+func Enter(ctx context.Context, cfg route.Config, log *slog.Logger) (*Entrance, error) {
+	cfg = cfg.WithDefaults()
 	valid := cfg
 	valid.Epoch = cmp.Or(valid.Epoch, unknownEpoch)
 	if err := valid.Validate(); err != nil {
@@ -59,16 +62,16 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 		return nil, fmt.Errorf("http: %w", err)
 	}
 	e := &Entrance{
-		cfg: &cfg, gate: newGate(&cfg, log, nil), started: time.Now(),
+		cfg: &cfg, gate: route.NewGate(&cfg, log, nil), started: time.Now(),
 		listener: listener.(*net.TCPListener), served: make(chan error, 1),
 	}
 	e.Report("")
 	cfg.Listener = lentListener{e.listener}
 	e.http = &http.Server{
-		Handler: e.gate.guard(e.routes()), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readBodyTimeout, WriteTimeout: 10 * time.Second,
-		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		Handler: e.gate.Guard(e.routes()), ReadHeaderTimeout: route.ReadHeaderTimeout, ReadTimeout: route.ReadBodyTimeout, WriteTimeout: 10 * time.Second,
+		MaxHeaderBytes: route.MaxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	lent, err := cfg.listen(ctx, log)
+	lent, err := cfg.OpenListener(ctx, log)
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
@@ -133,9 +136,9 @@ func (l lentListener) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
 
 func (e *Entrance) routes() http.Handler {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(append(e.gate.Collectors(), newGauge(readyMetric, readyHelp, func() float64 { return 0 }))...)
+	registry.MustRegister(append(e.gate.Collectors(), route.NewGauge(readyMetric, readyHelp, func() float64 { return 0 }))...)
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+healthPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+route.HealthPath, func(w http.ResponseWriter, r *http.Request) {
 		writeBody(w, healthOf(r.Context(), e.cfg, e.disks.Waiting(), "starting").Body)
 	})
 	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
@@ -143,53 +146,53 @@ func (e *Entrance) routes() http.Handler {
 		status.Disks = append(status.Disks, e.disks.Waiting()...)
 		writeBody(w, status)
 	})
-	mux.HandleFunc("GET "+whoamiPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+route.WhoamiPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		body, refusal := WhoamiWithoutViews(r.Context())
+		body, refusal := reads.WhoamiWithoutViews(r.Context())
 		if refusal != nil {
-			writeProblem(w, refusal)
+			route.WriteProblem(w, refusal)
 			return
 		}
 		writeBody(w, body)
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+route.ReadyPath, func(w http.ResponseWriter, r *http.Request) {
 		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads && purpose != readyForTakeover {
-			writeProblem(w, problem(codeInvalidRequest, "the parameter for must be %s, %s, or absent", readyForReads, readyForTakeover))
+			route.WriteProblem(w, route.NewProblem(route.CodeInvalidRequest, "the parameter for must be %s, %s, or absent", readyForReads, readyForTakeover))
 			return
 		}
 		reason := ""
 		// With authentication, omit the reason: this route is public, and the reason may name users.
-		if !e.cfg.authenticates() {
+		if !e.cfg.Authenticates() {
 			reason = ": " + e.why()
 		}
-		writeProblem(w, problem(codeNotReady, "not ready: the daemon is starting%s", reason))
+		route.WriteProblem(w, route.NewProblem(route.CodeNotReady, "not ready: the daemon is starting%s", reason))
 	})
-	console.Register(mux, e.cfg.authenticates())
+	console.Register(mux, e.cfg.Authenticates())
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		reason := ""
-		if e.cfg.allows(r.Context(), access.Monitor) {
+		if e.cfg.Allows(r.Context(), access.Monitor) {
 			reason = ": " + e.why()
 		}
-		p := problem(codeUnavailable, "the daemon is starting%s", reason)
-		if isApply(r) {
+		p := route.NewProblem(route.CodeUnavailable, "the daemon is starting%s", reason)
+		if route.IsApply(r) {
 			p.Detail = "nothing was changed: " + p.Detail
 		}
-		writeProblem(w, p.retryAfter(time.Second).notRun(NotRun))
+		route.WriteProblem(w, p.RetryAfter(time.Second).NotRun(route.NotRun))
 	})
 	return mux
 }
 
 // unknownStatus returns what is known before the stores are open.
-func unknownStatus(cfg *Config, started time.Time, reason string) Status {
+func unknownStatus(cfg *route.Config, started time.Time, reason string) wire.Status {
 	const none = "0/0"
-	return Status{
+	return wire.Status{
 		Version: cfg.Version, Deployment: cfg.Deployment, Started: started.UTC(), Starting: reason,
 		NotReady:   []string{"the daemon is starting"},
-		Source:     SourceStatus{Received: none, WALEnd: none, Acknowledged: none},
-		Journal:    JournalStatus{LSN: none},
-		Mirror:     MirrorStatus{LSN: none},
-		Projectors: []ProjectorStatus{}, Sinks: []projectors.SinkStatus{}, Jobs: []Job{}, Frozen: []FrozenStatus{},
+		Source:     wire.SourceStatus{Received: none, WALEnd: none, Acknowledged: none},
+		Journal:    wire.JournalStatus{LSN: none},
+		Mirror:     wire.MirrorStatus{LSN: none},
+		Projectors: []wire.ProjectorStatus{}, Sinks: []projectors.SinkStatus{}, Jobs: []wire.Job{}, Frozen: []wire.FrozenStatus{},
 		DeadLetters: []deadletter.Depth{}, Disks: []disk.Waiting{},
 	}
 }

@@ -9,10 +9,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 func TestEntranceAnswersWhileTheDaemonStarts(t *testing.T) {
-	e, err := Enter(t.Context(), Config{Listen: "127.0.0.1:0", Deployment: "/shop/lanternist", Token: "s3cret"}, quiet)
+	e, err := Enter(t.Context(), route.Config{Listen: "127.0.0.1:0", Deployment: "/shop/lanternist", Token: "s3cret"}, quiet)
 	must(t, err)
 	address := e.listener.Addr().String()
 	client := &http.Client{}
@@ -29,7 +32,7 @@ func TestEntranceAnswersWhileTheDaemonStarts(t *testing.T) {
 		defer res.Body.Close()
 		body, err := io.ReadAll(res.Body)
 		must(t, err)
-		if strings.HasPrefix(path, "/v1/views/") && res.Header.Get(NotRunHeader) != NotRun {
+		if strings.HasPrefix(path, "/v1/views/") && res.Header.Get(route.NotRunHeader) != route.NotRun {
 			t.Errorf("%s: another node would not repeat the request: %v", path, res.Header)
 		}
 		return res.StatusCode, string(body)
@@ -55,18 +58,18 @@ func TestEntranceAnswersWhileTheDaemonStarts(t *testing.T) {
 		}
 	}
 	_, body := get("/v1/status", "s3cret")
-	var status Status
+	var status wire.Status
 	must(t, json.Unmarshal([]byte(body), &status))
 	if status.Ready || status.Starting != "it waits for pid 42" || status.Deployment != "/shop/lanternist" {
 		t.Errorf("status: %s", body)
 	}
 
-	if _, err := Enter(t.Context(), Config{Listen: address}, quiet); !errors.Is(err, syscall.EADDRINUSE) {
+	if _, err := Enter(t.Context(), route.Config{Listen: address}, quiet); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("a second one on the same port: %v", err)
 	}
 	listener, err := e.Leave()
 	must(t, err)
-	if _, err := Enter(t.Context(), Config{Listen: address}, quiet); !errors.Is(err, syscall.EADDRINUSE) {
+	if _, err := Enter(t.Context(), route.Config{Listen: address}, quiet); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("the port was free for a moment: %v", err)
 	}
 	w := newWorld(t, nil)

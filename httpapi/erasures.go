@@ -8,6 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/erasure"
 	"github.com/lanternist/lanternist/store/privacy"
 )
@@ -26,15 +28,15 @@ type erasureInput struct {
 
 type erasureOutput struct {
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     Erasure
+	Body     wire.Erasure
 }
 
 func (s *erasureRoutes) registerErasures(api huma.API) {
 	const path = "/v1/erasures"
-	start := get("start-erasure", path, "operation", "Make the stored data of a subject unreadable", 409, 422, 501)
+	start := route.Get("start-erasure", path, "operation", "Make the stored data of a subject unreadable", 409, 422, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startErasure)
-	huma.Register(api, get("get-erasure", path, "operation", "Read the progress and the result of the latest erasure", 404), s.getErasure)
+	huma.Register(api, route.Get("get-erasure", path, "operation", "Read the progress and the result of the latest erasure", 404), s.getErasure)
 }
 
 // The jobs of all erasures have the same kind and subject. So only one runs at a time, and no log says whose data is
@@ -53,11 +55,11 @@ type erasureDetail struct {
 
 func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*erasureOutput, error) {
 	if s.erasures == nil {
-		return nil, problem(codeNotConfigured, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
+		return nil, route.NewProblem(route.CodeNotConfigured, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
 	}
 	detail := erasureDetail{who: privacy.Subject{Kind: in.Kind, ID: in.ID}, dryRun: in.DryRun}
 	if err := s.erasures.Check(ctx, detail.who); errors.Is(err, privacy.ErrUnknownKind) {
-		return nil, badQuery("kind", in.Kind, "%v", err)
+		return nil, route.BadQuery("kind", in.Kind, "%v", err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -78,7 +80,7 @@ func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*er
 		},
 	})
 	if !started {
-		return nil, problem(codeJobRunning, "%v; see /v1/erasures", erasure.ErrBusy).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeJobRunning, "%v; see /v1/erasures", erasure.ErrBusy).RetryAfter(time.Second)
 	}
 	return &erasureOutput{Location: "/v1/erasures", Body: erasureState(j)}, nil
 }
@@ -86,15 +88,15 @@ func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*er
 func (s *erasureRoutes) getErasure(context.Context, *struct{}) (*erasureOutput, error) {
 	j := s.jobs.get(kindErasure, erasureSubjects)
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no erasure was requested since the daemon was started")
+		return nil, route.NewProblem(route.CodeJobNotFound, "no erasure was requested since the daemon was started")
 	}
 	return &erasureOutput{Body: erasureState(j)}, nil
 }
 
-func erasureState(j *job) Erasure {
+func erasureState(j *job) wire.Erasure {
 	status, detail := j.snapshot()
 	d := detail.(erasureDetail)
-	e := Erasure{
+	e := wire.Erasure{
 		Kind: d.who.Kind, ID: d.who.ID, DryRun: d.dryRun, State: status.State, Started: status.Started, Finished: status.Finished,
 		Batches: status.Done, BatchesTotal: status.Total, Error: status.Error,
 	}
@@ -103,9 +105,9 @@ func erasureState(j *job) Erasure {
 	}
 	e.Keys = d.report.Keys
 	for _, found := range d.report.Stores {
-		store := ErasureStore{Store: found.Store, Left: found.Left}
+		store := wire.ErasureStore{Store: found.Store, Left: found.Left}
 		for _, c := range found.Counts {
-			store.Counts = append(store.Counts, ErasureCount{c.What, c.N})
+			store.Counts = append(store.Counts, wire.ErasureCount{c.What, c.N})
 		}
 		e.Stores = append(e.Stores, store)
 	}

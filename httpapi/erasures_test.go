@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/erasure"
@@ -19,7 +21,7 @@ import (
 func TestErasures(t *testing.T) {
 	newWorld(t, nil).do(http.MethodPost, "/v1/erasures?kind=customer&id=anneke").want(t, http.StatusNotImplemented)
 
-	w := newWorld(t, func(_ *Config, parts *Parts) {
+	w := newWorld(t, func(_ *route.Config, parts *Parts) {
 		store, err := keys.Open(keys.Config{Dir: t.TempDir(), Master: make([]byte, keys.MasterBytes)})
 		must(t, err)
 		t.Cleanup(func() { must(t, store.Close()) })
@@ -40,14 +42,14 @@ func TestErasures(t *testing.T) {
 	}
 	for i, dry := range []bool{true, false, true} {
 		r := w.do(http.MethodPost, fmt.Sprintf("/v1/erasures?kind=customer&id=anneke&dry_run=%t", dry)).want(t, http.StatusAccepted).header(t, "Location", "/v1/erasures")
-		e := into[Erasure](t, r)
+		e := into[wire.Erasure](t, r)
 		devstack.Eventually(t, 10*time.Second, func() error {
-			if e = into[Erasure](t, w.get("/v1/erasures").want(t, http.StatusOK)); e.State == JobRunning {
+			if e = into[wire.Erasure](t, w.get("/v1/erasures").want(t, http.StatusOK)); e.State == wire.JobRunning {
 				return fmt.Errorf("%d of %d batches", e.Batches, e.BatchesTotal)
 			}
 			return nil
 		})
-		if e.State != JobDone || e.DryRun != dry || e.ID != "anneke" || e.Keys != []int{1, 1, 0}[i] || len(e.Stores) != 2 || e.Stores[1].Counts[0].What != "payloads" {
+		if e.State != wire.JobDone || e.DryRun != dry || e.ID != "anneke" || e.Keys != []int{1, 1, 0}[i] || len(e.Stores) != 2 || e.Stores[1].Counts[0].What != "payloads" {
 			t.Errorf("dry run %t: %+v", dry, e)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -17,7 +19,7 @@ import (
 // Audit is the audit index, with the projector that writes it.
 type Audit struct {
 	Index     *audit.Index
-	Projector Replayer
+	Projector reads.Replayer
 }
 
 // The values of source=, which selects where events are read from.
@@ -30,13 +32,13 @@ const (
 // in.Cursor to where the journal continues.
 func (s *eventRoutes) auditedEvents(ctx context.Context, in *eventsInput, feed *feed, limit int) (*eventsOutput, error) {
 	if s.audit == nil {
-		return nil, badQuery("source", in.Source, "no audit index is configured; set events.audit")
+		return nil, route.BadQuery("source", in.Source, "no audit index is configured; set events.audit")
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
 	written := s.audit.Projector.Status()
 	if written.Offset == 0 {
-		return nil, problem(codeUnavailable, "the position of the audit index is not known yet: %s is %s", written.Projector, written.State).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeUnavailable, "the position of the audit index is not known yet: %s is %s", written.Projector, written.State).RetryAfter(time.Second)
 	}
 	q := audit.Query{Filter: feed.filter, Upto: written.Offset, Since: asTime(in.From), Limit: limit}
 	past, err := s.auditEnd(ctx, in, &q)
@@ -75,7 +77,7 @@ func (s *eventRoutes) auditEnd(ctx context.Context, in *eventsInput, q *audit.Qu
 	}
 	to, err := stream.ParsePosition(in.To)
 	if err != nil {
-		return false, badQuery("to", in.To, "%v", err)
+		return false, route.BadQuery("to", in.To, "%v", err)
 	}
 	span, err := stream.UpTo(ctx, s.journal, to)
 	if q.Until = asTime(in.To); errors.Is(err, journal.ErrTrimmed) && !q.Until.IsZero() {
@@ -93,15 +95,15 @@ func (s *eventRoutes) auditProblem(ctx context.Context, err error) error {
 	open, refused := errors.AsType[*sink.OpenError](err)
 	switch {
 	case refused:
-		return problem(codeSinkUnavailable, "the audit index has not answered since %s", open.Since.UTC().Format(time.RFC3339)).retryAfter(open.RetryAfter)
+		return route.NewProblem(route.CodeSinkUnavailable, "the audit index has not answered since %s", open.Since.UTC().Format(time.RFC3339)).RetryAfter(open.RetryAfter)
 	case errors.Is(ctx.Err(), context.Canceled):
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(codeTimeout, "the audit index did not answer in time").retryAfter(time.Second)
+		return route.NewProblem(route.CodeTimeout, "the audit index did not answer in time").RetryAfter(time.Second)
 	case sink.Class(err) == sink.Transient:
 		s.log.Debug("audit index not read", "error", err)
-		return problem(codeSinkUnavailable, "the audit index cannot be read now").retryAfter(time.Second)
+		return route.NewProblem(route.CodeSinkUnavailable, "the audit index cannot be read now").RetryAfter(time.Second)
 	}
 	s.log.Error("audit index not read", "error", err, "hint", sink.Hint(err))
-	return problem(codeInternalError, "the audit index cannot be read; see the log")
+	return route.NewProblem(route.CodeInternalError, "the audit index cannot be read; see the log")
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -26,7 +27,7 @@ import (
 func newAuditedWorld(t *testing.T, j *journal.Journal) (w *world, index *audit.Index, written *projector) {
 	t.Helper()
 	written = newProjector("audit")
-	w = newWorld(t, func(_ *Config, p *Parts) {
+	w = newWorld(t, func(_ *route.Config, p *Parts) {
 		cluster := devstack.Elasticsearch(t)
 		client, err := search.NewClient(search.Config{URLs: []string{cluster.URL()}, Prefix: cluster.Prefix()})
 		must(t, err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 type categoryInput struct {
@@ -27,13 +28,13 @@ func (s *eventStoreRoutes) readCategory(ctx context.Context, in *categoryInput) 
 	if s.store == nil {
 		return nil, errNoStore()
 	}
-	limit, err := s.cfg.pageSize(in.Limit)
+	limit, err := s.cfg.ReadLimit(in.Limit)
 	if err != nil {
 		return nil, err
 	}
 	after, err := parseStreamPlace(in.After)
 	if err != nil {
-		return nil, badQuery("after", in.After, "%v", err)
+		return nil, route.BadQuery("after", in.After, "%v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
@@ -45,7 +46,7 @@ func (s *eventStoreRoutes) readCategory(ctx context.Context, in *categoryInput) 
 	if err != nil {
 		return nil, s.storeProblem(ctx, err)
 	}
-	out := &categoryOutput{Position: s.cfg.tokenAt(lsn)}
+	out := &categoryOutput{Position: s.cfg.TokenAt(lsn)}
 	if len(events) > limit {
 		events = events[:limit]
 		last := events[limit-1]

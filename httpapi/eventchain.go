@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
@@ -45,7 +46,7 @@ type eventChainRange struct {
 }
 
 func (s *eventRoutes) registerEventChain(api huma.API) {
-	huma.Register(api, get("get-event-chain", "/v1/events/chain", "events", "Find the causes and the effects of an event",
+	huma.Register(api, route.Get("get-event-chain", "/v1/events/chain", "events", "Find the causes and the effects of an event",
 		http.StatusNotFound, http.StatusGone, http.StatusServiceUnavailable), s.eventChain)
 }
 
@@ -62,7 +63,7 @@ func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*eve
 	case s.eventStreams <- struct{}{}: // it reads the journal like a stream
 		defer func() { <-s.eventStreams }()
 	default:
-		return nil, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).RetryAfter(time.Second)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()

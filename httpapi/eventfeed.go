@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -36,11 +37,11 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 		cloud:      strings.Contains(in.Accept, cloudEvents),
 	}
 	if err := f.filter.Validate(); err != nil {
-		return nil, problem(codeInvalidRequest, "%v", err)
+		return nil, route.NewProblem(route.CodeInvalidRequest, "%v", err)
 	}
 	var err error
 	// Without this scope, answers must not suggest tables, types or other consumers.
-	inspects := s.cfg.allows(ctx, access.Inspect)
+	inspects := s.cfg.Allows(ctx, access.Inspect)
 	if inspects {
 		if f.notes, err = s.checkNames(ctx, &f.filter); err != nil {
 			return nil, err
@@ -51,9 +52,9 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 	}
 	if f.consumer, err = s.consumers.Get(in.Consumer); err != nil {
 		if !inspects {
-			return nil, badQuery("consumer", in.Consumer, "there is no such consumer in events.consumers")
+			return nil, route.BadQuery("consumer", in.Consumer, "there is no such consumer in events.consumers")
 		}
-		return nil, badQuery("consumer", in.Consumer, "%v", err)
+		return nil, route.BadQuery("consumer", in.Consumer, "%v", err)
 	}
 	return f, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
@@ -108,5 +109,5 @@ func (s *eventRoutes) findProblem(ctx context.Context, what string, after event.
 	if !isNotFound(err) {
 		return s.replayProblem(ctx, "from", strconv.FormatUint(uint64(after), 10), err)
 	}
-	return problem(codeNotFound, "there is no event with %s in the journal after %d; if it is older, set from= to where the search must begin", what, after)
+	return route.NewProblem(route.CodeNotFound, "there is no event with %s in the journal after %d; if it is older, set from= to where the search must begin", what, after)
 }

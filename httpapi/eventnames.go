@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/schemas/listing"
@@ -54,7 +55,7 @@ func (s *eventRoutes) checkNames(ctx context.Context, f *envelopes.Filter) (note
 	if s.schemas == nil {
 		return nil, nil
 	}
-	p := problem(codeInvalidRequest, "validation failed")
+	p := route.NewProblem(route.CodeInvalidRequest, "validation failed")
 	for _, names := range []struct {
 		parameter, what string
 		given           []string

@@ -7,6 +7,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/schemas/listing"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -14,8 +16,8 @@ import (
 // namedSchemas knows a table that was renamed, one without events, and a declared type.
 type namedSchemas struct{ Schemas }
 
-func (namedSchemas) TableSchemas() []TableSchema {
-	return []TableSchema{{Table: "public.orders", Versions: []SchemaVersion{{Table: "public.purchases"}, {Table: "public.orders"}}}, {Table: "sales.carts"}}
+func (namedSchemas) TableSchemas() []wire.TableSchema {
+	return []wire.TableSchema{{Table: "public.orders", Versions: []wire.SchemaVersion{{Table: "public.purchases"}, {Table: "public.orders"}}}, {Table: "sales.carts"}}
 }
 
 func (namedSchemas) EventTypes() ([]listing.Entry, error) {
@@ -24,7 +26,7 @@ func (namedSchemas) EventTypes() ([]listing.Entry, error) {
 
 // TestMisspeltEventNames asks for tables and types that are nearly known ones, and for others that have no events yet.
 func TestMisspeltEventNames(t *testing.T) {
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Schemas = namedSchemas{} })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Schemas = namedSchemas{} })
 	appendOrders(t, w, 1)
 	emitted := event.Transaction{XID: 900, CommitLSN: 0x9000, EndLSN: pglogrepl.LSN(0x9030), CommitTime: commitTime}
 	_, err := w.journal.Append(t.Context(), []journal.Part{{Transaction: emitted, Complete: true, Events: []event.Event{{

@@ -13,6 +13,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -23,7 +25,7 @@ import (
 // eventRoutes answers requests for events, from the journal and from the index of events.
 type eventRoutes struct {
 	audit        *Audit
-	cfg          *Config
+	cfg          *route.Config
 	consumers    *consumers.Set
 	ending       context.Context
 	eventStreams chan struct{}
@@ -32,10 +34,10 @@ type eventRoutes struct {
 	letters      *deadletter.Store
 	log          *slog.Logger
 	names        eventNames
-	reads        *Service
+	reads        *reads.Service
 	schemas      Schemas
 	translator   *envelopes.Translator
-	views        *servedViews
+	views        *reads.Views
 }
 
 // EventsFilter selects the events of a request.
@@ -100,7 +102,7 @@ func (b eventsBody) MarshalJSON() ([]byte, error) {
 }
 
 func (s *eventRoutes) registerEvents(api huma.API) {
-	op := get("list-events", "/v1/events", "events", "Read a page of events from the journal and its archive", 410)
+	op := route.Get("list-events", "/v1/events", "events", "Read a page of events from the journal and its archive", 410)
 	op.Responses = map[string]*huma.Response{"200": {Content: map[string]*huma.MediaType{
 		"application/json": {}, // huma adds the schema of eventsBody
 		cloudEventsBatch:   {Schema: &huma.Schema{Type: huma.TypeArray, Items: anyObject()}},
@@ -112,13 +114,13 @@ func (s *eventRoutes) registerEvents(api huma.API) {
 const eventsPageBytes = 4 << 20
 
 func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsOutput, error) {
-	limit, err := s.cfg.pageSize(in.Limit)
+	limit, err := s.cfg.ReadLimit(in.Limit)
 	if err != nil {
 		return nil, err
 	}
 	wait := time.Duration(0)
 	if in.Wait != "" {
-		if wait, err = s.cfg.waitTime(in.Wait); err != nil {
+		if wait, err = s.cfg.ReadWait(in.Wait); err != nil {
 			return nil, err
 		}
 	}
@@ -150,7 +152,7 @@ func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsO
 	if feed.Unfit() != nil && len(events) == 0 {
 		const waits = "the next event waits, because an event rule or an outbox no longer fits its table; see: lanternist status"
 		if in.To != "" { // after an empty page, the client would ask again at once
-			return nil, problem(codeUnavailable, waits).retryAfter(time.Second)
+			return nil, route.NewProblem(route.CodeUnavailable, waits).RetryAfter(time.Second)
 		}
 		feed.notes = append(feed.notes, waits)
 	}
@@ -178,7 +180,7 @@ func (s *eventRoutes) eventsSpan(ctx context.Context, in *eventsInput) (span str
 	if in.To != "" {
 		to, err := stream.ParsePosition(in.To)
 		if err != nil {
-			return span, badQuery("to", in.To, "%v", err)
+			return span, route.BadQuery("to", in.To, "%v", err)
 		}
 		if span, err = stream.UpTo(ctx, s.journal, to); err != nil {
 			return span, s.replayProblem(ctx, "to", in.To, err)
@@ -194,7 +196,7 @@ func (s *eventRoutes) eventsCursor(ctx context.Context, in *eventsInput) (envelo
 		return s.cursor(ctx, "from", in.From)
 	}
 	if _, err := envelopes.ParseCursor(in.Cursor); err != nil {
-		return envelopes.Cursor{}, badQuery("cursor", in.Cursor, "want the value of next in the previous page")
+		return envelopes.Cursor{}, route.BadQuery("cursor", in.Cursor, "want the value of next in the previous page")
 	}
 	return s.cursor(ctx, "cursor", in.Cursor)
 }
@@ -203,7 +205,7 @@ func (s *eventRoutes) eventsCursor(ctx context.Context, in *eventsInput) (envelo
 func (s *eventRoutes) cursor(ctx context.Context, name, from string) (envelopes.Cursor, error) {
 	if c, ok := parseCursor(from); ok {
 		if head := s.journal.Head().Offset; c.Place.Offset > head {
-			return c, badQuery(name, from, "the journal ends at %d", head)
+			return c, route.BadQuery(name, from, "the journal ends at %d", head)
 		}
 		return c, nil
 	}
@@ -233,17 +235,17 @@ func (s *eventRoutes) seek(ctx context.Context, from string) (event.Offset, erro
 	}
 	if c, ok := parseCursor(from); ok {
 		if head := s.journal.Head().Offset; c.Place.Offset > head {
-			return 0, badQuery("from", from, "the journal ends at %d", head)
+			return 0, route.BadQuery("from", from, "the journal ends at %d", head)
 		}
 		return c.Place.Offset, nil
 	}
-	if lsn, err := parseLSN(from); err == nil {
+	if lsn, err := route.ParseLSN(from); err == nil {
 		return s.journal.SeekLSN(ctx, lsn)
 	}
 	if t, err := time.Parse(time.RFC3339Nano, from); err == nil {
 		return s.journal.SeekTime(ctx, t)
 	}
-	return 0, badQuery("from", from, "want an offset such as 53215233 or 812.1, a position such as 0/16B3748, a time such as 2026-01-31T12:00:00Z, beginning or end")
+	return 0, route.BadQuery("from", from, "want an offset such as 53215233 or 812.1, a position such as 0/16B3748, a time such as 2026-01-31T12:00:00Z, beginning or end")
 }
 
 // eventsPage is a page being read.
@@ -294,7 +296,7 @@ func (p *eventsPage) wait(ctx context.Context) bool {
 	if !time.Now().Before(p.until) {
 		return false
 	}
-	ctx, drained := untilDrained(ctx, p.server.ending)
+	ctx, drained := route.UntilDrained(ctx, p.server.ending)
 	defer drained()
 	ctx, cancel := context.WithDeadline(ctx, p.until)
 	defer cancel()
@@ -318,26 +320,26 @@ func (p *eventsPage) fit(events []event.Envelope) []json.RawMessage {
 
 // journalProblem returns the problem of events that cannot be read.
 func (s *eventRoutes) journalProblem(ctx context.Context, from string, err error) error {
-	if already, ok := errors.AsType[*Problem](err); ok {
+	if already, ok := errors.AsType[*route.Problem](err); ok {
 		return already
 	}
 	trimmed, isTrimmed := errors.AsType[*journal.TrimmedError](err)
 	switch {
 	case isTrimmed:
-		return problem(codeHistoryUnavailable, "the events after %s are no longer retained; the oldest are those after %d",
+		return route.NewProblem(route.CodeHistoryUnavailable, "the events after %s are no longer retained; the oldest are those after %d",
 			from, event.NewOffset(trimmed.First, 0)-1)
 	case errors.Is(err, journal.ErrCorrupt):
 		s.log.Error("journal is damaged", "from", from, "error", err)
-		return problem(codeInternalError, "%v; see: lanternist journal verify", err)
+		return route.NewProblem(route.CodeInternalError, "%v; see: lanternist journal verify", err)
 	case errors.Is(err, journal.ErrArchiveAway):
-		return problem(codeUnavailable, "the events of %s are no longer in the journal: %v", from, err).retryAfter(10 * time.Second)
+		return route.NewProblem(route.CodeUnavailable, "the events of %s are no longer in the journal: %v", from, err).RetryAfter(10 * time.Second)
 	case errors.Is(err, journal.ErrBehind):
-		return badQuery("from", from, "the journal ends at %d", s.journal.Head().Offset)
+		return route.BadQuery("from", from, "the journal ends at %d", s.journal.Head().Offset)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(codeTimeout, "the journal did not answer in time").retryAfter(time.Second)
+		return route.NewProblem(route.CodeTimeout, "the journal did not answer in time").RetryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	}
 	s.log.Error("events not read", "from", from, "error", err)
-	return problem(codeInternalError, "the journal cannot be read; see the log")
+	return route.NewProblem(route.CodeInternalError, "the journal cannot be read; see the log")
 }

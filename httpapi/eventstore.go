@@ -19,17 +19,19 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // eventStoreRoutes appends to streams and reads them.
 type eventStoreRoutes struct {
-	cfg        *Config
-	reads      *Service
+	cfg        *route.Config
+	reads      *reads.Service
 	log        *slog.Logger
 	store      *eventstore.Store
 	translator *envelopes.Translator
-	views      *servedViews
+	views      *reads.Views
 }
 
 // NewEvent is an event that a client appends.
@@ -74,8 +76,8 @@ type appendOutput struct {
 	ReadFrom string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent without a document."`
 	Body     struct {
 		AppendedEvents
-		Document *DocumentEntry `json:"document,omitempty" doc:"The document of the view that project= names."`
-		Problem  *Problem       `json:"problem,omitempty" doc:"Why there is no document. The events are stored nevertheless."`
+		Document *reads.DocumentEntry `json:"document,omitempty" doc:"The document of the view that project= names."`
+		Problem  *route.Problem       `json:"problem,omitempty" doc:"Why there is no document. The events are stored nevertheless."`
 	}
 }
 
@@ -113,14 +115,14 @@ type streamOutput struct {
 }
 
 func (s *eventStoreRoutes) registerEventStore(api huma.API) {
-	post := get("append-events", streamsPath+"/{stream}", "streams", "Append events to a stream", 404, 409, 501, 503, 504)
-	post.Method, post.MaxBodyBytes = http.MethodPost, maxAppendBytes
+	post := route.Get("append-events", route.StreamsPath+"/{stream}", "streams", "Append events to a stream", 404, 409, 501, 503, 504)
+	post.Method, post.MaxBodyBytes = http.MethodPost, route.MaxAppendBytes
 	huma.Register(api, post, s.appendEvents)
-	all := get("append-to-streams", streamsPath, "streams", "Append events to several streams, to all or to none", 409, 501, 503, 504)
-	all.Method, all.MaxBodyBytes = http.MethodPost, maxAppendBytes
+	all := route.Get("append-to-streams", route.StreamsPath, "streams", "Append events to several streams, to all or to none", 409, 501, 503, 504)
+	all.Method, all.MaxBodyBytes = http.MethodPost, route.MaxAppendBytes
 	huma.Register(api, all, s.appendToStreams)
-	huma.Register(api, get("read-category", streamsPath, "streams", "Read the streams of a category, one after the other", 501, 503, 504), s.readCategory)
-	huma.Register(api, get("read-stream", streamsPath+"/{stream}", "streams", "Read a stream", 501, 503, 504), s.readStream)
+	huma.Register(api, route.Get("read-category", route.StreamsPath, "streams", "Read the streams of a category, one after the other", 501, 503, 504), s.readCategory)
+	huma.Register(api, route.Get("read-stream", route.StreamsPath+"/{stream}", "streams", "Read a stream", 501, 503, 504), s.readStream)
 }
 
 func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*appendOutput, error) {
@@ -133,16 +135,16 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if err != nil {
 		return nil, err
 	}
-	out := &appendOutput{Status: http.StatusOK, Position: s.cfg.tokenAt(lsn)}
+	out := &appendOutput{Status: http.StatusOK, Position: s.cfg.TokenAt(lsn)}
 	out.Body.AppendedEvents = appended[0]
 	if in.Project == "" {
 		return out, nil
 	}
-	document, err := s.reads.Projected(ctx, in.Project, in.ID, in.WaitFor, Freshness{After: out.Position, Wait: in.Wait})
+	document, err := s.reads.Projected(ctx, in.Project, in.ID, in.WaitFor, reads.Freshness{After: out.Position, Wait: in.Wait})
 	if err != nil {
-		why, ok := errors.AsType[*Problem](err)
+		why, ok := errors.AsType[*route.Problem](err)
 		if !ok {
-			why = problem(codeInternalError, "the document cannot be read; see the log")
+			why = route.NewProblem(route.CodeInternalError, "the document cannot be read; see the log")
 			s.log.Error("document not read after an append", "view", in.Project, "id", in.ID, "error", err)
 		}
 		out.Status, out.Body.Problem = http.StatusAccepted, why
@@ -153,7 +155,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 		return nil, err
 	}
 	out.ReadFrom = document.ReadFrom
-	out.Body.Document = &DocumentEntry{ID: in.ID, Version: event.Offset(version), Document: document.Body}
+	out.Body.Document = &reads.DocumentEntry{ID: in.ID, Version: event.Offset(version), Document: document.Body}
 	return out, nil
 }
 
@@ -163,20 +165,20 @@ func (s *eventStoreRoutes) checkProject(ctx context.Context, in *appendInput) er
 	if err != nil {
 		return err
 	}
-	if _, err := s.cfg.waitTime(in.Wait); err != nil {
+	if _, err := s.cfg.ReadWait(in.Wait); err != nil {
 		return err
 	}
 	if in.ID != "" {
 		return nil
 	}
 	if !v.Definition.ByKey() {
-		return badQuery("id", in.ID, "the ids of view %s do not follow from the name of a stream; set id=", v.name())
+		return route.BadQuery("id", in.ID, "the ids of view %s do not follow from the name of a stream; set id=", v.Name())
 	}
 	if in.ID = in.Stream; folds.Owns(v.Definition.Root().OID) {
 		return nil
 	}
 	if _, in.ID, _ = strings.Cut(in.Stream, "-"); in.ID == "" {
-		return badQuery("id", in.ID, "the name of stream %q does not contain the id of a document; set id=", in.Stream)
+		return route.BadQuery("id", in.ID, "the name of stream %q does not contain the id of a document; set id=", in.Stream)
 	}
 	return nil
 }
@@ -190,7 +192,7 @@ func (s *eventStoreRoutes) appendToStreams(ctx context.Context, in *appendAllInp
 	if err != nil {
 		return nil, err
 	}
-	out := &appendAllOutput{Position: s.cfg.tokenAt(lsn)}
+	out := &appendAllOutput{Position: s.cfg.TokenAt(lsn)}
 	out.Body.Appends = appended
 	return out, nil
 }
@@ -259,7 +261,7 @@ func (s *eventStoreRoutes) keepContracts(appends []eventstore.Append) error {
 		}
 	}
 	if len(broken) > 0 {
-		return problem(codeContractViolated, "%v", errors.Join(broken...))
+		return route.NewProblem(route.CodeContractViolated, "%v", errors.Join(broken...))
 	}
 	return nil
 }
@@ -268,7 +270,7 @@ func (s *eventStoreRoutes) readStream(ctx context.Context, in *streamInput) (*st
 	if s.store == nil {
 		return nil, errNoStore()
 	}
-	limit, err := s.cfg.pageSize(in.Limit)
+	limit, err := s.cfg.ReadLimit(in.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -286,7 +288,7 @@ func (s *eventStoreRoutes) readStream(ctx context.Context, in *streamInput) (*st
 	if err != nil {
 		return nil, s.storeProblem(ctx, err)
 	}
-	out := &streamOutput{Position: s.cfg.tokenAt(lsn)}
+	out := &streamOutput{Position: s.cfg.TokenAt(lsn)}
 	if len(events) > limit {
 		out.Body.Next = events[limit].Version
 		events = events[:limit]
@@ -296,7 +298,7 @@ func (s *eventStoreRoutes) readStream(ctx context.Context, in *streamInput) (*st
 }
 
 func errNoStore() error {
-	return problem(codeNotConfigured, "no event store is configured; set events.store.url, and see: lanternist migrations status")
+	return route.NewProblem(route.CodeNotConfigured, "no event store is configured; set events.store.url, and see: lanternist migrations status")
 }
 
 // storeProblem returns the problem of an append or a read that failed.
@@ -304,19 +306,19 @@ func (s *eventStoreRoutes) storeProblem(ctx context.Context, err error) error {
 	conflict, isConflict := errors.AsType[*eventstore.ConflictError](err)
 	switch {
 	case isConflict:
-		p := problem(codeVersionConflict, "%v", conflict)
+		p := route.NewProblem(route.CodeVersionConflict, "%v", conflict)
 		p.Stream, p.CurrentVersion = conflict.Stream, &conflict.Current
 		return p
 	case errors.Is(err, eventstore.ErrStored), errors.Is(err, eventstore.ErrInvalid):
-		return problem(codeInvalidRequest, "%v", err)
+		return route.NewProblem(route.CodeInvalidRequest, "%v", err)
 	case errors.Is(err, eventstore.ErrNotInstalled):
 		s.log.Error("event store not usable", "error", err)
-		return problem(codeNotConfigured, "%v", eventstore.ErrNotInstalled)
+		return route.NewProblem(route.CodeNotConfigured, "%v", eventstore.ErrNotInstalled)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(codeTimeout, "the event store did not answer in time; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
+		return route.NewProblem(route.CodeTimeout, "the event store did not answer in time; an append may be stored: repeat it with the same event ids").RetryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	}
 	s.log.Error("event store did not answer", "error", err)
-	return problem(codeUnavailable, "the event store cannot be reached; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
+	return route.NewProblem(route.CodeUnavailable, "the event store cannot be reached; an append may be stored: repeat it with the same event ids").RetryAfter(time.Second)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -33,7 +34,7 @@ func (w *world) post(path, body string) reply {
 // newStoreWorld is a server with an event store.
 func newStoreWorld(t *testing.T) *world {
 	store := newEventStore(t)
-	return newWorld(t, func(_ *Config, parts *Parts) { parts.EventStore = store })
+	return newWorld(t, func(_ *route.Config, parts *Parts) { parts.EventStore = store })
 }
 
 // newEventStore returns an event store in a database of its own.
@@ -56,7 +57,7 @@ func TestStreams(t *testing.T) {
 	if answer.Stream != "order-42" || answer.First != 1 || answer.Last != 2 || len(answer.IDs) != 2 {
 		t.Errorf("%s", first.body)
 	}
-	if token, err := ParseToken(first.Header.Get("Lanternist-Position")); err != nil || token.LSN == 0 || token.Epoch != epoch {
+	if token, err := route.ParseToken(first.Header.Get("Lanternist-Position")); err != nil || token.LSN == 0 || token.Epoch != epoch {
 		t.Errorf("token %+v, %v", token, err)
 	}
 
@@ -171,7 +172,7 @@ func TestAppendKeepsContracts(t *testing.T) {
 	pool, err := pgxpool.New(t.Context(), db.URL())
 	must(t, err)
 	t.Cleanup(pool.Close)
-	w := newDeclaredWorld(t, envelopes.Config{Contracts: types}, func(_ *Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
+	w := newDeclaredWorld(t, envelopes.Config{Contracts: types}, func(_ *route.Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
 	const kept = `{"type": "order.placed", "data": {"order_id": 1, "customer_id": 2, "total": 3.5}}`
 	refused := w.post("/v1/streams/order-1", `{"events": [`+kept+`, {"type": "order.placed", "data": {"order_id": "1"}}, {"type": "order.placed", "type_version": 9}]}`).want(t, 422).code(t, "contract_violated").problem(t)
 	for _, want := range []string{"event 2 for stream order-1: data breaks the contract", "event 3 for stream order-1: version 9 of order.placed is not declared"} {

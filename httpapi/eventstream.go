@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -21,8 +22,8 @@ type eventStreamInput struct {
 }
 
 func (s *eventRoutes) registerEventStream(api huma.API) {
-	op := get("stream-events", "/v1/events/stream", "events", "Follow events as server-sent events", http.StatusGone, http.StatusServiceUnavailable)
-	op.Responses = sseResponses("The data of each event is an envelope. To continue after an event, send its id as Last-Event-ID.")
+	op := route.Get("stream-events", "/v1/events/stream", "events", "Follow events as server-sent events", http.StatusGone, http.StatusServiceUnavailable)
+	op.Responses = route.SSEResponses("The data of each event is an envelope. To continue after an event, send its id as Last-Event-ID.")
 	huma.Register(api, op, s.streamEvents)
 }
 
@@ -47,12 +48,12 @@ func (s *eventRoutes) streamEvents(ctx context.Context, in *eventStreamInput) (*
 	select {
 	case s.eventStreams <- struct{}{}:
 	default:
-		return nil, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).RetryAfter(time.Second)
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()
-		st.sseWriter = newSSEWriter(out, s.cfg)
-		ctx, drained := untilDrained(out.Context(), s.ending)
+		st.SSEWriter = route.NewSSEWriter(out, s.cfg)
+		ctx, drained := route.UntilDrained(out.Context(), s.ending)
 		defer drained()
 		if feed.consumer != nil { // the client reconnects, and gets the events of the new configuration
 			var end context.CancelFunc
@@ -72,7 +73,7 @@ func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (fro
 	switch {
 	case in.Last != "":
 		if from, err = s.cursor(ctx, "", in.Last); err != nil {
-			if p, ok := errors.AsType[*Problem](err); ok && len(p.Errors) > 0 {
+			if p, ok := errors.AsType[*route.Problem](err); ok && len(p.Errors) > 0 {
 				p.Errors[0].Location = "header.Last-Event-ID"
 			}
 		}
@@ -88,7 +89,7 @@ func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (fro
 // eventStream writes events to one client. Every block has an id, after which the client can resume. The id of an event
 // is its place. The id of a block without data is a cursor after everything that was read.
 type eventStream struct {
-	sseWriter
+	route.SSEWriter
 	server *eventRoutes
 	feed   *feed
 	sent   envelopes.Cursor // the last id that was sent
@@ -109,9 +110,9 @@ func (st *eventStream) read(ctx context.Context) ([]event.Envelope, error) {
 // run writes events until the client disconnects or is too slow, the server drains, or the journal cannot be read. In
 // the last case it sends the problem to the client.
 func (st *eventStream) run(ctx context.Context, envelopes []event.Envelope) error {
-	st.buf = fmt.Appendf(st.buf, "retry: %d\n", streamRetry.Milliseconds())
+	st.Buf = fmt.Appendf(st.Buf, "retry: %d\n", streamRetry.Milliseconds())
 	st.progress(st.sent) // so that a client that is cut off before the first event can resume
-	if err := st.flush(); err != nil {
+	if err := st.Flush(); err != nil {
 		return err
 	}
 	told := time.Now()
@@ -124,7 +125,7 @@ func (st *eventStream) run(ctx context.Context, envelopes []event.Envelope) erro
 		}
 		if left := st.server.cfg.StreamHeartbeat - time.Since(told); left <= 0 {
 			st.progress(st.feed.Cursor())
-			if err := st.flush(); err != nil {
+			if err := st.Flush(); err != nil {
 				return err
 			}
 			told = time.Now()
@@ -153,24 +154,24 @@ func (st *eventStream) wait(ctx context.Context, atMost time.Duration) error {
 func (st *eventStream) write(events []event.Envelope) error {
 	for i := range events {
 		st.sent = envelopes.Cursor{Place: events[i].Place}
-		st.buf = fmt.Appendf(st.buf, "id: %s\ndata: ", st.sent)
-		begin := len(st.buf)
-		st.buf = st.feed.append(st.buf, &events[i])
-		oneLine(st.buf[begin:])
-		st.buf = append(st.buf, "\n\n"...)
-		if len(st.buf) >= streamWriteBytes {
-			if err := st.flush(); err != nil {
+		st.Buf = fmt.Appendf(st.Buf, "id: %s\ndata: ", st.sent)
+		begin := len(st.Buf)
+		st.Buf = st.feed.append(st.Buf, &events[i])
+		route.OneLine(st.Buf[begin:])
+		st.Buf = append(st.Buf, "\n\n"...)
+		if len(st.Buf) >= streamWriteBytes {
+			if err := st.Flush(); err != nil {
 				return err
 			}
 		}
 	}
-	return st.flush()
+	return st.Flush()
 }
 
 // progress writes a block without data. It shows that the stream is alive, and from where the client can resume.
 func (st *eventStream) progress(at envelopes.Cursor) {
 	st.sent = at
-	st.buf = fmt.Appendf(st.buf, ": at %s\nid: %s\n\n", at, at)
+	st.Buf = fmt.Appendf(st.Buf, ": at %s\nid: %s\n\n", at, at)
 }
 
 // fail sends the client the reason why the stream ends, unless the client has disconnected or the server stops.
@@ -178,9 +179,9 @@ func (st *eventStream) fail(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	p, ok := errors.AsType[*Problem](st.server.journalProblem(ctx, st.sent.String(), err))
+	p, ok := errors.AsType[*route.Problem](st.server.journalProblem(ctx, st.sent.String(), err))
 	if !ok {
 		return err
 	}
-	return errors.Join(err, st.sendProblem(p))
+	return errors.Join(err, st.SendProblem(p))
 }

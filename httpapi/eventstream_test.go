@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
@@ -178,7 +179,7 @@ func TestEventStreamIsResumed(t *testing.T) {
 
 // A client that does not read is cut off. It can resume, so it loses no events.
 func TestSlowClientIsCutOff(t *testing.T) {
-	w := newWorld(t, func(c *Config, _ *Parts) { c.StreamStall = 50 * time.Millisecond })
+	w := newWorld(t, func(c *route.Config, _ *Parts) { c.StreamStall = 50 * time.Millisecond })
 	schema, err := w.registry.Register(t.Context(), ordersSchema)
 	must(t, err)
 	large := strings.Repeat("x", 128<<10)
@@ -222,7 +223,7 @@ func TestSlowClientIsCutOff(t *testing.T) {
 // The server's WriteTimeout applies to answers, but not to streams. A stream without events sends heartbeats with its
 // position.
 func TestQuietEventStream(t *testing.T) {
-	w := newWorld(t, func(c *Config, _ *Parts) { c.StreamHeartbeat, c.MaxStreams = 10*time.Millisecond, 1 })
+	w := newWorld(t, func(c *route.Config, _ *Parts) { c.StreamHeartbeat, c.MaxStreams = 10*time.Millisecond, 1 })
 	server := httptest.NewUnstartedServer(w.server.Handler())
 	server.Config.WriteTimeout = 20 * time.Millisecond
 	server.Start()

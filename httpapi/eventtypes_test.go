@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
@@ -15,7 +16,7 @@ func (declaredTypes) EventTypes() ([]listing.Entry, error) {
 }
 
 func TestEventTypes(t *testing.T) {
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Schemas = declaredTypes{} })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Schemas = declaredTypes{} })
 	types := into[struct{ Types []listing.Entry }](t, w.get("/v1/event-types").want(t, 200)).Types
 	if len(types) != 1 || types[0].Type != "order.placed" || string(types[0].Versions[0].Schema) != `{"type":"object"}` {
 		t.Errorf("%+v", types)

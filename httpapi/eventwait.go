@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -35,18 +36,18 @@ type eventWaitBody struct {
 }
 
 func (s *eventRoutes) registerEventWait(api huma.API) {
-	huma.Register(api, get("wait-for-event", "/v1/events/wait", "events", "Wait until a projector has applied an event",
+	huma.Register(api, route.Get("wait-for-event", "/v1/events/wait", "events", "Wait until a projector has applied an event",
 		http.StatusNotFound, http.StatusGone, http.StatusServiceUnavailable, http.StatusGatewayTimeout), s.waitForEvent)
 }
 
 // waitForEvent answers when the projector's watermark has passed the event's transaction, even if the projector had
 // nothing to do for it.
 func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*eventWaitOutput, error) {
-	p, err := s.views.projector(in.Projector)
+	p, err := s.views.Projector(in.Projector)
 	if err != nil {
 		return nil, err
 	}
-	wait, err := s.cfg.waitTime(in.Wait)
+	wait, err := s.cfg.ReadWait(in.Wait)
 	if err != nil {
 		return nil, err
 	}
@@ -58,19 +59,19 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 		return nil, err
 	}
 	at, err := s.reads.AwaitOffset(ctx, p, found.Place.Offset, until)
-	reached := s.cfg.tokenAt(at.LSN)
+	reached := s.cfg.TokenAt(at.LSN)
 	if err == nil {
 		return &eventWaitOutput{Body: eventWaitBody{
 			EventID: found.ID, EventType: found.Type, Offset: found.Place.String(), Projector: in.Projector, Position: reached,
 		}}, nil
 	}
-	refused, ok := errors.AsType[*Problem](err)
+	refused, ok := errors.AsType[*route.Problem](err)
 	if !ok {
-		refused = problem(codeTokenNotReached, "projector %s is at offset %d, and has not reached event %s at %s in time",
+		refused = route.NewProblem(route.CodeTokenNotReached, "projector %s is at offset %d, and has not reached event %s at %s in time",
 			in.Projector, uint64(at.Offset), found.ID, found.Place)
 	}
-	refused.Wanted, refused.Reached = s.cfg.tokenAt(found.Transaction.LSN), reached
-	return nil, refused.retryAfter(time.Second)
+	refused.Wanted, refused.Reached = s.cfg.TokenAt(found.Transaction.LSN), reached
+	return nil, refused.RetryAfter(time.Second)
 }
 
 // awaitEvent finds the event in the journal, or waits until it comes.
@@ -80,10 +81,10 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 		want.filter.Types = []string{in.Type}
 	}
 	if (in.EventID == "") == (in.CorrelationID == "") {
-		return found, problem(codeInvalidRequest, "want either event_id or correlation_id")
+		return found, route.NewProblem(route.CodeInvalidRequest, "want either event_id or correlation_id")
 	}
 	if err := want.filter.Validate(); err != nil {
-		return found, badQuery("type", in.Type, "%v", err)
+		return found, route.BadQuery("type", in.Type, "%v", err)
 	}
 	if _, err := s.checkNames(ctx, &want.filter); err != nil {
 		return found, err
@@ -92,7 +93,7 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 	case s.eventStreams <- struct{}{}: // it reads the journal like a stream
 		defer func() { <-s.eventStreams }()
 	default:
-		return found, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return found, route.NewProblem(route.CodeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).RetryAfter(time.Second)
 	}
 	span := stream.Span{Last: stream.Forever}
 	if in.From != "" {
@@ -107,11 +108,11 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 	case err == nil:
 		return found, nil
 	case s.ending.Err() != nil:
-		s.cfg.leaveIfReopening(ctx)
-		return found, problem(codeUnavailable, "%v", errEnding).retryAfter(time.Second)
+		s.cfg.LeaveIfReopening(ctx)
+		return found, route.NewProblem(route.CodeUnavailable, "%v", route.ErrEnding).RetryAfter(time.Second)
 	case errors.Is(err, errNotYet):
-		return found, problem(codeTimeout, "the event has not come in time; the journal was read from %d to %d",
-			uint64(span.After), uint64(s.journal.Head().Offset)).retryAfter(time.Second)
+		return found, route.NewProblem(route.CodeTimeout, "the event has not come in time; the journal was read from %d to %d",
+			uint64(span.After), uint64(s.journal.Head().Offset)).RetryAfter(time.Second)
 	case in.EventID != "":
 		return found, s.findProblem(ctx, "id "+in.EventID, span.After, err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
@@ -45,11 +46,11 @@ type sendExistingOutput struct {
 
 func (r *existingRoutes) register(api huma.API) {
 	const path = "/v1/consumers/{consumer}/existing-rows"
-	send := get("send-existing-rows", path, "events", "Send the rows that tables have now to a relay or a queue", 404, 409, 422, 503)
+	send := route.Get("send-existing-rows", path, "events", "Send the rows that tables have now to a relay or a queue", 404, 409, 422, 503)
 	send.Method, send.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, send, r.send)
-	huma.Register(api, get("get-existing-rows", path, "events", "Read the progress of the latest request for existing rows", 404), r.get)
-	cancel := get("cancel-existing-rows", path, "events", "Stop sending existing rows", 404, 409, 503)
+	huma.Register(api, route.Get("get-existing-rows", path, "events", "Read the progress of the latest request for existing rows", 404), r.get)
+	cancel := route.Get("cancel-existing-rows", path, "events", "Stop sending existing rows", 404, 409, 503)
 	cancel.Method = http.MethodDelete
 	huma.Register(api, cancel, r.cancel)
 }
@@ -62,7 +63,7 @@ func (r *existingRoutes) find(name string) (*consumers.Sender, error) {
 		}
 		names = append(names, s.Consumer())
 	}
-	return nil, problem(codeNotFound, "there is no relay or queue %q in events.consumers%s", name, diag.Suggestion(name, names))
+	return nil, route.NewProblem(route.CodeNotFound, "there is no relay or queue %q in events.consumers%s", name, diag.Suggestion(name, names))
 }
 
 func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*sendExistingOutput, error) {
@@ -84,7 +85,7 @@ func (r *existingRoutes) get(_ context.Context, in *ConsumerInput) (*existingRow
 	}
 	status, requested := s.Status()
 	if !requested {
-		return nil, problem(codeJobNotFound, "existing rows were never requested for %s", in.Consumer)
+		return nil, route.NewProblem(route.CodeJobNotFound, "existing rows were never requested for %s", in.Consumer)
 	}
 	return &existingRowsOutput{Body: existingRowsBody(status)}, nil
 }
@@ -104,14 +105,14 @@ func (r *existingRoutes) problem(consumer string, err error) error {
 	_, refused := errors.AsType[*consumers.RefusedError](err)
 	switch {
 	case refused:
-		return problem(codeInvalidRequest, "%s: %v", consumer, err)
+		return route.NewProblem(route.CodeInvalidRequest, "%s: %v", consumer, err)
 	case errors.Is(err, consumers.ErrSenderClosed):
-		return problem(codeNotFound, "%s: %v", consumer, err)
+		return route.NewProblem(route.CodeNotFound, "%s: %v", consumer, err)
 	case errors.Is(err, consumers.ErrRunning):
-		return problem(codeJobRunning, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
+		return route.NewProblem(route.CodeJobRunning, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
 	case errors.Is(err, consumers.ErrNotRunning):
-		return problem(codeConflict, "%v to %s", err, consumer)
+		return route.NewProblem(route.CodeConflict, "%v to %s", err, consumer)
 	}
 	r.log.Warn("request for existing rows not stored", "consumer", consumer, "error", err)
-	return problem(codeUnavailable, "the control store did not store the request; see the daemon's log, and try again")
+	return route.NewProblem(route.CodeUnavailable, "the control store did not store the request; see the daemon's log, and try again")
 }

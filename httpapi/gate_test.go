@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +13,9 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -34,13 +33,13 @@ type guarded struct {
 	log  accesstest.Log
 }
 
-func newGuarded(t *testing.T, level slog.Level, change func(*Config), more ...func(*Parts)) *guarded {
+func newGuarded(t *testing.T, level slog.Level, change func(*route.Config), more ...func(*Parts)) *guarded {
 	t.Helper()
 	g := &guarded{world: &world{
 		t: t, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
 		docs: &documents{get: anything}, index: &searcher{},
 	}}
-	cfg, parts := Config{Epoch: epoch, Token: accesstest.Secret + accesstest.Token, Access: &g.keys, Wait: longWait}, g.parts()
+	cfg, parts := route.Config{Epoch: epoch, Token: accesstest.Secret + accesstest.Token, Access: &g.keys, Wait: longWait}, g.parts()
 	if change != nil {
 		change(&cfg)
 	}
@@ -77,7 +76,7 @@ func (r reply) shows(t *testing.T, text string, hidden ...string) reply {
 }
 
 func TestCredentialsAreChecked(t *testing.T) {
-	g := newGuarded(t, slog.LevelDebug, func(cfg *Config) { cfg.Token, cfg.Listen = "", ":8080" }, func(parts *Parts) {
+	g := newGuarded(t, slog.LevelDebug, func(cfg *route.Config) { cfg.Token, cfg.Listen = "", ":8080" }, func(parts *Parts) {
 		parts.Views[1].Definition = compile(t, strings.Replace(searchedYAML, "searched", "payroll", 1))
 	})
 	for _, header := range []string{"", "Bearer", "Bearer  ", "Basic " + accesstest.Secret + "admin", accesstest.Secret + "admin", accesstest.Authorization(accesstest.Token)} {
@@ -107,7 +106,7 @@ func TestCredentialsAreChecked(t *testing.T) {
 	if g.server.Handler().ServeHTTP(answer, r); answer.Code != http.StatusOK {
 		t.Errorf("by another name than localhost: %d", answer.Code)
 	}
-	_, err := OpenPort(t.Context(), Config{Listen: "127.0.0.1:0", Access: &g.keys}, &answeringNode{}, prometheus.NewRegistry(), quiet)
+	_, err := OpenPort(t.Context(), route.Config{Listen: "127.0.0.1:0", Access: &g.keys}, &idleNode{}, prometheus.NewRegistry(), quiet)
 	if err == nil || !strings.Contains(err.Error(), "http.token") {
 		t.Errorf("a node without a token: %v", err)
 	}
@@ -116,24 +115,24 @@ func TestCredentialsAreChecked(t *testing.T) {
 func TestWhoami(t *testing.T) {
 	g := newGuarded(t, slog.LevelError, nil)
 	const token = `{"name":"token","restricted":false,"scopes":["admin"]}`
-	newWorld(t, nil).get(whoamiPath).want(t, 200).shows(t, token)
-	g.get(whoamiPath, sentBy(accesstest.Token)...).want(t, 200).shows(t, token).header(t, "Cache-Control", "no-store")
-	g.get(whoamiPath, sentBy("locks+read:orders")...).want(t, 200).shows(t, `"scopes":["locks","read:orders"]}`)
+	newWorld(t, nil).get(route.WhoamiPath).want(t, 200).shows(t, token)
+	g.get(route.WhoamiPath, sentBy(accesstest.Token)...).want(t, 200).shows(t, token).header(t, "Cache-Control", "no-store")
+	g.get(route.WhoamiPath, sentBy("locks+read:orders")...).want(t, 200).shows(t, `"scopes":["locks","read:orders"]}`)
 	g.keys.Edit(func(p *access.Principal) error { p.Expires = time.Date(2100, 1, 2, 0, 0, 0, 0, time.UTC); return nil })
-	g.get(whoamiPath, sentBy(accesstest.Claims)...).want(t, 200).
+	g.get(route.WhoamiPath, sentBy(accesstest.Claims)...).want(t, 200).
 		shows(t, `{"name":"claims","issuer":"shop","restricted":true,"scopes":[],"claims":{"tenant":"acme"},"expires":"2100-01-02T00:00:00Z"}`)
 }
 
 func TestReasonsNeedMonitor(t *testing.T) {
-	g := newGuarded(t, slog.LevelError, func(cfg *Config) { cfg.Token, cfg.Listen = "", "127.0.0.1:0" },
+	g := newGuarded(t, slog.LevelError, func(cfg *route.Config) { cfg.Token, cfg.Listen = "", "127.0.0.1:0" },
 		func(parts *Parts) { parts.Disks = func() []disk.Waiting { return []disk.Waiting{{Store: "journal"}} } })
 	g.cache.status.State = projectors.StateStopped
 	for _, caller := range []string{accesstest.None, accesstest.Claims, "read:searched"} {
-		g.get(readyPath, sentBy(caller)...).want(t, 503).shows(t, "not ready", "orders")
-		g.get(healthPath, sentBy(caller)...).want(t, 200).shows(t, "waiting for a disk", "journal")
+		g.get(route.ReadyPath, sentBy(caller)...).want(t, 503).shows(t, "not ready", "orders")
+		g.get(route.HealthPath, sentBy(caller)...).want(t, 200).shows(t, "waiting for a disk", "journal")
 	}
-	g.get(readyPath, sentBy("monitor")...).want(t, 503).shows(t, "orders.cache")
-	g.get(healthPath, sentBy("monitor")...).want(t, 200).shows(t, "journal")
+	g.get(route.ReadyPath, sentBy("monitor")...).want(t, 503).shows(t, "orders.cache")
+	g.get(route.HealthPath, sentBy("monitor")...).want(t, 200).shows(t, "journal")
 
 	e, err := Enter(t.Context(), *g.server.cfg, quiet)
 	must(t, err)
@@ -141,16 +140,16 @@ func TestReasonsNeedMonitor(t *testing.T) {
 	e.Report("it waits for pid 42")
 	starting := &world{t: t, http: httptest.NewServer(e.http.Handler)}
 	defer starting.http.Close()
-	starting.get(readyPath).want(t, 503).shows(t, "starting", "pid 42")
+	starting.get(route.ReadyPath).want(t, 503).shows(t, "starting", "pid 42")
 	starting.get("/v1/views/orders/1", sentBy("read")...).want(t, 503).shows(t, "starting", "pid 42")
 	starting.get("/v1/views/orders/1", sentBy("read+monitor")...).want(t, 503).shows(t, "pid 42")
-	starting.get(whoamiPath, sentBy("read")...).want(t, 200).shows(t, `"scopes":["read"]`)
+	starting.get(route.WhoamiPath, sentBy("read")...).want(t, 200).shows(t, `"scopes":["read"]`)
 	starting.get("/ui/settings.json").want(t, 200).shows(t, `"needsToken":true`)
 }
 
 func TestPagesOfUsersReadEveryAnswer(t *testing.T) {
 	const page = "https://shop.example.com"
-	g := newGuarded(t, slog.LevelError, func(cfg *Config) { cfg.CORS = []string{page} })
+	g := newGuarded(t, slog.LevelError, func(cfg *route.Config) { cfg.CORS = []string{page} })
 	g.keys.Edit(func(p *access.Principal) error { p.Limits = access.Limits{Rate: 0.001, Burst: 1}; return nil })
 	allowed := g.do(http.MethodOptions, "/v1/views/orders/1", "Origin", page, "Access-Control-Request-Method", "GET").want(t, 204).Header
 	if got := allowed.Get("Access-Control-Allow-Headers"); !strings.Contains(got, "Authorization") || !strings.Contains(got, "If-None-Match") {
@@ -181,18 +180,18 @@ func TestCallersAreLimited(t *testing.T) {
 		if after, err := strconv.Atoi(g.get("/v1/views/orders/1", caller...).want(t, 429).Header.Get("Retry-After")); err != nil || after < 2 {
 			t.Errorf("Retry-After is %d: %v", after, err)
 		}
-		g.get(healthPath, caller...).want(t, 200)
+		g.get(route.HealthPath, caller...).want(t, 200)
 	}
 
 	g.keys.Edit(func(p *access.Principal) error { p.Limits = access.Limits{Concurrent: 1}; return nil })
 	g.docs.get = func(id string) (query.Document, error) {
-		if got := g.get(whoamiPath, sentBy("read")...); got.StatusCode != http.StatusTooManyRequests {
+		if got := g.get(route.WhoamiPath, sentBy("read")...); got.StatusCode != http.StatusTooManyRequests {
 			t.Errorf("a second request at once: %d", got.StatusCode)
 		}
 		return anything(id)
 	}
 	g.get("/v1/views/orders/1", sentBy("read")...).want(t, 200)
-	g.get(whoamiPath, sentBy("read")...).want(t, 200)
+	g.get(route.WhoamiPath, sentBy("read")...).want(t, 200)
 }
 
 func TestAuditRecords(t *testing.T) {
@@ -215,27 +214,6 @@ phase=refused principal=append:a address=127.0.0.1 operation="POST /v1/streams" 
 	}
 }
 
-func TestAuditOfFloodsAndPanics(t *testing.T) {
-	var log accesstest.Log
-	audit := newAuditLog(log.Logger(slog.LevelError))
-	audit.refusals = rate.NewLimiter(0, 2)
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/"+strings.Repeat("x", 30_000), nil)
-	for range 5 {
-		audit.refused(r, "GET", 401, "no credential")
-	}
-	audit.refusals = rate.NewLimiter(0, 1)
-	audit.refused(r, "GET", 401, "no credential")
-	if got := log.Take(); strings.Count(got, "phase=refused") != 3 || !strings.HasSuffix(got, "omitted=3") || len(got) > 3000 {
-		t.Errorf("records of 6 refusals: %.4000s", got)
-	}
-	defer func() {
-		if cause, got := recover(), log.Take(); cause != "bug" || !regexp.MustCompile(`phase=end .* status=500$`).MatchString(got) {
-			t.Errorf("after the panic %v: %s", cause, got)
-		}
-	}()
-	audit.serve(httptest.NewRecorder(), r, true, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("bug") }))
-}
-
 func TestStreamEndsWithItsPermission(t *testing.T) {
 	g := newGuarded(t, slog.LevelError, nil)
 	for name, edit := range map[string]func(*access.Principal) error{
@@ -256,27 +234,6 @@ func TestStreamEndsWithItsPermission(t *testing.T) {
 				t.Errorf("%s with a key that is %s: %d, %v", path, name, res.StatusCode, err)
 			}
 			res.Body.Close()
-		}
-	}
-}
-
-func TestStreamOutlivesOtherChanges(t *testing.T) {
-	g := newGuarded(t, slog.LevelError, nil)
-	checked := make(chan struct{})
-	report := func(*access.Principal) error { checked <- struct{}{}; return nil }
-	g.keys.Edit(report)
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/status/stream", nil)
-	r.Header.Set("Authorization", accesstest.Authorization("monitor"))
-	ctx, stop := newGate(g.server.cfg, quiet, nil).whilePermitted(r, parseNeed("monitor"))
-	defer stop()
-	for i := range 3 {
-		if i > 0 {
-			g.keys.Edit(report)
-		}
-		select {
-		case <-checked:
-		case <-ctx.Done():
-			t.Fatal("the stream has ended")
 		}
 	}
 }
@@ -339,7 +296,7 @@ func TestAppendsWithKeys(t *testing.T) {
 	g.get("/v1/streams/order-1", sentBy("inspect")...).want(t, 200).shows(t, `"lanternist.key":"append:order"`, "admin")
 	g.get("/v1/streams/user-2", sentBy("inspect")...).want(t, 200).shows(t, `"lanternist.key":"append:order+append:user"`)
 
-	open := newWorld(t, func(_ *Config, parts *Parts) { parts.EventStore = store })
+	open := newWorld(t, func(_ *route.Config, parts *Parts) { parts.EventStore = store })
 	open.post("/v1/streams/order-3", `{"events": [{"type": "a"}]}`).want(t, 200)
 	open.get("/v1/streams/order-3").want(t, 200).shows(t, "order-3", keyMember)
 }

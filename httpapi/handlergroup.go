@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // handlerGroup ends the handlers of a server and waits for them. http.Server.Close does not wait.
@@ -24,7 +26,7 @@ func newHandlerGroup(ctx context.Context) *handlerGroup {
 func (g *handlerGroup) track(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !g.running.TryRLock() {
-			writeProblem(w, problem(codeUnavailable, "the daemon is stopping").retryAfter(time.Second))
+			route.WriteProblem(w, route.NewProblem(route.CodeUnavailable, "the daemon is stopping").RetryAfter(time.Second))
 			return
 		}
 		defer g.running.RUnlock()
@@ -35,7 +37,7 @@ func (g *handlerGroup) track(next http.Handler) http.Handler {
 // adopt is like track, for requests of another server. Their contexts also end with the group's.
 func (g *handlerGroup) adopt(next http.Handler) http.Handler {
 	return g.track(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := untilDrained(r.Context(), g.ctx)
+		ctx, cancel := route.UntilDrained(r.Context(), g.ctx)
 		defer cancel()
 		next.ServeHTTP(w, r.WithContext(ctx))
 	}))

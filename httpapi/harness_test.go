@@ -20,6 +20,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -206,20 +208,20 @@ type world struct {
 // sets the parameter wait.
 const longWait = 30 * time.Second
 
-func newWorld(t *testing.T, change func(*Config, *Parts)) *world {
+func newWorld(t *testing.T, change func(*route.Config, *Parts)) *world {
 	t.Helper()
 	return newDeclaredWorld(t, envelopes.Config{}, change)
 }
 
 // newDeclaredWorld returns a world with declarations about events.
-func newDeclaredWorld(t *testing.T, declared envelopes.Config, change func(*Config, *Parts)) *world {
+func newDeclaredWorld(t *testing.T, declared envelopes.Config, change func(*route.Config, *Parts)) *world {
 	t.Helper()
 	w := &world{
 		t: t, declared: declared, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
 		docs: &documents{}, index: &searcher{},
 	}
 	parts := w.parts()
-	cfg := Config{Epoch: epoch, Version: "test", Wait: longWait}
+	cfg := route.Config{Epoch: epoch, Version: "test", Wait: longWait}
 	if change != nil {
 		change(&cfg, &parts)
 	}
@@ -260,12 +262,12 @@ func (w *world) parts() Parts {
 	translator, err := envelopes.New(w.declared, event.Source{SystemID: "7301234567890123456", Database: "shop"}, w.journal)
 	must(t, err)
 	return Parts{
-		Views: []*View{
+		Views: []*reads.View{
 			{
-				Definition: compile(t, ordersYAML), Cache: &CacheSink{Documents: w.docs, Projector: w.cache},
-				Search: &SearchSink{Documents: w.index, Projector: w.search},
+				Definition: compile(t, ordersYAML), Cache: &reads.CacheSink{Documents: w.docs, Projector: w.cache},
+				Search: &reads.SearchSink{Documents: w.index, Projector: w.search},
 			},
-			{Definition: compile(t, searchedYAML), Search: &SearchSink{Documents: w.index, Projector: w.search}},
+			{Definition: compile(t, searchedYAML), Search: &reads.SearchSink{Documents: w.index, Projector: w.search}},
 		},
 		Source: w.source, Journal: w.journal, Mirror: m, Letters: w.letters, Metrics: prometheus.NewRegistry(),
 		Translator: translator,
@@ -333,7 +335,7 @@ func (r reply) want(t *testing.T, status int) reply {
 	if status >= 400 && r.Header.Get("Content-Type") != "application/problem+json" {
 		t.Errorf("%s: a problem of type %q", r.Request.URL, r.Header.Get("Content-Type"))
 	}
-	if status >= 400 && len(r.body) > 0 && !slices.Contains(errorCodes, errorCode{r.problem(t).Code, status}) {
+	if status >= 400 && len(r.body) > 0 && !slices.Contains(route.Codes, route.Code{r.problem(t).Code, status}) {
 		t.Errorf("%s: the code does not belong to the status: %s", r.Request.URL, r.body)
 	}
 	return r
@@ -359,9 +361,9 @@ func (r reply) header(t *testing.T, pairs ...string) reply {
 	return r
 }
 
-func (r reply) problem(t *testing.T) Problem {
+func (r reply) problem(t *testing.T) route.Problem {
 	t.Helper()
-	return into[Problem](t, r)
+	return into[route.Problem](t, r)
 }
 
 func into[T any](t *testing.T, r reply) T {
@@ -378,4 +380,9 @@ func must(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// anything returns a document for every id.
+func anything(id string) (query.Document, error) {
+	return query.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -33,9 +36,9 @@ type healthBody struct {
 }
 
 // healthOf returns the status ok, or the stores that wait for their disk.
-func healthOf(ctx context.Context, cfg *Config, waiting []disk.Waiting, ok string) *healthOutput {
+func healthOf(ctx context.Context, cfg *route.Config, waiting []disk.Waiting, ok string) *healthOutput {
 	if len(waiting) > 0 {
-		if !cfg.allows(ctx, access.Monitor) {
+		if !cfg.Allows(ctx, access.Monitor) {
 			waiting = nil
 		}
 		return &healthOutput{Body: healthBody{Status: "waiting for a disk", Disks: waiting}}
@@ -44,11 +47,11 @@ func healthOf(ctx context.Context, cfg *Config, waiting []disk.Waiting, ok strin
 }
 
 func (s *Server) registerHealth(api huma.API) {
-	health := get("get-health", healthPath, "operation", "Whether the process answers")
+	health := route.Get("get-health", route.HealthPath, "operation", "Whether the process answers")
 	huma.Register(api, health, func(ctx context.Context, _ *struct{}) (*healthOutput, error) {
 		return healthOf(ctx, s.cfg, s.disks(), "ok"), nil
 	})
-	ready := get("get-readiness", readyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
+	ready := route.Get("get-readiness", route.ReadyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
 	huma.Register(api, ready, func(ctx context.Context, in *readyInput) (*healthOutput, error) {
 		notReady := s.NotReady
 		if s.node != nil {
@@ -59,18 +62,18 @@ func (s *Server) registerHealth(api huma.API) {
 			reasons = append(reasons, cannotTakeOver(s.node.Cluster())...)
 		}
 		if len(reasons) > 0 {
-			if !s.cfg.allows(ctx, access.Monitor) { // they name views
-				return nil, problem(codeNotReady, "not ready; a key with the scope monitor gets the reasons")
+			if !s.cfg.Allows(ctx, access.Monitor) { // they name views
+				return nil, route.NewProblem(route.CodeNotReady, "not ready; a key with the scope monitor gets the reasons")
 			}
-			return nil, problem(codeNotReady, "not ready: %v", reasons)
+			return nil, route.NewProblem(route.CodeNotReady, "not ready: %v", reasons)
 		}
 		return healthOf(ctx, s.cfg, s.disks(), "ready"), nil
 	})
 }
 
 // cannotTakeOver returns the reasons why the node that reported c could not replace the leader at once.
-func cannotTakeOver(c ClusterStatus) []string {
-	i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.Name == c.Node })
+func cannotTakeOver(c wire.ClusterStatus) []string {
+	i := slices.IndexFunc(c.Nodes, func(n wire.NodeStatus) bool { return n.Name == c.Node })
 	switch {
 	case i < 0 || !c.Reachable:
 		return []string{"the node cannot store its heartbeats"}
@@ -85,15 +88,15 @@ func cannotTakeOver(c ClusterStatus) []string {
 // and its projector must run. A projector that retries a failed write is ready: its documents can be read, and every
 // answer shows its lag. A view that was added while the daemon runs counts only when it has its first documents, or if
 // it cannot be built. Projectors of events, such as relays, queues and processes, do not count.
-func (s *Server) notReady(all []ProjectorStatus) []string {
+func (s *Server) notReady(all []wire.ProjectorStatus) []string {
 	silent := s.silentSinks()
 	reasons := []string{}
 	for _, p := range all {
 		if p.View == "" {
 			continue
 		}
-		v := s.views.get(p.View)
-		upgrading := v != nil && isUnreadable(v.projectors()[p.Sink])
+		v := s.views.Get(p.View)
+		upgrading := v != nil && reads.IsUnreadable(v.Projectors()[p.Sink])
 		running := p.State == projectors.StateRunning || p.State == projectors.StateRetrying && !upgrading
 		missing := p.Generation == 0
 		switch {
@@ -118,14 +121,14 @@ func (s *Server) notReadable() []string {
 		return []string{"the daemon is stopping"}
 	}
 	silent := s.silentSinks()
-	for _, v := range s.views.all() {
-		for _, p := range v.projectors() {
+	for _, v := range s.views.All() {
+		for _, p := range v.Projectors() {
 			if status := p.Status(); status.Generation != 0 && !silent[status.Sink] {
 				return nil
 			}
 		}
 	}
-	return s.notReady(s.views.statuses())
+	return s.notReady(s.views.Statuses())
 }
 
 // silentSinks returns the sinks that do not answer reads.

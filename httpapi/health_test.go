@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
@@ -34,7 +37,7 @@ func TestReadyMeansThatEveryViewCanBeRead(t *testing.T) {
 		"added and cannot be built":           {refused, true, closed, "orders.cache cannot be built"},
 		"paused, because a column is missing": {projectors.Status{State: projectors.StatePaused, Generation: 1}, false, closed, "orders.cache is paused"},
 	} {
-		w := newWorld(t, func(_ *Config, parts *Parts) {
+		w := newWorld(t, func(_ *route.Config, parts *Parts) {
 			parts.Sinks = func() []projectors.SinkStatus { return []projectors.SinkStatus{{Sink: "cache", Circuit: c.sink}} }
 			parts.Views[0].Added = c.added
 		})
@@ -45,7 +48,7 @@ func TestReadyMeansThatEveryViewCanBeRead(t *testing.T) {
 			want = 503
 		}
 		answer := w.get("/readyz").want(t, want)
-		status := into[Status](t, w.get("/v1/status").want(t, 200))
+		status := into[wire.Status](t, w.get("/v1/status").want(t, 200))
 		named := slices.ContainsFunc(status.NotReady, func(reason string) bool { return strings.HasPrefix(reason, c.reason) })
 		if status.Ready != (c.reason == "") || !strings.Contains(string(answer.body), c.reason) || c.reason != "" && !named {
 			t.Errorf("%s: /readyz %s, status ready %v %q; want %q", name, answer.body, status.Ready, status.NotReady, c.reason)
@@ -62,21 +65,21 @@ func TestReadyMeansThatEveryViewCanBeRead(t *testing.T) {
 
 // fixedStatus is a projector of events that only has a status.
 type fixedStatus struct {
-	Replayer
+	reads.Replayer
 	status projectors.Status
 }
 
 func (f fixedStatus) Status() projectors.Status { return f.status }
 
 func TestStoppedConsumersDoNotCountForReadiness(t *testing.T) {
-	w := newWorld(t, func(_ *Config, parts *Parts) {
+	w := newWorld(t, func(_ *route.Config, parts *Parts) {
 		for _, name := range []string{"relay.hook", "queue.mail", "process.order"} {
 			parts.Streams = append(parts.Streams, fixedStatus{status: projectors.Status{Projector: name, State: projectors.StateStopped, Error: "410 Gone"}})
 		}
 	})
 	w.get("/readyz").want(t, 200)
 	w.get("/readyz?for=reads").want(t, 200)
-	if status := into[Status](t, w.get("/v1/status").want(t, 200)); !status.Ready {
+	if status := into[wire.Status](t, w.get("/v1/status").want(t, 200)); !status.Ready {
 		t.Errorf("not ready: %q", status.NotReady)
 	}
 	if metrics := string(w.get("/metrics").want(t, 200).body); !strings.Contains(metrics, "lanternist_ready 1") {
@@ -87,7 +90,7 @@ func TestStoppedConsumersDoNotCountForReadiness(t *testing.T) {
 func TestReadyForReads(t *testing.T) {
 	var silent []string
 	everyProjector := func(w *world, state projectors.State, generation int) {
-		for _, p := range w.server.views.projectors() {
+		for _, p := range w.server.views.Projectors() {
 			status := &p.(*projector).status
 			status.State, status.Generation = state, generation
 		}
@@ -106,14 +109,14 @@ func TestReadyForReads(t *testing.T) {
 		"all sinks are down": {func(*world) { silent = []string{"cache", "search"} }, 503, 503},
 		"daemon stops":       {func(w *world) { w.server.Drain() }, 200, 503},
 		"no views": {func(w *world) {
-			for _, v := range w.server.views.all() {
-				w.server.DropView(v.name())
+			for _, v := range w.server.views.All() {
+				w.server.DropView(v.Name())
 			}
 		}, 200, 200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			silent = nil
-			w := newWorld(t, func(_ *Config, parts *Parts) {
+			w := newWorld(t, func(_ *route.Config, parts *Parts) {
 				parts.Sinks = func() (all []projectors.SinkStatus) {
 					for _, store := range silent {
 						all = append(all, projectors.SinkStatus{Sink: store, Circuit: sink.CircuitStatus{Reads: sink.CircuitOpen}})
@@ -179,13 +182,13 @@ func TestMetricsOfASourceThatIsAway(t *testing.T) {
 // only.
 func TestAnErrorOfTheSinkIsNotThatOfAView(t *testing.T) {
 	const shared = "cache customers: write documents: connection refused"
-	w := newWorld(t, func(_ *Config, parts *Parts) {
+	w := newWorld(t, func(_ *route.Config, parts *Parts) {
 		parts.Sinks = func() []projectors.SinkStatus {
 			return []projectors.SinkStatus{{Sink: "cache", Circuit: sink.CircuitStatus{State: sink.CircuitOpen, Reads: sink.CircuitClosed, Error: shared}}}
 		}
 	})
 	w.cache.status.State, w.cache.status.Error = projectors.StateRetrying, shared
-	status := into[Status](t, w.get("/v1/status").want(t, 200))
+	status := into[wire.Status](t, w.get("/v1/status").want(t, 200))
 	if status.Sinks[0].Circuit.Error != shared {
 		t.Errorf("the sink's error: %q", status.Sinks[0].Circuit.Error)
 	}
@@ -198,8 +201,8 @@ func TestAnErrorOfTheSinkIsNotThatOfAView(t *testing.T) {
 
 func TestReadyForTakeover(t *testing.T) {
 	newWorld(t, nil).get("/readyz?for=takeover").want(t, 200)
-	nodes := []NodeStatus{{Name: "a", Ready: true}, {Name: "b", Waiting: "it is loading"}}
-	for want, c := range map[string]ClusterStatus{
+	nodes := []wire.NodeStatus{{Name: "a", Ready: true}, {Name: "b", Waiting: "it is loading"}}
+	for want, c := range map[string]wire.ClusterStatus{
 		"": {Node: "a", Reachable: true, Nodes: nodes},
 		"the node cannot take over: it is loading": {Node: "b", Reachable: true, Nodes: nodes},
 		"the node cannot store its heartbeats":     {Node: "a", Nodes: nodes},

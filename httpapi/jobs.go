@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -54,13 +55,13 @@ func (r *jobs) start(plan jobPlan) (*job, bool) {
 		return nil, false
 	}
 	for _, kind := range append(plan.besides, plan.kind) {
-		if other := r.last[jobName{kind, plan.subject}]; other != nil && other.status().State == JobRunning {
+		if other := r.last[jobName{kind, plan.subject}]; other != nil && other.status().State == wire.JobRunning {
 			return nil, false
 		}
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
-	j := &job{cancel: cancel, ended: make(chan struct{}), detail: plan.detail, state: Job{
-		Kind: plan.kind, Subject: plan.subject, Unit: plan.unit, State: JobRunning, Started: time.Now().UTC(),
+	j := &job{cancel: cancel, ended: make(chan struct{}), detail: plan.detail, state: wire.Job{
+		Kind: plan.kind, Subject: plan.subject, Unit: plan.unit, State: wire.JobRunning, Started: time.Now().UTC(),
 	}}
 	r.last[jobName{plan.kind, plan.subject}] = j
 	r.forget()
@@ -85,7 +86,7 @@ func (r *jobs) forget() {
 		var oldest *jobName
 		var when time.Time
 		for name, j := range r.last {
-			if s := j.status(); s.State != JobRunning && (oldest == nil || s.Finished.Before(when)) {
+			if s := j.status(); s.State != wire.JobRunning && (oldest == nil || s.Finished.Before(when)) {
 				oldest, when = &name, s.Finished
 			}
 		}
@@ -106,7 +107,7 @@ func (r *jobs) get(kind, subject string) *job {
 // changing reports whether a rebuild, rollback or retirement of a view is running.
 func (r *jobs) changing(view string) bool {
 	for _, kind := range []change{changeRebuild, changeRollback, changeRetire} {
-		if j := r.get(string(kind), view); j != nil && j.status().State == JobRunning {
+		if j := r.get(string(kind), view); j != nil && j.status().State == wire.JobRunning {
 			return true
 		}
 	}
@@ -114,10 +115,10 @@ func (r *jobs) changing(view string) bool {
 }
 
 // list returns all jobs, ordered by their start.
-func (r *jobs) list() []Job {
+func (r *jobs) list() []wire.Job {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := make([]Job, 0, len(r.last))
+	all := make([]wire.Job, 0, len(r.last))
 	for _, j := range r.last {
 		all = append(all, j.status())
 	}
@@ -125,8 +126,8 @@ func (r *jobs) list() []Job {
 	return all
 }
 
-func sortJobs(all []Job) {
-	slices.SortFunc(all, func(a, b Job) int {
+func sortJobs(all []wire.Job) {
+	slices.SortFunc(all, func(a, b wire.Job) int {
 		return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject))
 	})
 }
@@ -149,7 +150,7 @@ type job struct {
 
 	mu     sync.Mutex
 	meter  output.Meter
-	state  Job // Reading is set at the end
+	state  wire.Job // Reading is set at the end
 	detail any
 }
 
@@ -187,28 +188,28 @@ func (j *job) finish(err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	defer close(j.ended)
-	j.state.Reading, j.state.Finished, j.state.State = j.meter.Read(), time.Now().UTC(), JobDone
+	j.state.Reading, j.state.Finished, j.state.State = j.meter.Read(), time.Now().UTC(), wire.JobDone
 	j.state.Left, j.state.Retrying = nil, ""
 	if seconds := j.state.Finished.Sub(j.state.Started).Seconds(); seconds > 0 {
 		j.state.Rate = float64(j.state.Done) / seconds // the average of the whole job
 	}
 	if err != nil {
-		j.state.State, j.state.Error = JobFailed, err.Error()
+		j.state.State, j.state.Error = wire.JobFailed, err.Error()
 	}
 }
 
 // status returns the state and progress of the job.
-func (j *job) status() Job {
+func (j *job) status() wire.Job {
 	status, _ := j.snapshot()
 	return status
 }
 
 // snapshot returns the status of the job, with its detail at the same moment.
-func (j *job) snapshot() (Job, any) {
+func (j *job) snapshot() (wire.Job, any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	status := j.state
-	if status.State == JobRunning {
+	if status.State == wire.JobRunning {
 		if status.Reading = j.meter.Read(); status.Retrying != "" {
 			status.Left = nil
 		}

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -52,7 +54,7 @@ func TestJobs(t *testing.T) {
 		synctest.Wait()
 
 		status, detail := first.snapshot()
-		if status.State != JobRunning || status.Done != 1000 || status.Percent != 25 || detail != 10 || status.Unit != "rows" || !status.Finished.IsZero() {
+		if status.State != wire.JobRunning || status.Done != 1000 || status.Percent != 25 || detail != 10 || status.Unit != "rows" || !status.Finished.IsZero() {
 			t.Errorf("running: %+v %v", status, detail)
 		}
 		leave <- nil // to one of them
@@ -64,7 +66,7 @@ func TestJobs(t *testing.T) {
 			if j.Left != nil || j.Finished.Sub(j.Started) < time.Minute || j.Done != 1000 || j.Rate == 0 {
 				t.Errorf("ended: %+v", j)
 			}
-			if j.State == JobFailed {
+			if j.State == wire.JobFailed {
 				failed = append(failed, j.Error)
 			}
 		}
@@ -78,12 +80,12 @@ func TestJobs(t *testing.T) {
 		again := started(plan("rollback", "a", "rebuild"), true) // the other one has ended
 		again.cancel(errors.New("stopped by request"))
 		<-again.ended
-		if s := again.status(); s.State != JobFailed || s.Error != "stopped by request" {
+		if s := again.status(); s.State != wire.JobFailed || s.Error != "stopped by request" {
 			t.Errorf("stopped: %+v", s)
 		}
 		last := started(plan("replay", "a"), true)
 		r.stop()
-		if s := last.status(); s.State != JobFailed || s.Error != errServerStops.Error() {
+		if s := last.status(); s.State != wire.JobFailed || s.Error != errServerStops.Error() {
 			t.Errorf("the server stopped: %+v", s)
 		}
 		started(plan("replay", "b"), false)
@@ -116,9 +118,9 @@ func TestJobsAreForgotten(t *testing.T) {
 
 // The list, the status and the metrics show jobs that were requested, the load, and generations that are built.
 func TestJobsAreShown(t *testing.T) {
-	var load atomic.Pointer[LoadStatus]
-	load.Store(&LoadStatus{Loading: true, Rows: 40, Total: 160})
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Load = func() LoadStatus { return *load.Load() } })
+	var load atomic.Pointer[wire.LoadStatus]
+	load.Store(&wire.LoadStatus{Loading: true, Rows: 40, Total: 160})
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Load = func() wire.LoadStatus { return *load.Load() } })
 	leave := make(chan struct{})
 	w.cache.rebuild = func(_ context.Context, progress projectors.Progress) error {
 		w.cache.mu.Lock()
@@ -132,7 +134,7 @@ func TestJobsAreShown(t *testing.T) {
 		return nil
 	}
 	w.do(http.MethodPost, "/v1/views/orders/rebuild?sink=cache").want(t, 202)
-	jobs := func(want ...string) (all []Job) {
+	jobs := func(want ...string) (all []wire.Job) {
 		t.Helper()
 		devstack.Eventually(t, time.Minute, func() error {
 			all = into[jobsBody](t, w.get("/v1/jobs").want(t, 200)).Jobs
@@ -148,7 +150,7 @@ func TestJobsAreShown(t *testing.T) {
 		return all
 	}
 	jobs("rebuild orders running 3/4 documents 75%", "load tables running 40/160 rows 25%")
-	status := into[Status](t, w.get("/v1/status").want(t, 200))
+	status := into[wire.Status](t, w.get("/v1/status").want(t, 200))
 	if len(status.Jobs) != 2 || status.Jobs[1].Kind != "load" || status.Load.Rows != 40 || status.Load.Percent != 25 {
 		t.Errorf("status: %+v %+v", status.Jobs, status.Load)
 	}
@@ -164,7 +166,7 @@ func TestJobsAreShown(t *testing.T) {
 	}
 
 	close(leave)
-	load.Store(&LoadStatus{Rows: 40, Total: 160})
+	load.Store(&wire.LoadStatus{Rows: 40, Total: 160})
 	jobs("rebuild orders done 3/4 documents 75%", "load tables done 40/160 rows 25%")
 	w.cache.mu.Lock() // a generation that is built without having been asked for
 	w.cache.status.Build = &projectors.BuildProgress{Done: 1, Total: 2}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -35,14 +36,14 @@ type letterChange struct {
 }
 
 func (s *letterRoutes) registerLetterChanges(api huma.API) {
-	huma.Register(api, get("watch-deadletters", "/v1/deadletters/changes", "dead letters", "Follow the changes of dead letters"), s.letterChanges)
+	huma.Register(api, route.Get("watch-deadletters", "/v1/deadletters/changes", "dead letters", "Follow the changes of dead letters"), s.letterChanges)
 }
 
 func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*changesOutput, error) {
 	wait := time.Duration(0)
 	var err error
 	if in.Wait != "" {
-		if wait, err = s.cfg.waitTime(in.Wait); err != nil {
+		if wait, err = s.cfg.ReadWait(in.Wait); err != nil {
 			return nil, err
 		}
 	}
@@ -77,7 +78,7 @@ func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*ch
 		case <-s.ending.Done():
 			return out, nil
 		case <-ctx.Done():
-			return nil, problem(codeClientGone, "the client has gone")
+			return nil, route.NewProblem(route.CodeClientGone, "the client has gone")
 		}
 	}
 }
@@ -91,7 +92,7 @@ func (s *letterRoutes) changesAfter(text string) (after uint64, known bool, err 
 	life, number, ok := strings.Cut(text, "-")
 	after, numberErr := strconv.ParseUint(number, 10, 64)
 	if _, lifeErr := strconv.ParseInt(life, 10, 64); !ok || numberErr != nil || lifeErr != nil {
-		return 0, false, badQuery("after", text, "want the value of next in the previous answer")
+		return 0, false, route.BadQuery("after", text, "want the value of next in the previous answer")
 	}
 	if life != strconv.FormatInt(s.started.UnixMicro(), 10) {
 		return 0, false, nil // the value is from another run, so all changes of this run are new to the client

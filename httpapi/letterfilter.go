@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -40,10 +41,10 @@ func (s *letterRoutes) checkOwner(ctx context.Context, f *LetterFilter) error {
 		return s.lettersProblem(err)
 	}
 	if f.View != "" && !left {
-		_, err = s.views.find(f.View)
+		_, err = s.views.Find(f.View)
 	}
 	if f.Projector != "" && !left && err == nil {
-		_, err = s.views.projector(f.Projector)
+		_, err = s.views.Projector(f.Projector)
 	}
 	return err
 }
@@ -62,13 +63,13 @@ func (s *letterRoutes) choose(ctx context.Context, in *chooseInput) (letterSelec
 	// A redrive or discard for a view must not affect its consumers.
 	f.ID, f.WithSent = in.ID, in.ID != "" || in.Projector != ""
 	if err := f.Validate(); err != nil {
-		return f, problem(codeInvalidRequest, "%v; see: lanternist deadletters list", err)
+		return f, route.NewProblem(route.CodeInvalidRequest, "%v; see: lanternist deadletters list", err)
 	}
 	switch {
 	case f.All() && !in.All:
-		return f, problem(codeInvalidRequest, "say which dead letters: an id, a filter, or all=true; see: lanternist deadletters list")
+		return f, route.NewProblem(route.CodeInvalidRequest, "say which dead letters: an id, a filter, or all=true; see: lanternist deadletters list")
 	case !f.All() && in.All:
-		return f, problem(codeInvalidRequest, "all=true and a filter exclude each other; leave one of them out")
+		return f, route.NewProblem(route.CodeInvalidRequest, "all=true and a filter exclude each other; leave one of them out")
 	case f.ID != "":
 		return f, s.chooseOne(ctx, f.Filter)
 	}
@@ -84,18 +85,18 @@ func (s *letterRoutes) chooseOne(ctx context.Context, f deadletter.Filter) error
 	case !ok:
 		return noLetter(f.ID)
 	case f.Projector != "" && f.Projector != l.Projector:
-		return problem(codeInvalidRequest, "dead letter %s belongs to projector %s, not to %s; see: lanternist deadletters show %s", f.ID, l.Projector, f.Projector, f.ID)
+		return route.NewProblem(route.CodeInvalidRequest, "dead letter %s belongs to projector %s, not to %s; see: lanternist deadletters show %s", f.ID, l.Projector, f.Projector, f.ID)
 	case f.View != "" && f.View != view:
-		return problem(codeInvalidRequest, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, view, f.View, f.ID)
+		return route.NewProblem(route.CodeInvalidRequest, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, view, f.View, f.ID)
 	}
 	return nil
 }
 
 func noLetter(id string) error {
-	return problem(codeNotFound, "there is no dead letter %q: it was resolved or discarded, or never was; see: lanternist deadletters list", id)
+	return route.NewProblem(route.CodeNotFound, "there is no dead letter %q: it was resolved or discarded, or never was; see: lanternist deadletters list", id)
 }
 
 func (s *letterRoutes) lettersProblem(err error) error {
 	s.log.Error("dead letters not read", "error", err)
-	return problem(codeInternalError, "the dead letters cannot be read: %v; nothing was changed", err)
+	return route.NewProblem(route.CodeInternalError, "the dead letters cannot be read: %v; nothing was changed", err)
 }

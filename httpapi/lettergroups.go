@@ -13,6 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
@@ -46,13 +47,13 @@ type letterGroupsOutput struct {
 }
 
 func (s *letterRoutes) registerLetterGroups(api huma.API) {
-	huma.Register(api, get("list-deadletter-groups", "/v1/deadletters/groups", "dead letters", "Count dead letters by projector and reason"), s.listGroups)
+	huma.Register(api, route.Get("list-deadletter-groups", "/v1/deadletters/groups", "dead letters", "Count dead letters by projector and reason"), s.listGroups)
 }
 
 func (s *letterRoutes) listGroups(ctx context.Context, in *LetterFilter) (*letterGroupsOutput, error) {
 	selection := in.filter()
 	if err := selection.Validate(); err != nil {
-		return nil, badQuery("since", in.Since, "%v", err)
+		return nil, route.BadQuery("since", in.Since, "%v", err)
 	}
 	body, end := letterGroupsBody{Groups: []letterGroup{}}, time.Now().Add(letterGroupsScan)
 	err := selection.list(ctx, s.letters, func(l deadletter.Letter) error {

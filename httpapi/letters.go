@@ -9,18 +9,20 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 // letterRoutes answers requests for dead letters, and redrives or discards them.
 type letterRoutes struct {
-	cfg     *Config
+	cfg     *route.Config
 	ending  context.Context // ends when the server begins to stop
 	jobs    *jobs
 	letters *deadletter.Store
 	log     *slog.Logger
 	started time.Time
-	views   *servedViews
+	views   *reads.Views
 }
 
 type lettersInput struct {
@@ -67,12 +69,12 @@ type letterOutput struct {
 }
 
 func (s *letterRoutes) registerLetters(api huma.API) {
-	huma.Register(api, get("list-deadletters", "/v1/deadletters", "dead letters", "List the documents and events that sinks refused permanently"), s.listLetters)
-	huma.Register(api, get("get-deadletter", "/v1/deadletters/{id}", "dead letters", "Read a dead letter with its payload", 404), s.getLetter)
+	huma.Register(api, route.Get("list-deadletters", "/v1/deadletters", "dead letters", "List the documents and events that sinks refused permanently"), s.listLetters)
+	huma.Register(api, route.Get("get-deadletter", "/v1/deadletters/{id}", "dead letters", "Read a dead letter with its payload", 404), s.getLetter)
 }
 
 func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*lettersOutput, error) {
-	limit, err := s.cfg.pageSize(in.Limit)
+	limit, err := s.cfg.ReadLimit(in.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +82,7 @@ func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*lett
 	filter := in.filter()
 	filter.After, filter.Limit = in.Cursor, limit+1
 	if err := filter.Validate(); err != nil {
-		return nil, problem(codeInvalidRequest, "%v", err)
+		return nil, route.NewProblem(route.CodeInvalidRequest, "%v", err)
 	}
 	err = filter.list(ctx, s.letters, func(l deadletter.Letter) error {
 		if len(out.Body.Letters) == limit {

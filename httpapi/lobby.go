@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/disk"
 )
@@ -18,13 +19,13 @@ const lobbyWait = 30 * time.Second
 
 // Lobby keeps the port and its connections open while a daemon replaces its Server. Requests wait for the next one.
 type Lobby struct {
-	cfg       Config
+	cfg       route.Config
 	log       *slog.Logger
 	starting  http.Handler // of the Entrance
 	disks     *disk.Watch  // of the Entrance
 	address   net.Addr
 	handlers  *handlerGroup
-	strangers strangers
+	strangers route.Strangers
 	http      *http.Server
 	ended     context.Context // canceled with the error of http.Server.Serve
 
@@ -42,10 +43,10 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	ctx = context.WithoutCancel(ctx)
 	l := &Lobby{
 		cfg: *e.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(),
-		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout}, disks: &e.disks,
+		handlers: newHandlerGroup(ctx), strangers: route.Strangers{Idle: route.StrangerIdleTimeout}, disks: &e.disks,
 	}
 	l.cfg.Listener = e.listener
-	listener, err := l.cfg.listen(ctx, log)
+	listener, err := l.cfg.OpenListener(ctx, log)
 	if err == nil {
 		_, err = e.Leave()
 	}
@@ -54,7 +55,7 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	}
 	e.lobby = l
 	ended, end := context.WithCancelCause(ctx)
-	l.http, l.ended = newHTTPServer(l.handlers.ctx, &l.cfg, &l.strangers, log), ended
+	l.http, l.ended = route.NewHTTPServer(l.handlers.ctx, &l.cfg, &l.strangers, log), ended
 	l.http.Handler = http.HandlerFunc(l.serve)
 	go func() { end(fmt.Errorf("serve http on %s: %w", l.cfg.Listen, l.http.Serve(listener))) }()
 	return l, nil
@@ -72,7 +73,7 @@ func (l *Lobby) close() error {
 func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 	s, next := l.enter()
 	for repeated := false; ; repeated = true {
-		if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
+		if s == nil && r.URL.Path != route.HealthPath && r.URL.Path != l.cfg.Prefix+route.HealthPath {
 			s, next = l.await(w, r, next)
 		}
 		if s == nil {
@@ -91,7 +92,7 @@ func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct
 	if len(l.disks.Waiting()) > 0 { // an operator must free disk space first
 		return nil, nil
 	}
-	wait, _ := l.cfg.waitTime(r.URL.Query().Get("wait")) // the Server refuses a bad one
+	wait, _ := l.cfg.ReadWait(r.URL.Query().Get("wait")) // the Server refuses a bad one
 	wait = max(wait, lobbyWait)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + l.http.WriteTimeout)) // fails only on a closed connection
 	select {
@@ -107,7 +108,7 @@ func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct
 // serveEntered serves a request after Lobby.enter. It reports false if the next Server must answer instead.
 func (s *Server) serveEntered(w http.ResponseWriter, r *http.Request, repeated bool) (answered bool) {
 	defer s.handlers.running.RUnlock()
-	return ServeLeavable(w, r, s.cfg.Prefix, repeated, func(w http.ResponseWriter, r *http.Request) {
+	return route.ServeLeavable(w, r, s.cfg.Prefix, repeated, func(w http.ResponseWriter, r *http.Request) {
 		serveUntil(s.handlers.ctx, s.handler, w, r)
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
@@ -32,10 +34,10 @@ func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
 			t.Errorf("status %d, although no server has begun", status)
 		}
 		held := ask("/v1/status")
-		if health := ask(healthPath); len(held) != 0 || len(health) != 1 {
+		if health := ask(route.HealthPath); len(held) != 0 || len(health) != 1 {
 			t.Errorf("%d answers for the status and %d for the health, want 0 and 1", len(held), len(health))
 		}
-		l.set(&Server{cfg: &Config{}, handler: answering(200), handlers: newHandlerGroup(t.Context())})
+		l.set(&Server{cfg: &route.Config{}, handler: answering(200), handlers: newHandlerGroup(t.Context())})
 		if status := <-held; status != 200 {
 			t.Errorf("status %d after the server has begun", status)
 		}
@@ -46,16 +48,11 @@ func TestLobbyRepeatsAReadThatAServerLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &Lobby{http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context()}
 		begin := func(handler http.HandlerFunc) {
-			l.set(&Server{cfg: &Config{}, handler: handler, handlers: newHandlerGroup(t.Context())})
+			l.set(&Server{cfg: &route.Config{}, handler: handler, handlers: newHandlerGroup(t.Context())})
 		}
-		stopped, stop := context.WithCancel(t.Context())
-		stop()
 		begin(func(w http.ResponseWriter, r *http.Request) {
-			reader := &viewReader{view: &View{}, views: &servedViews{cfg: &Config{ReadTimeout: time.Minute}, ending: stopped}, began: time.Now()}
-			if reader.awaitRepeat(r.Context(), problem(codeUnavailable, "lost").passesWithin(reopenPatience), time.Now()) {
-				t.Error("a server that stops repeats the read itself")
-			}
-			Refuse(w, http.StatusServiceUnavailable, time.Second, "the sink has lost documents")
+			route.LeaveToNextServer(r.Context())
+			route.Refuse(w, http.StatusServiceUnavailable, time.Second, "the sink has lost documents")
 		})
 		w := httptest.NewRecorder()
 		go l.serve(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/views/orders/1", nil))

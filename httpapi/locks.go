@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
@@ -60,7 +61,7 @@ type lockPage struct {
 
 // lockConflict is a problem with the lock of the other owner.
 type lockConflict struct {
-	*Problem
+	*route.Problem
 	inspect.Lock
 }
 
@@ -95,7 +96,7 @@ func (r *lockRoutes) get(ctx context.Context, in *LockPath) (inspect.Lock, error
 func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (inspect.Lock, error) {
 	lease, err := yamlfile.ParseDuration(in.Body.Lease)
 	if err != nil || lease < lockLeaseMin || lease > lockLeaseMax {
-		return inspect.Lock{}, problem(codeInvalidRequest, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
+		return inspect.Lock{}, route.NewProblem(route.CodeInvalidRequest, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
 	}
 	l, err := r.locks.Take(ctx, in.Subject, in.Body.Owner, lease, in.Body.Reason)
 	return l, lockProblem(err)
@@ -105,10 +106,10 @@ func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (inspect.Lock,
 func lockProblem(err error) error {
 	if held, ok := errors.AsType[*inspect.HeldError](err); ok {
 		wait := min(time.Until(held.ExpiresAt), 10*time.Second) // most locks are released long before they expire
-		return &lockConflict{problem(codeLockHeld, "%v", held).retryAfter(wait), held.Lock}
+		return &lockConflict{route.NewProblem(route.CodeLockHeld, "%v", held).RetryAfter(wait), held.Lock}
 	}
 	if errors.Is(err, inspect.ErrFree) {
-		return problem(codeNotFound, "%v", err)
+		return route.NewProblem(route.CodeNotFound, "%v", err)
 	}
 	return err
 }

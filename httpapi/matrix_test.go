@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,8 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/accesstest"
 )
 
@@ -30,7 +28,7 @@ const (
 // matrixRows returns a request for each route, and those whose parameters change what they need.
 func matrixRows() (rows []accesstest.Row) {
 	names := strings.NewReplacer("{view}", "orders", "{queue}", "mail", "{stream}", "order-1", "{consumer}", "billing")
-	for _, line := range slices.Concat(append(slices.Collect(maps.Values(routeNeeds)), []string{
+	for _, line := range slices.Concat(route.Patterns(), []string{
 		"GET /v1/events?consumer=billing", "GET /v1/events/stream?consumer=billing", "GET /v1/events?consumer=",
 		"GET /v1/events?consumer=billing&consumer=other", "GET /v1/events?consumer=billing&consumer=other;",
 		"GET /v1/views/orders/x?as_of=0/0", "GET /v1/views/orders/x?%61s_of=0/0;",
@@ -38,7 +36,7 @@ func matrixRows() (rows []accesstest.Row) {
 		"POST /v1/streams/orders-1", "POST /v1/streams/order", "POST /v1/streams/-order",
 		"POST /v1/cluster/step-down?adopt", "POST /v1/cluster/step-down?adopt=1", "POST /v1/cluster/step-down?adopt=false",
 		"GET /v1/views/orders/x%2Fsources", "GET /v1/views/orders%2F..%2Fother/x",
-	})...) {
+	}) {
 		method, target, _ := strings.Cut(regexp.MustCompile(`\{\w+\}`).ReplaceAllString(names.Replace(line), "x"), " ")
 		rows = append(rows, accesstest.Row{Method: method, Target: target})
 	}
@@ -54,7 +52,7 @@ func escapeLetters(target string) string {
 
 func TestMatrix(t *testing.T) {
 	t.Parallel()
-	g := newGuarded(t, slog.LevelDebug, func(cfg *Config) { cfg.Prefix, cfg.Listen = "/api", "127.0.0.1:0" })
+	g := newGuarded(t, slog.LevelDebug, func(cfg *route.Config) { cfg.Prefix, cfg.Listen = "/api", "127.0.0.1:0" })
 	entrance, err := Enter(t.Context(), *g.server.cfg, g.log.Logger(slog.LevelDebug))
 	must(t, err)
 	defer func() { must(t, entrance.Close()) }()
@@ -103,51 +101,5 @@ func TestMatrix(t *testing.T) {
 	}
 	if string(reviewed) != text {
 		t.Errorf("%s differs; write it with -update-matrix, and review the change", matrixFile)
-	}
-}
-
-// It changes routeNeeds, so it must not be parallel.
-func TestRouteWithoutScopeStopsTheStart(t *testing.T) {
-	parts := (&world{t: t, source: &source{}, cache: newProjector("a"), search: newProjector("b")}).parts()
-	complete := routeNeeds
-	defer func() { routeNeeds = complete }()
-	routeNeeds = maps.Clone(complete)
-	for _, text := range []string{"erase", "monitor", needsCredential, needsNothing} {
-		delete(routeNeeds, text)
-	}
-	routeNeeds["read"] = []string{"GET /v1/views/{view}/gone"}
-	_, ofServer := New(Config{Epoch: epoch}, parts, quiet)
-	_, ofPort := OpenPort(t.Context(), Config{Listen: "127.0.0.1:0"}, &answeringNode{}, prometheus.NewRegistry(), quiet)
-	for _, err := range []error{ofServer, ofPort} {
-		for _, want := range []string{
-			"POST /v1/erasures has no scope", "GET /metrics has no scope", "GET /openapi.yaml has no scope", "GET /ui/ has no scope",
-			"GET /v1/views/{view}/gone does not exist",
-		} {
-			if err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("error %v, want %q", err, want)
-			}
-		}
-	}
-}
-
-func TestScopesAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/routes.md")
-	must(t, err)
-	_, section, _ := strings.Cut(string(page), "\n| Needs | Routes |\n|---|---|\n")
-	section, _, _ = strings.Cut(section, "\n\n")
-	words := strings.NewReplacer("`", "", "VIEW", "{view}", "CONSUMER", "{consumer}", "NAME", "{queue}", "CATEGORY", "{category}", "any credential", needsCredential)
-	documented := map[string][]string{}
-	for line := range strings.Lines(section) {
-		cells := strings.Split(line, "|")
-		documented[words.Replace(strings.TrimSpace(cells[1]))] = strings.Split(strings.ReplaceAll(strings.TrimSpace(cells[2]), "`", ""), "<br>")
-	}
-	for text, patterns := range routeNeeds {
-		if got := slices.Sorted(slices.Values(documented[text])); !slices.Equal(got, slices.Sorted(slices.Values(patterns))) {
-			t.Errorf("docs/reference/routes.md has %q for %q, want %q", got, text, patterns)
-		}
-		delete(documented, text)
-	}
-	if len(documented) > 0 {
-		t.Errorf("docs/reference/routes.md has more: %q", documented)
 	}
 }

@@ -5,19 +5,22 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 func (s *Server) registerMetrics(registry prometheus.Registerer) error {
 	all := append(s.resourceMetrics(), jobMetrics{s}, heldMetric{s},
-		newGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
-		newGauge("lanternist_source_connected", "1 while changes are received from Postgres, or could be.", func() float64 { return truth(s.source.Stats().Connected) }),
-		newGauge("lanternist_source_silent_seconds", "Time since Postgres last answered.", s.sourceSilence),
+		route.NewGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
+		route.NewGauge("lanternist_source_connected", "1 while changes are received from Postgres, or could be.", func() float64 { return truth(s.source.Stats().Connected) }),
+		route.NewGauge("lanternist_source_silent_seconds", "Time since Postgres last answered.", s.sourceSilence),
 	)
 	all = append(all, s.reads.Collectors()...)
 	if s.node == nil { // otherwise they belong to the Port
 		all = append(all, s.gate.Collectors()...)
 		all = append(all, s.reads.SharedConnections(),
-			newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
+			route.NewGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
 	}
 	for _, c := range all {
 		if err := registry.Register(c); err != nil {
@@ -90,8 +93,8 @@ func (m jobMetrics) Collect(out chan<- prometheus.Metric) {
 		gauge(jobDescs.done, float64(j.Done))
 		gauge(jobDescs.expected, float64(j.Total))
 		gauge(jobDescs.rate, j.Rate)
-		gauge(jobDescs.running, truth(j.State == JobRunning))
-		gauge(jobDescs.failed, truth(j.State == JobFailed))
+		gauge(jobDescs.running, truth(j.State == wire.JobRunning))
+		gauge(jobDescs.failed, truth(j.State == wire.JobFailed))
 		if j.Left != nil {
 			gauge(jobDescs.left, *j.Left)
 		}

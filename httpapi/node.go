@@ -7,25 +7,28 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 // Node is what a Server needs of the node of a cluster that it runs on. The node owns the port, and sends each request
 // to the Server that can answer it.
 type Node interface {
-	Holders
+	reads.Holders
 	// Cluster returns the nodes and their duties. It does no I/O.
-	Cluster() ClusterStatus
+	Cluster() wire.ClusterStatus
 	// NotReady returns the reasons why the node is not ready; see Server.NotReady.
 	NotReady(forReads bool) []string
 	// StepDown moves the leader's duty, and returns when the new leader answers. A refusal is a *RefusedError.
-	StepDown(ctx context.Context, to string, adopt bool) (Succession, error)
+	StepDown(ctx context.Context, to string, adopt bool) (wire.Succession, error)
 	// IsFromNode reports whether a node of the cluster has sent a request.
 	IsFromNode(r *http.Request) bool
 }
 
 // Serves reports whether the server has a view and is not stopping. If view is "", it checks only the latter.
 func (s *Server) Serves(view string) bool {
-	return s.ending.Err() == nil && (view == "" || s.views.own(view) != nil)
+	return s.ending.Err() == nil && (view == "" || s.views.Own(view) != nil)
 }
 
 // NotReady returns the reasons why the server's views cannot be read or are not kept up to date. With forReads, one
@@ -34,7 +37,7 @@ func (s *Server) NotReady(forReads bool) []string {
 	if forReads {
 		return s.notReadable()
 	}
-	return s.notReady(s.views.statuses())
+	return s.notReady(s.views.Statuses())
 }
 
 // Metrics returns Parts.Metrics.

@@ -1,14 +1,19 @@
 package httpapi
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
+)
 
 // Objects are the parts of relays, queues and processes that the API uses, at one moment.
 type Objects struct {
-	Streams      []Replayer
+	Streams      []reads.Replayer
 	Queues       Queues
 	ExistingRows ExistingRows
 	// Kept returns the backlogs of removed relays and queues. It does no I/O, and may be nil.
-	Kept func() []KeptBacklog
+	Kept func() []wire.KeptBacklog
 }
 
 // allObjects returns a function that returns the fixed objects and the present ones of Parts.Objects.

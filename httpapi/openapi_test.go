@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/openapitest"
 )
 
@@ -27,7 +28,7 @@ var openAPI struct {
 func describedAPI(t *testing.T, parts Parts) *openapitest.Document {
 	openAPI.Do(func() {
 		parts.Metrics = prometheus.NewRegistry()
-		s, err := New(Config{Epoch: epoch}, parts, quiet)
+		s, err := New(route.Config{Epoch: epoch}, parts, quiet)
 		must(t, err)
 		answer := httptest.NewRecorder()
 		s.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/openapi.json", nil))
@@ -39,7 +40,7 @@ func describedAPI(t *testing.T, parts Parts) *openapitest.Document {
 
 // The world's client checks each of these answers.
 func TestSharedAnswersAreDescribed(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token = "s3cret" })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token = "s3cret" })
 	token := []string{"Authorization", "Bearer s3cret"}
 	var api struct {
 		Paths map[string]map[string]struct {
@@ -76,7 +77,7 @@ func (heldLocks) Take(_ context.Context, subject, _ string, _ time.Duration, _ s
 }
 
 func TestLockConflictIsDescribed(t *testing.T) {
-	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Locks = heldLocks{} })
+	w := newWorld(t, func(_ *route.Config, parts *Parts) { parts.Locks = heldLocks{} })
 	if got := into[inspect.Lock](t, w.send(http.MethodPut, "/v1/locks/x", `{"owner":"al"}`).want(t, 409).code(t, "lock_held")); got.Owner != "bo" {
 		t.Errorf("the conflict has %+v", got)
 	}
@@ -94,7 +95,7 @@ func TestUndescribedAnswersAreFound(t *testing.T) {
 		{200, "application/json", `{"status":"ok","mood":"fine"}`, "mood"},
 	} {
 		err := document.Check(&http.Response{
-			Request: httptest.NewRequestWithContext(t.Context(), http.MethodGet, healthPath, nil), StatusCode: c.status,
+			Request: httptest.NewRequestWithContext(t.Context(), http.MethodGet, route.HealthPath, nil), StatusCode: c.status,
 			Header: http.Header{"Content-Type": {c.kind}}, Body: io.NopCloser(strings.NewReader(c.body)),
 		}, "")
 		if err == nil || !strings.Contains(err.Error(), c.want) {

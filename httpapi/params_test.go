@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -48,7 +50,7 @@ var expectations = map[string]expectation{
 	"/v1/deadletters cursor":               {valid: "letter", empty: taken, quote: taken},
 	"/v1/events cursor":                    {valid: "65536", wrong: "next", empty: taken},
 	"/v1/views/{view} cursor":              {valid: "YQ", wrong: "!", empty: taken},
-	"/v1/views/{view}/search cursor":       {valid: encodeSearchCursor(position{}, "x"), wrong: "!", empty: taken},
+	"/v1/views/{view}/search cursor":       {valid: base64.RawURLEncoding.EncodeToString([]byte(`{"l":0,"o":0,"t":-62135596800000,"c":"x"}`)), wrong: "!", empty: taken},
 	"/v1/views/{view}/{id}/history cursor": {valid: "131072", empty: taken, quote: taken},
 	"direction":                            {valid: "backwards", wrong: "up", empty: taken},
 	"document":                             {valid: "42", empty: taken, quote: taken},
@@ -152,7 +154,7 @@ func TestEveryParameter(t *testing.T) {
 	must(t, err)
 	set, err := consumers.New(map[string]consumers.Config{"billing": {}}, registry)
 	must(t, err)
-	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Consumers = set })
+	w := newWorld(t, func(_ *route.Config, parts *Parts) { parts.Consumers = set })
 	appendOrders(t, w, 2)
 	w.docs.get = anything
 	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
@@ -261,7 +263,7 @@ func (r parameterRequest) want(mistake string, want answer, values ...string) {
 	query := r.others()
 	query[r.name] = values
 	status, text := r.send(query)
-	var p Problem
+	var p route.Problem
 	if status == http.StatusUnprocessableEntity {
 		must(r.world.t, json.Unmarshal([]byte(text), &p))
 	}

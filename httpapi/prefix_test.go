@@ -6,12 +6,13 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestPrefixOfAProxy(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Prefix = "/lanternist" })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Prefix = "/lanternist" })
 	w.docs.get = func(id string) (query.Document, error) {
 		if id != "a/b" {
 			return query.Document{}, query.ErrNotFound
@@ -36,7 +37,7 @@ func TestPrefixOfAProxy(t *testing.T) {
 }
 
 func TestProxyNeedsACredential(t *testing.T) {
-	open, guarded := newWorld(t, nil), newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token = "secret" })
+	open, guarded := newWorld(t, nil), newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token = "secret" })
 	for _, header := range []string{"Forwarded", "X-Forwarded-For"} {
 		open.do(http.MethodGet, "/v1/views", header, "192.0.2.1").want(t, 421)
 		guarded.do(http.MethodGet, "/v1/views", header, "192.0.2.1", "Authorization", "Bearer secret").want(t, 200)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -94,13 +96,13 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 	case s.previews <- struct{}{}:
 		defer func() { <-s.previews }()
 	default:
-		return nil, problem(codeOverloaded, "%d previews run already", maxPreviews).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeOverloaded, "%d previews run already", maxPreviews).RetryAfter(time.Second)
 	}
 	body := previewBody{Problems: []definitionProblem{}, Documents: []previewDocument{}}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	v, err := s.compile(ctx, in.Body.YAML)
-	if stopped, ok := errors.AsType[*Problem](err); ok {
+	if stopped, ok := errors.AsType[*route.Problem](err); ok {
 		return nil, stopped
 	}
 	if in.Body.Members {
@@ -111,7 +113,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 		return &previewOutput{Body: body}, nil
 	}
 	body.View, body.Personal = v.Name(), v.FieldsOf(s.personal)
-	err = withSnapshot(ctx, s.mirror, v, func(snapshot *mirror.Snapshot) error {
+	err = reads.WithSnapshot(ctx, s.mirror, v, func(snapshot *mirror.Snapshot) error {
 		if in.Body.Plan {
 			if err := body.addPlan(s.designer, snapshot, v); err != nil {
 				return err
@@ -120,7 +122,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 		return body.compose(ctx, snapshot, v, &in.Body)
 	})
 	if err != nil {
-		return nil, mirrorProblem(s.log, err)
+		return nil, reads.MirrorProblem(s.log, err)
 	}
 	return &previewOutput{Body: body}, nil
 }
@@ -169,7 +171,7 @@ func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v 
 			continue
 		}
 		switch doc, err := preview.Compose(key); {
-		case isDocumentError(err):
+		case reads.IsDocumentError(err):
 			b.Documents = append(b.Documents, previewDocument{ID: ids[i], Error: err.Error()})
 		case err != nil:
 			return err
@@ -198,7 +200,7 @@ func checkRows(v *views.View, preview *views.Preview) (*previewCheck, error) {
 	return check, preview.Keys(func(key []byte, _ mirror.Record) error {
 		switch err := preview.Check(key); {
 		case errors.Is(err, views.ErrTooLarge):
-		case isDocumentError(err):
+		case reads.IsDocumentError(err):
 			if check.Failed++; check.Failed <= previewFailures {
 				check.Failures = append(check.Failures, previewDocument{ID: v.ID(key), Error: err.Error()})
 			}

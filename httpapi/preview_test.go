@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -61,7 +62,7 @@ func TestPreviewEndsAtItsTimeLimit(t *testing.T) {
 		expression = fmt.Sprintf("[0,1,2,3,4,5,6,7,8,9].map(v%d, %s)", i, expression)
 	}
 	_, err := previewer(t, 200*time.Millisecond).preview(t.Context(), previewOf("size("+expression+")"))
-	if p, ok := errors.AsType[*Problem](err); !ok || p.Status != http.StatusGatewayTimeout {
+	if p, ok := errors.AsType[*route.Problem](err); !ok || p.Status != http.StatusGatewayTimeout {
 		t.Errorf("got %v", err)
 	}
 }
@@ -105,7 +106,7 @@ func (d waitingDesigner) Compile(context.Context, string) (*views.View, error) {
 
 func TestPreviewsAtOnce(t *testing.T) {
 	d := waitingDesigner{begun: make(chan struct{}, 1), release: make(chan struct{})}
-	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Designer = d })
+	w := newWorld(t, func(_ *route.Config, parts *Parts) { parts.Designer = d })
 	preview := func() reply { return w.post("/v1/preview", `{"yaml": "x"}`) }
 	var running sync.WaitGroup
 	for range 4 {

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // TestProblemSchema checks that the described errors have every member that errors have.
@@ -26,7 +28,7 @@ func TestProblemSchema(t *testing.T) {
 	}](t, newWorld(t, nil).get("/openapi.json").want(t, 200))
 	ref := api.Paths["/v1/views/{view}/{id}"]["get"].Responses["504"].Content["application/problem+json"].Schema.Ref
 	described := api.Components.Schemas[strings.TrimPrefix(ref, "#/components/schemas/")].Properties
-	for _, field := range reflect.VisibleFields(reflect.TypeFor[Problem]()) {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[route.Problem]()) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if name != "" && described[name] == nil {
 			t.Errorf("%s has no member %s", ref, name)
@@ -46,7 +48,7 @@ func TestManyMistakesGetAShortAnswer(t *testing.T) {
 	}
 	w := newWorld(t, nil)
 	for _, path := range []string{"/v1/views/orders/sync", "/v1/live"} {
-		p := into[Problem](t, w.send(http.MethodPost, path, "{"+strings.Join(members, ",")+"}").want(t, 422))
+		p := into[route.Problem](t, w.send(http.MethodPost, path, "{"+strings.Join(members, ",")+"}").want(t, 422))
 		if len(p.Errors) != 20 || !strings.Contains(p.Detail, "only the first 20 errors") {
 			t.Fatalf("%s: %d errors: %s", path, len(p.Errors), p.Detail)
 		}
@@ -54,7 +56,7 @@ func TestManyMistakesGetAShortAnswer(t *testing.T) {
 			t.Errorf("%s: the last error is %.200s", path, last)
 		}
 	}
-	if p := into[Problem](t, w.send(http.MethodPost, "/v1/views/orders/sync", `{"token": 7}`).want(t, 422)); fmt.Sprint(p.Errors[0].Value) != "7" {
+	if p := into[route.Problem](t, w.send(http.MethodPost, "/v1/views/orders/sync", `{"token": 7}`).want(t, 422)); fmt.Sprint(p.Errors[0].Value) != "7" {
 		t.Errorf("a small value is left out: %v", p.Errors)
 	}
 }

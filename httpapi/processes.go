@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
@@ -90,7 +91,7 @@ func (r *processRoutes) list(ctx context.Context, in *listInstancesInput) (inspe
 	if in.Older != "" {
 		older, err := yamlfile.ParseDuration(strings.TrimSpace(in.Older))
 		if err != nil {
-			return inspect.InstancePage{}, badQuery("older", in.Older, "%v", err)
+			return inspect.InstancePage{}, route.BadQuery("older", in.Older, "%v", err)
 		}
 		f.Before = time.Now().Add(-older)
 	}

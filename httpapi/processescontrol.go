@@ -10,12 +10,14 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 type askInstanceInput struct {
 	InstancePath
-	Body InstanceRequest
+	Body wire.InstanceRequest
 }
 
 type askedInstance struct {
@@ -72,16 +74,16 @@ func (r *processRoutes) registerPause(g *sqlRoutes, kind, path string) {
 		})
 }
 
-func (r *processRoutes) purge(ctx context.Context, in *purgeInstancesInput) (PurgedInstances, error) {
+func (r *processRoutes) purge(ctx context.Context, in *purgeInstancesInput) (wire.PurgedInstances, error) {
 	older, err := yamlfile.ParseDuration(in.Body.Older)
 	if err != nil {
-		return PurgedInstances{}, problem(codeInvalidRequest, "older: %v", err)
+		return wire.PurgedInstances{}, route.NewProblem(route.CodeInvalidRequest, "older: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // less than the command waits for an answer
 	defer cancel()
 	purged, err := r.Executor.Purge(ctx, in.Name, time.Now().Add(-older))
 	if purged > 0 && errors.Is(err, context.DeadlineExceeded) {
-		return PurgedInstances{Purged: purged, More: true}, nil
+		return wire.PurgedInstances{Purged: purged, More: true}, nil
 	}
-	return PurgedInstances{Purged: purged}, err
+	return wire.PurgedInstances{Purged: purged}, err
 }

@@ -4,6 +4,10 @@ import (
 	"context"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 // viewRoutes answers requests to rebuild, roll back, retire and verify views.
@@ -11,7 +15,7 @@ type viewRoutes struct {
 	node   Node // nil without a cluster
 	jobs   *jobs
 	verify Verify
-	views  *servedViews
+	views  *reads.Views
 }
 
 type projectorsOutput struct {
@@ -19,18 +23,18 @@ type projectorsOutput struct {
 }
 
 type projectorsBody struct {
-	Projectors []ProjectorStatus `json:"projectors" doc:"Ordered by name."`
+	Projectors []wire.ProjectorStatus `json:"projectors" doc:"Ordered by name."`
 }
 
 func (s *viewRoutes) registerProjectors(api huma.API) {
-	huma.Register(api, get("list-projectors", "/v1/projectors", "projectors", "List the projectors of views and events, with their positions"),
+	huma.Register(api, route.Get("list-projectors", "/v1/projectors", "projectors", "List the projectors of views and events, with their positions"),
 		func(ctx context.Context, _ *struct{}) (*projectorsOutput, error) {
-			all := s.views.statuses()
-			missing := askHolders(ctx, s.node, "/v1/projectors", func(_ []string, other *projectorsBody) { all = append(all, other.Projectors...) })
-			if err := incomplete(missing); err != nil {
+			all := s.views.Statuses()
+			missing := reads.AskHolders(ctx, s.node, "/v1/projectors", func(_ []string, other *projectorsBody) { all = append(all, other.Projectors...) })
+			if err := reads.Incomplete(missing); err != nil {
 				return nil, err
 			}
-			sortProjectors(all)
+			wire.SortProjectors(all)
 			return &projectorsOutput{Body: projectorsBody{Projectors: all}}, nil
 		})
 }

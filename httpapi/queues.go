@@ -10,6 +10,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/queue"
 )
@@ -19,11 +21,11 @@ type Queues []*queue.Queue
 
 // queueRoutes answers the requests below /v1/queues.
 type queueRoutes struct {
-	cfg     *Config
+	cfg     *route.Config
 	log     *slog.Logger
 	objects func() Objects
 	ending  context.Context
-	reads   *Service
+	reads   *reads.Service
 }
 
 // QueueInput names a queue.
@@ -56,11 +58,11 @@ type pullOutput struct {
 func registerQueues(api huma.API, s *Server) {
 	r := &queueRoutes{cfg: s.cfg, log: s.log, objects: s.objects, ending: s.ending, reads: s.reads}
 	post := func(verb, summary string) huma.Operation {
-		op := get(verb+"-messages", "/v1/queues/{queue}/"+verb, "queues", summary, 404, 422, 503)
+		op := route.Get(verb+"-messages", "/v1/queues/{queue}/"+verb, "queues", summary, 404, 422, 503)
 		op.Method = http.MethodPost
 		return op
 	}
-	huma.Register(api, get("list-queues", "/v1/queues", "queues", "List the queues with their numbers of messages"), r.list)
+	huma.Register(api, route.Get("list-queues", "/v1/queues", "queues", "List the queues with their numbers of messages"), r.list)
 	huma.Register(api, post("pull", "Lease messages"), r.pull)
 	huma.Register(api, post("ack", "Remove messages that were processed"), r.ack)
 	huma.Register(api, post("nack", "Return messages that failed, and the later messages of their keys"), r.nack)
@@ -84,10 +86,10 @@ func (r *queueRoutes) find(ctx context.Context, name string) (*queue.Queue, erro
 		}
 		names = append(names, q.Name())
 	}
-	if !r.cfg.allows(ctx, access.Inspect) {
+	if !r.cfg.Allows(ctx, access.Inspect) {
 		names = nil
 	}
-	return nil, problem(codeNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
+	return nil, route.NewProblem(route.CodeNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
 		name, diag.Suggestion(name, names))
 }
 
@@ -102,7 +104,7 @@ func (r *queueRoutes) pull(ctx context.Context, in *pullInput) (*pullOutput, err
 	}
 	var wait time.Duration
 	if in.Wait != "" {
-		if wait, err = r.cfg.waitTime(in.Wait); err != nil {
+		if wait, err = r.cfg.ReadWait(in.Wait); err != nil {
 			return nil, err
 		}
 	}
@@ -127,7 +129,7 @@ func (r *queueRoutes) await(ctx context.Context, q *queue.Queue, deadline time.T
 		return false, err
 	}
 	defer leave()
-	ctx, drained := untilDrained(ctx, r.ending)
+	ctx, drained := route.UntilDrained(ctx, r.ending)
 	defer drained()
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -135,15 +137,15 @@ func (r *queueRoutes) await(ctx context.Context, q *queue.Queue, deadline time.T
 }
 
 // problem returns the problem of a failed request. The error of a store is only logged, because it may name hosts.
-func (r *queueRoutes) problem(ctx context.Context, q *queue.Queue, err error) *Problem {
+func (r *queueRoutes) problem(ctx context.Context, q *queue.Queue, err error) *route.Problem {
 	switch {
-	case errors.Is(err, errBusy):
-		return problem(codeOverloaded, "%d requests are waiting already", r.cfg.MaxWaiters).retryAfter(time.Second)
+	case errors.Is(err, reads.ErrBusy):
+		return route.NewProblem(route.CodeOverloaded, "%d requests are waiting already", r.cfg.MaxWaiters).RetryAfter(time.Second)
 	case errors.Is(err, queue.ErrClosed):
-		return problem(codeNotFound, "there is no queue %q any more: it was removed from events.consumers", q.Name())
+		return route.NewProblem(route.CodeNotFound, "there is no queue %q any more: it was removed from events.consumers", q.Name())
 	case ctx.Err() != nil:
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	}
 	r.log.Warn("queue request failed", "error", err)
-	return problem(codeUnavailable, "queue %s cannot use its stores now; see the log", q.Name()).retryAfter(time.Second)
+	return route.NewProblem(route.CodeUnavailable, "queue %s cannot use its stores now; see the log", q.Name()).RetryAfter(time.Second)
 }

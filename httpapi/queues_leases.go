@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/queue"
 )
 
@@ -97,7 +98,7 @@ func leaseTime(location, text string, least time.Duration) (time.Duration, error
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < least || d > queue.MaxLease {
-		p := problem(codeInvalidRequest, "validation failed")
+		p := route.NewProblem(route.CodeInvalidRequest, "validation failed")
 		message := fmt.Sprintf("want a duration from %v to %.0fh, such as 30s", least, queue.MaxLease.Hours())
 		p.Errors = []*huma.ErrorDetail{{Location: location, Value: text, Message: message}}
 		return 0, p

@@ -11,17 +11,20 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 type rebuildInput struct {
-	ViewInput
+	route.ViewInput
 	Sink string `query:"sink" enum:"cache,postgres,search" doc:"Only in this sink. Default: in each sink that the view is in."`
 }
 
 // promoteInput is the input of a rebuild or a rollback.
 type promoteInput struct {
-	ViewInput
+	route.ViewInput
 	Sink string `query:"sink" enum:"cache,postgres,search" doc:"Only in this sink. Default: in each sink that the view is in."`
 
 	AllowMissing bool `query:"allow_missing" doc:"Promote the generation even if it lacks documents of the live one because these are dead letters."`
@@ -35,18 +38,18 @@ type rebuildOutput struct {
 // rebuildBody is the progress of a rebuild, rollback or retirement.
 type rebuildBody struct {
 	View     string                 `json:"view"`
-	State    JobState               `json:"state" enum:"running,done,failed"`
+	State    wire.JobState          `json:"state" enum:"running,done,failed"`
 	Started  time.Time              `json:"started"`
 	Finished time.Time              `json:"finished,omitzero"`
 	Sinks    map[string]sinkRebuild `json:"sinks"`
 }
 
 type sinkRebuild struct {
-	State JobState `json:"state" enum:"running,done,failed"`
-	Done  int64    `json:"done" doc:"Rows read, and at the end documents composed; for a rollback, batches of the journal read."`
-	Total int64    `json:"total" doc:"About how many there are."`
-	Step  string   `json:"step,omitempty" doc:"What it is doing, while it runs: creating, filling, saving the checkpoint, opening, catching up, verifying, preparing the promotion, handing over, saving the live checkpoint, promoting, adopting letters, releasing the journal, retiring."`
-	Error string   `json:"error,omitempty"`
+	State wire.JobState `json:"state" enum:"running,done,failed"`
+	Done  int64         `json:"done" doc:"Rows read, and at the end documents composed; for a rollback, batches of the journal read."`
+	Total int64         `json:"total" doc:"About how many there are."`
+	Step  string        `json:"step,omitempty" doc:"What it is doing, while it runs: creating, filling, saving the checkpoint, opening, catching up, verifying, preparing the promotion, handing over, saving the live checkpoint, promoting, adopting letters, releasing the journal, retiring."`
+	Error string        `json:"error,omitempty"`
 
 	Retrying    string                   `json:"retrying,omitempty" doc:"The error after which the step is being repeated."`
 	Refused     *projectors.MissingError `json:"refused,omitempty" doc:"Set if it failed because readers would lose documents."`
@@ -54,17 +57,17 @@ type sinkRebuild struct {
 }
 
 func (s *viewRoutes) registerRebuild(api huma.API) {
-	start := get("start-rebuild", "/v1/views/{view}/rebuild", "views", "Build a new generation of the view and promote it, while the live generation continues to serve requests", 404, 409)
+	start := route.Get("start-rebuild", "/v1/views/{view}/rebuild", "views", "Build a new generation of the view and promote it, while the live generation continues to serve requests", 404, 409)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startRebuild)
-	huma.Register(api, get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getRebuild)
+	huma.Register(api, route.Get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getRebuild)
 }
 
 func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*rebuildOutput, error) {
 	return s.startChange(in, changeRebuild)
 }
 
-func (s *viewRoutes) getRebuild(_ context.Context, in *ViewInput) (*rebuildOutput, error) {
+func (s *viewRoutes) getRebuild(_ context.Context, in *route.ViewInput) (*rebuildOutput, error) {
 	return s.getChange(in, changeRebuild)
 }
 
@@ -90,7 +93,7 @@ func (c change) unit() string {
 }
 
 // run makes the change with a projector.
-func (c change) run(ctx context.Context, p Projector, progress projectors.Progress) error {
+func (c change) run(ctx context.Context, p reads.Projector, progress projectors.Progress) error {
 	switch c {
 	case changeRollback:
 		return p.Rollback(ctx, progress)
@@ -101,47 +104,47 @@ func (c change) run(ctx context.Context, p Projector, progress projectors.Progre
 }
 
 func (s *viewRoutes) startChange(in *promoteInput, kind change) (*rebuildOutput, error) {
-	v, err := s.views.following(in.View, "rebuilt or rolled back")
+	v, err := s.views.Following(in.View, "rebuilt or rolled back")
 	if err != nil {
 		return nil, err
 	}
-	targets := v.projectors()
+	targets := v.Projectors()
 	if in.Sink != "" {
 		p, ok := targets[in.Sink]
 		if !ok {
-			return nil, badQuery("sink", in.Sink, "the view is not in this sink")
+			return nil, route.BadQuery("sink", in.Sink, "the view is not in this sink")
 		}
-		targets = map[string]Projector{in.Sink: p}
+		targets = map[string]reads.Projector{in.Sink: p}
 	}
-	j, started := s.jobs.start(kind.plan(v.name(), targets, in.AllowMissing))
+	j, started := s.jobs.start(kind.plan(v.Name(), targets, in.AllowMissing))
 	if !started {
-		return nil, problem(codeJobRunning, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.name(), v.name())
+		return nil, route.NewProblem(route.CodeJobRunning, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.Name(), v.Name())
 	}
-	return &rebuildOutput{Location: "/v1/views/" + v.name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
+	return &rebuildOutput{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
 }
 
-func (s *viewRoutes) getChange(in *ViewInput, kind change) (*rebuildOutput, error) {
-	v, err := s.views.find(in.View)
+func (s *viewRoutes) getChange(in *route.ViewInput, kind change) (*rebuildOutput, error) {
+	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
 	}
-	j := s.jobs.get(string(kind), v.name())
+	j := s.jobs.get(string(kind), v.Name())
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.name())
+		return nil, route.NewProblem(route.CodeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.Name())
 	}
-	return &rebuildOutput{Body: rebuildState(j, v.projectors())}, nil
+	return &rebuildOutput{Body: rebuildState(j, v.Projectors())}, nil
 }
 
 // sinkStates are the progress of the change in each sink. They are the detail of its job.
 type sinkStates map[string]sinkRebuild
 
 // rebuildState returns the progress of a rebuild, rollback or retirement.
-func rebuildState(j *job, targets map[string]Projector) rebuildBody {
+func rebuildState(j *job, targets map[string]reads.Projector) rebuildBody {
 	status, detail := j.snapshot()
 	sinks := maps.Clone(detail.(sinkStates))
 	for sink, state := range sinks {
 		p := targets[sink]
-		if state.State != JobRunning || p == nil {
+		if state.State != wire.JobRunning || p == nil {
 			continue
 		}
 		now := p.Status()
@@ -157,10 +160,10 @@ func rebuildState(j *job, targets map[string]Projector) rebuildBody {
 }
 
 // plan returns the job that makes the change in all the given sinks at once.
-func (c change) plan(view string, targets map[string]Projector, allowMissing bool) jobPlan {
+func (c change) plan(view string, targets map[string]reads.Projector, allowMissing bool) jobPlan {
 	sinks := sinkStates{}
 	for sink := range targets {
-		sinks[sink] = sinkRebuild{State: JobRunning}
+		sinks[sink] = sinkRebuild{State: wire.JobRunning}
 	}
 	return jobPlan{
 		kind: string(c), subject: view, besides: []string{string(changeRebuild), string(changeRollback), string(changeRetire)}, unit: c.unit(), detail: sinks,
@@ -198,9 +201,9 @@ func (j *job) progressIn(sink string, done, total int64) {
 // finishIn sets the result in one sink.
 func (j *job) finishIn(sink string, parked int, err error) {
 	j.changeIn(sink, func(state *sinkRebuild) {
-		state.State, state.DeadLetters = JobDone, int64(parked)
+		state.State, state.DeadLetters = wire.JobDone, int64(parked)
 		if err != nil {
-			state.State, state.Error = JobFailed, err.Error()
+			state.State, state.Error = wire.JobFailed, err.Error()
 			state.Refused, _ = errors.AsType[*projectors.MissingError](err)
 			if errors.Is(err, projectors.ErrNotRunning) {
 				state.Error = "the projector is not running, or has no live generation yet"

@@ -12,6 +12,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
@@ -61,24 +63,24 @@ type lettersWorkOutput struct {
 type discardOneOutput struct{}
 
 func (s *letterRoutes) registerLetterWork(api huma.API) {
-	redrive := get("redrive-deadletters", redrivePath, "dead letters", "Try dead letters again, in the order of their offsets", 404, 409, 422)
+	redrive := route.Get("redrive-deadletters", redrivePath, "dead letters", "Try dead letters again, in the order of their offsets", 404, 409, 422)
 	redrive.Method, redrive.DefaultStatus = http.MethodPost, http.StatusAccepted
-	redrive.Metadata = map[string]any{emptyRefused: true}
+	redrive.Metadata = map[string]any{route.EmptyRefused: true}
 	huma.Register(api, redrive, s.startRedrive)
-	huma.Register(api, get("get-redrive", redrivePath, "dead letters", "Read the progress of the latest redrive", 404),
+	huma.Register(api, route.Get("get-redrive", redrivePath, "dead letters", "Read the progress of the latest redrive", 404),
 		func(context.Context, *struct{}) (*lettersWorkOutput, error) { return s.getLetterWork(kindRedrive) })
-	one := get("redrive-deadletter", "/v1/deadletters/{id}/redrive", "dead letters", "Try one dead letter again", 404, 409, 422)
+	one := route.Get("redrive-deadletter", "/v1/deadletters/{id}/redrive", "dead letters", "Try one dead letter again", 404, 409, 422)
 	one.Method, one.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, one, func(ctx context.Context, in *redriveOneInput) (*lettersWorkOutput, error) {
 		return s.startRedrive(ctx, &chooseInput{ID: in.ID, DryRun: in.DryRun})
 	})
-	discard := get("discard-deadletters", "/v1/deadletters", "dead letters", "Discard dead letters, without a change to the documents in the sink", 404, 409, 422)
+	discard := route.Get("discard-deadletters", "/v1/deadletters", "dead letters", "Discard dead letters, without a change to the documents in the sink", 404, 409, 422)
 	discard.Method, discard.DefaultStatus = http.MethodDelete, http.StatusAccepted
-	discard.Metadata = map[string]any{emptyRefused: true}
+	discard.Metadata = map[string]any{route.EmptyRefused: true}
 	huma.Register(api, discard, s.startDiscard)
-	huma.Register(api, get("get-discard", discardPath, "dead letters", "Read the progress of the latest discard", 404),
+	huma.Register(api, route.Get("get-discard", discardPath, "dead letters", "Read the progress of the latest discard", 404),
 		func(context.Context, *struct{}) (*lettersWorkOutput, error) { return s.getLetterWork(kindDiscard) })
-	discardOne := get("discard-deadletter", "/v1/deadletters/{id}", "dead letters", "Discard one dead letter", 404)
+	discardOne := route.Get("discard-deadletter", "/v1/deadletters/{id}", "dead letters", "Discard one dead letter", 404)
 	discardOne.Method, discardOne.DefaultStatus = http.MethodDelete, http.StatusNoContent
 	huma.Register(api, discardOne, func(ctx context.Context, in *LetterInput) (*discardOneOutput, error) {
 		ok, err := s.letters.Discard(ctx, in.ID)
@@ -109,7 +111,7 @@ func (s *letterRoutes) startRedrive(ctx context.Context, in *chooseInput) (*lett
 	}
 	refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" })
 	if refused >= 0 && len(work.Projectors) == 1 && !in.DryRun {
-		return nil, problem(codeConflict, "nothing was tried: %s", work.Projectors[refused].Refusal)
+		return nil, route.NewProblem(route.CodeConflict, "nothing was tried: %s", work.Projectors[refused].Refusal)
 	}
 	if in.DryRun {
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
@@ -130,7 +132,7 @@ func (s *letterRoutes) startDiscard(ctx context.Context, in *chooseInput) (*lett
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
 	}
 	if refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" }); refused >= 0 {
-		return nil, problem(codeConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
+		return nil, route.NewProblem(route.CodeConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
 	}
 	return s.startLetters(*work, discardPath, func(ctx context.Context, j *job) error { return s.discard(ctx, j, f) })
 }
@@ -140,7 +142,7 @@ func (s *letterRoutes) startLetters(work lettersWork, path string, run func(cont
 		kind: work.Kind, subject: lettersSubject, besides: []string{kindRedrive, kindDiscard}, unit: "letters", detail: work, run: run,
 	})
 	if !started {
-		return nil, problem(codeJobRunning, "dead letters are being redriven or discarded already; see %s and %s", redrivePath, discardPath)
+		return nil, route.NewProblem(route.CodeJobRunning, "dead letters are being redriven or discarded already; see %s and %s", redrivePath, discardPath)
 	}
 	return &lettersWorkOutput{Status: http.StatusAccepted, Location: path, Body: lettersState(j)}, nil
 }
@@ -148,7 +150,7 @@ func (s *letterRoutes) startLetters(work lettersWork, path string, run func(cont
 func (s *letterRoutes) getLetterWork(kind string) (*lettersWorkOutput, error) {
 	j := s.jobs.get(kind, lettersSubject)
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no %s was started since the daemon was started", kind)
+		return nil, route.NewProblem(route.CodeJobNotFound, "no %s was started since the daemon was started", kind)
 	}
 	return &lettersWorkOutput{Status: http.StatusOK, Body: lettersState(j)}, nil
 }
@@ -168,7 +170,7 @@ func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSel
 			p := projectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has", Offsets: []string{}, IDs: []string{}}
 			if kind == kindRedrive {
 				_, p.Action, p.Refusal = s.redriver(&l)
-			} else if node := s.views.holder(l.View); node != "" {
+			} else if node := s.views.Holder(l.View); node != "" {
 				p.Action = ""
 				p.Refusal = fmt.Sprintf("view %s runs on node %s; discard its letters first: lanternist deadletters discard --view %s", l.View, node, l.View)
 			}
@@ -189,7 +191,7 @@ func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSel
 		if !f.WithSent && f.View+f.DocumentID != "" {
 			note = "; for those of a consumer, also name its projector"
 		}
-		return nil, problem(codeNotFound, "no dead letter matches the filter%s; see: lanternist deadletters list", note)
+		return nil, route.NewProblem(route.CodeNotFound, "no dead letter matches the filter%s; see: lanternist deadletters list", note)
 	}
 	return work, nil
 }
@@ -198,13 +200,13 @@ var ofGeneration = regexp.MustCompile(`^(.*)-g([0-9]+)$`)
 
 // redriver returns the projector that can try a letter again, and what it does with the letter. If no
 // projector can, refusal has the reason.
-func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refusal string) {
-	if node := s.views.holder(l.View); node != "" {
+func (s *letterRoutes) redriver(l *deadletter.Letter) (r reads.Redriver, action, refusal string) {
+	if node := s.views.Holder(l.View); node != "" {
 		return nil, "", fmt.Sprintf("view %s runs on node %s; try its letters with: lanternist deadletters redrive --view %s", l.View, node, l.View)
 	}
-	p, err := s.views.projector(l.Projector)
+	p, err := s.views.Projector(l.Projector)
 	if err == nil {
-		if r := RedriverOf(p); r != nil {
+		if r := reads.RedriverOf(p); r != nil {
 			if l.View == "" {
 				return r, "delivered again, with the later events of its key that wait for it", ""
 			}
@@ -213,12 +215,12 @@ func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refus
 	}
 	discard := "discard its letters: lanternist deadletters discard --projector " + l.Projector
 	if m := ofGeneration.FindStringSubmatch(l.Projector); m != nil {
-		if _, err := s.views.projector(m[1]); err == nil {
+		if _, err := s.views.Projector(m[1]); err == nil {
 			return nil, "", fmt.Sprintf("generation %s of %s is not live: roll back to it to try its letters (lanternist rebuild --rollback %s), "+
 				"or %s", m[2], m[1], l.View, discard)
 		}
 	}
-	if refused, ok := errors.AsType[*Problem](err); ok && refused.Status != http.StatusNotFound {
+	if refused, ok := errors.AsType[*route.Problem](err); ok && refused.Status != http.StatusNotFound {
 		return nil, "", refused.Detail
 	}
 	if strings.HasPrefix(l.Projector, "relay.") || strings.HasPrefix(l.Projector, "queue.") {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -177,7 +179,7 @@ func TestDiscardLetters(t *testing.T) {
 	if work := lettersDone(t, w, discardPath); work.State != "done" || work.Done != 13 || w.letters.Count("orders.search")+w.letters.Count("orders.cache") != 0 {
 		t.Errorf("%+v", work)
 	}
-	if s := into[Status](t, w.get("/v1/status").want(t, 200)); len(s.DeadLetters) != 0 {
+	if s := into[wire.Status](t, w.get("/v1/status").want(t, 200)); len(s.DeadLetters) != 0 {
 		t.Errorf("%+v", s.DeadLetters)
 	}
 }
@@ -280,7 +282,7 @@ func TestWatchLetters(t *testing.T) {
 
 // A client that waits for changes of dead letters does not delay a stop.
 func TestWaitForLettersEndsWithTheServer(t *testing.T) {
-	w := newWorld(t, func(c *Config, _ *Parts) { c.MaxWait = time.Hour })
+	w := newWorld(t, func(c *route.Config, _ *Parts) { c.MaxWait = time.Hour })
 	next := into[changesBody](t, w.get("/v1/deadletters/changes").want(t, 200)).Next
 	w.server.Drain()
 	if got := into[changesBody](t, w.get("/v1/deadletters/changes?wait=1h&after="+next).want(t, 200)); got.Next != next {

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -19,13 +20,13 @@ func TestLobbyRepeatsEachKindOfWaitingRead(t *testing.T) {
 		"GET /v1/views/orders/1": "", "GET /v1/folds/cart/1": "", "GET /v1/events/wait": "", "POST /v1/views/orders/sync": `{"token": "0/1"}`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			cfg := Config{MaxWait: time.Hour, Reopens: func() bool { return true }}
+			cfg := route.Config{MaxWait: time.Hour, Reopens: func() bool { return true }}
 			l := &Lobby{cfg: cfg, starting: http.NotFoundHandler(), http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context()}
 			begin := func(name string, leaves bool) {
 				l.set(&Server{cfg: &cfg, handlers: newHandlerGroup(t.Context()), handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					read, err := io.ReadAll(r.Body)
 					if leaves {
-						cfg.leaveIfReopening(r.Context())
+						cfg.LeaveIfReopening(r.Context())
 					}
 					if _, writing := w.Write(append([]byte(name), read...)); err != nil || writing != nil {
 						t.Error(err, writing)
@@ -56,8 +57,8 @@ func (c *failingBegin) Prepare(ctx context.Context, o plan.Options) (*Change, er
 }
 
 func TestApplyThatHasBegunDoesNotClaimThatNothingChanged(t *testing.T) {
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Changes = &failingBegin{} })
-	p := into[Problem](t, w.do(http.MethodPost, "/v1/apply").want(t, http.StatusServiceUnavailable))
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Changes = &failingBegin{} })
+	p := into[route.Problem](t, w.do(http.MethodPost, "/v1/apply").want(t, http.StatusServiceUnavailable))
 	if !strings.HasPrefix(p.Detail, "a part of the change may be in force") {
 		t.Error(p.Detail)
 	}
@@ -75,7 +76,7 @@ func (d *deadlineRecorder) SetWriteDeadline(t time.Time) error {
 }
 
 func TestAnswerToApplyHasNoDeadline(t *testing.T) {
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Changes = &endlessChanges{} })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Changes = &endlessChanges{} })
 	answer := &deadlineRecorder{httptest.NewRecorder(), time.Now()}
 	w.server.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://localhost/v1/apply?dry_run=true", nil))
 	if answer.Code != http.StatusOK || !answer.deadline.IsZero() {

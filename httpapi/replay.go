@@ -10,6 +10,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -33,34 +36,34 @@ type replayOutput struct {
 
 // replayBody is the progress of a replay.
 type replayBody struct {
-	Projector    string       `json:"projector"`
-	State        JobState     `json:"state" enum:"running,done,failed"`
-	DryRun       bool         `json:"dry_run"`
-	From         event.Offset `json:"from" doc:"Offset of the first event to apply again."`
-	To           event.Offset `json:"to" doc:"Offset of the last event to apply again; 0 while it is not known."`
-	Started      time.Time    `json:"started"`
-	Finished     time.Time    `json:"finished,omitzero"`
-	Batches      int64        `json:"batches" doc:"Batches of the journal that were read."`
-	BatchesTotal int64        `json:"batches_total"`
-	Events       int64        `json:"events" doc:"Events that were read."`
-	Touching     int64        `json:"touching" doc:"Events that affect a document."`
-	Documents    int64        `json:"documents" doc:"Documents that were written, or in a dry run are affected."`
-	Deleted      int64        `json:"deleted" doc:"Documents that do not exist by the view's definition, and were deleted if the sink had them."`
-	Parked       int64        `json:"parked" doc:"Documents that were refused: dead letters."`
-	Reconciled   bool         `json:"reconciled" doc:"The events included a TRUNCATE. So all documents were composed, and the rest of the range was not read."`
-	Error        string       `json:"error,omitempty"`
+	Projector    string        `json:"projector"`
+	State        wire.JobState `json:"state" enum:"running,done,failed"`
+	DryRun       bool          `json:"dry_run"`
+	From         event.Offset  `json:"from" doc:"Offset of the first event to apply again."`
+	To           event.Offset  `json:"to" doc:"Offset of the last event to apply again; 0 while it is not known."`
+	Started      time.Time     `json:"started"`
+	Finished     time.Time     `json:"finished,omitzero"`
+	Batches      int64         `json:"batches" doc:"Batches of the journal that were read."`
+	BatchesTotal int64         `json:"batches_total"`
+	Events       int64         `json:"events" doc:"Events that were read."`
+	Touching     int64         `json:"touching" doc:"Events that affect a document."`
+	Documents    int64         `json:"documents" doc:"Documents that were written, or in a dry run are affected."`
+	Deleted      int64         `json:"deleted" doc:"Documents that do not exist by the view's definition, and were deleted if the sink had them."`
+	Parked       int64         `json:"parked" doc:"Documents that were refused: dead letters."`
+	Reconciled   bool          `json:"reconciled" doc:"The events included a TRUNCATE. So all documents were composed, and the rest of the range was not read."`
+	Error        string        `json:"error,omitempty"`
 }
 
 func (s *eventRoutes) registerReplay(api huma.API) {
 	const path = "/v1/projectors/{projector}/replay"
-	start := get("start-replay", path, "projectors", "Apply stored events of the journal again with one projector", 404, 409, 410)
+	start := route.Get("start-replay", path, "projectors", "Apply stored events of the journal again with one projector", 404, 409, 410)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startReplay)
-	huma.Register(api, get("get-replay", path, "projectors", "Read the progress of the latest replay", 404), s.getReplay)
+	huma.Register(api, route.Get("get-replay", path, "projectors", "Read the progress of the latest replay", 404), s.getReplay)
 }
 
 func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replayOutput, error) {
-	p, err := s.views.projector(in.Projector)
+	p, err := s.views.Projector(in.Projector)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +75,7 @@ func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replay
 	}
 	j, started := s.jobs.start(replayPlan(in.Projector, p, what))
 	if !started {
-		return nil, problem(codeJobRunning, "a replay through %s is under way; see %s", in.Projector, replayPath(in.Projector))
+		return nil, route.NewProblem(route.CodeJobRunning, "a replay through %s is under way; see %s", in.Projector, replayPath(in.Projector))
 	}
 	return &replayOutput{Location: replayPath(in.Projector), Body: replayState(j)}, nil
 }
@@ -80,12 +83,12 @@ func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replay
 func replayPath(projector string) string { return "/v1/projectors/" + projector + "/replay" }
 
 func (s *eventRoutes) getReplay(_ context.Context, in *ProjectorInput) (*replayOutput, error) {
-	if _, err := s.views.projector(in.Projector); err != nil {
+	if _, err := s.views.Projector(in.Projector); err != nil {
 		return nil, err
 	}
 	j := s.jobs.get(kindReplay, in.Projector)
 	if j == nil {
-		return nil, problem(codeJobNotFound, "no replay through %s was started since the daemon was started", in.Projector)
+		return nil, route.NewProblem(route.CodeJobNotFound, "no replay through %s was started since the daemon was started", in.Projector)
 	}
 	return &replayOutput{Body: replayState(j)}, nil
 }
@@ -106,7 +109,7 @@ func (s *eventRoutes) replayRange(ctx context.Context, in *replayInput) (what pr
 		return what, s.replayProblem(ctx, "to", in.To, err)
 	}
 	if what.To == 0 || what.To+1 < what.From {
-		return what, badQuery("to", in.To, "the range ends before it begins")
+		return what, route.BadQuery("to", in.To, "the range ends before it begins")
 	}
 	return what, nil
 }
@@ -123,7 +126,7 @@ func asTime(text string) time.Time {
 // replayFrom returns the offset of the first event at or after an offset, position or time.
 func (s *eventRoutes) replayFrom(ctx context.Context, from string) (event.Offset, error) {
 	if from == "" {
-		return 0, badQuery("from", from, "want an offset, a position, or a time")
+		return 0, route.BadQuery("from", from, "want an offset, a position, or a time")
 	}
 	offset, err := s.seek(ctx, from)
 	if c, isEvent := parseCursor(from); err != nil || isEvent && !c.All {
@@ -134,7 +137,7 @@ func (s *eventRoutes) replayFrom(ctx context.Context, from string) (event.Offset
 
 // replayTo returns the offset of the last event at or before an offset, position or time.
 func (s *eventRoutes) replayTo(ctx context.Context, to string) (event.Offset, error) {
-	if lsn, err := parseLSN(to); err == nil {
+	if lsn, err := route.ParseLSN(to); err == nil {
 		return s.journal.SeekLSN(ctx, lsn+1)
 	}
 	if t, err := time.Parse(time.RFC3339Nano, to); err == nil {
@@ -145,7 +148,7 @@ func (s *eventRoutes) replayTo(ctx context.Context, to string) (event.Offset, er
 
 // replayProblem returns the problem of a range that cannot be read.
 func (s *eventRoutes) replayProblem(ctx context.Context, name, value string, err error) error {
-	if already, ok := errors.AsType[*Problem](err); ok {
+	if already, ok := errors.AsType[*route.Problem](err); ok {
 		for _, detail := range already.Errors {
 			detail.Location = "query." + name
 		}
@@ -164,9 +167,9 @@ func (s *eventRoutes) replayProblem(ctx context.Context, name, value string, err
 	case err != nil:
 		return s.journalProblem(ctx, value, err)
 	case !found:
-		return problem(codeHistoryUnavailable, "the events of %s are no longer retained; the journal has no events%s", value, hole)
+		return route.NewProblem(route.CodeHistoryUnavailable, "the events of %s are no longer retained; the journal has no events%s", value, hole)
 	}
-	return problem(codeHistoryUnavailable, "the events of %s are no longer retained; the oldest event: %s%s", value, oldest, hole)
+	return route.NewProblem(route.CodeHistoryUnavailable, "the events of %s are no longer retained; the oldest event: %s%s", value, oldest, hole)
 }
 
 const kindReplay = "replay"
@@ -191,7 +194,7 @@ func replayState(j *job) replayBody {
 }
 
 // replayPlan returns the job that runs a range again through a projector.
-func replayPlan(name string, p Replayer, what projectors.ReplayRange) jobPlan {
+func replayPlan(name string, p reads.Replayer, what projectors.ReplayRange) jobPlan {
 	asked := replayDetail{dryRun: what.DryRun, result: projectors.ReplayResult{From: what.From, To: what.To}}
 	return jobPlan{
 		kind: kindReplay, subject: name, unit: "batches", detail: asked,

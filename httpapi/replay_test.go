@@ -13,6 +13,8 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
@@ -25,7 +27,7 @@ import (
 const replayed = "/v1/projectors/orders.cache/replay"
 
 // replayEnded waits for the end of the replay that was started last.
-func replayEnded(t *testing.T, w *world, want JobState) (state replayBody) {
+func replayEnded(t *testing.T, w *world, want wire.JobState) (state replayBody) {
 	t.Helper()
 	devstack.Eventually(t, time.Minute, func() error {
 		state = into[replayBody](t, w.get(replayed).want(t, 200))
@@ -63,12 +65,12 @@ func TestReplay(t *testing.T) {
 	}
 	w.do(http.MethodPost, replayed+"?from=0").want(t, 409)
 	state := into[replayBody](t, w.get(replayed).want(t, 200))
-	if state.State != JobRunning || state.Batches != 2 || state.BatchesTotal != 3 || state.Events != 6 || state.Touching != 5 ||
+	if state.State != wire.JobRunning || state.Batches != 2 || state.BatchesTotal != 3 || state.Events != 6 || state.Touching != 5 ||
 		state.Documents != 3 || state.Deleted != 1 || state.Parked != 1 || state.To != result.To || state.Projector != "orders.cache" {
 		t.Errorf("got %+v", state)
 	}
 	leave <- nil
-	if state = replayEnded(t, w, JobDone); state.Finished.IsZero() || state.Error != "" {
+	if state = replayEnded(t, w, wire.JobDone); state.Finished.IsZero() || state.Error != "" {
 		t.Errorf("got %+v", state)
 	}
 	for _, why := range []error{errors.New("disk is full"), projectors.ErrNotRunning} {
@@ -77,7 +79,7 @@ func TestReplay(t *testing.T) {
 			t.Errorf("asked for %+v", what)
 		}
 		leave <- why
-		if state = replayEnded(t, w, JobFailed); state.Error == "" || !state.DryRun {
+		if state = replayEnded(t, w, wire.JobFailed); state.Error == "" || !state.DryRun {
 			t.Errorf("got %+v", state)
 		}
 	}
@@ -85,7 +87,7 @@ func TestReplay(t *testing.T) {
 	w.do(http.MethodPost, replayed+"?from=0").want(t, 202)
 	<-progressed
 	w.server.jobs.stop()
-	replayEnded(t, w, JobFailed)
+	replayEnded(t, w, wire.JobFailed)
 	w.do(http.MethodPost, replayed+"?from=0").want(t, 409)
 }
 
@@ -139,7 +141,7 @@ func TestReplayRange(t *testing.T) {
 		if n, first := in(<-asked); n != want.events || first != want.first {
 			t.Errorf("%s: %d events from %s, want %d from %s", query, n, first, want.events, want.first)
 		}
-		replayEnded(t, w, JobDone)
+		replayEnded(t, w, wire.JobDone)
 	}
 	for query, location := range map[string]string{
 		"": "query.from", "from=": "query.from", "from=yesterday": "query.from", "from=-1": "query.from", "from=1.65536": "query.from",
@@ -167,7 +169,7 @@ func TestReplayOfTrimmedRange(t *testing.T) {
 	short, err := journal.Open(t.Context(), engine, registry, journal.Config{Retention: journal.Retention{Size: 1 << 20}}, quiet)
 	must(t, err)
 	t.Cleanup(func() { must(t, short.Close()) })
-	w := newWorld(t, func(_ *Config, p *Parts) { p.Journal = short })
+	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Journal = short })
 	schema, err := registry.Register(t.Context(), ordersSchema)
 	must(t, err)
 	big := strings.Repeat("x", 64<<10)
@@ -199,6 +201,6 @@ func TestReplayOfTrimmedRange(t *testing.T) {
 	}
 	w.get(replayed).want(t, 404) // nothing was started
 	w.do(http.MethodPost, fmt.Sprintf("%s?from=%d", replayed, oldest.Offset)).want(t, 202)
-	replayEnded(t, w, JobDone)
+	replayEnded(t, w, wire.JobDone)
 	w.do(http.MethodPost, replayed+"?from="+oldest.CommitLSN.String()).want(t, 202)
 }

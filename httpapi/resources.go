@@ -5,6 +5,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/disk"
 )
 
@@ -18,7 +20,7 @@ func (s *Server) disks() []disk.Waiting {
 }
 
 // slot returns what the source keeps for the slot, or nil if that is not known.
-func (s *Server) slot() *SlotStatus {
+func (s *Server) slot() *wire.SlotStatus {
 	if s.slotStatus == nil {
 		return nil
 	}
@@ -45,7 +47,7 @@ func (s *Server) resourceMetrics() []prometheus.Collector {
 			}
 			return 0
 		}),
-		newGauge("lanternist_slot_limit_bytes", "Bytes of log above which the source invalidates the slot; 0 without a limit.", func() float64 {
+		route.NewGauge("lanternist_slot_limit_bytes", "Bytes of log above which the source invalidates the slot; 0 without a limit.", func() float64 {
 			if slot := s.slot(); slot != nil {
 				return float64(slot.LimitBytes)
 			}

@@ -6,11 +6,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 type rollbackInput struct {
-	ViewInput
+	route.ViewInput
 	Sink string `query:"sink" enum:"cache,postgres,search" doc:"Only in this sink. Default: in each sink that the view is in."`
 
 	AllowMissing      bool `query:"allow_missing" doc:"Promote the generation even if it lacks documents of the live one because these are dead letters."`
@@ -27,7 +29,7 @@ type generationsBody struct {
 }
 
 func (s *viewRoutes) registerRollback(api huma.API) {
-	start := get("start-rollback", "/v1/views/{view}/rollback", "views",
+	start := route.Get("start-rollback", "/v1/views/{view}/rollback", "views",
 		"Make the previous generation live again when it has caught up", 404, 409)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*rebuildOutput, error) {
@@ -36,34 +38,36 @@ func (s *viewRoutes) registerRollback(api huma.API) {
 		}
 		return s.startChange(&promoteInput{ViewInput: in.ViewInput, Sink: in.Sink, AllowMissing: in.AllowMissing}, changeRollback)
 	})
-	huma.Register(api, get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404),
-		func(_ context.Context, in *ViewInput) (*rebuildOutput, error) { return s.getChange(in, changeRollback) })
-	huma.Register(api, get("list-generations", "/v1/views/{view}/generations", "views", "List the generations in each sink", 404), s.listGenerations)
+	huma.Register(api, route.Get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404),
+		func(_ context.Context, in *route.ViewInput) (*rebuildOutput, error) {
+			return s.getChange(in, changeRollback)
+		})
+	huma.Register(api, route.Get("list-generations", "/v1/views/{view}/generations", "views", "List the generations in each sink", 404), s.listGenerations)
 }
 
 // checkRollback returns a Problem if the rollback would change access in any of its sinks without consent.
 func (s *viewRoutes) checkRollback(in *rollbackInput) error {
-	v := s.views.get(in.View)
+	v := s.views.Get(in.View)
 	if v == nil || in.AllowAccessChange {
 		return nil
 	}
-	for sink, p := range v.projectors() {
+	for sink, p := range v.Projectors() {
 		if in.Sink == "" || in.Sink == sink {
-			if err := CheckRollback(p); err != nil {
-				return problem(codeConflict, "%v", err)
+			if err := reads.CheckRollback(p); err != nil {
+				return route.NewProblem(route.CodeConflict, "%v", err)
 			}
 		}
 	}
 	return nil
 }
 
-func (s *viewRoutes) listGenerations(_ context.Context, in *ViewInput) (*generationsOutput, error) {
-	v, err := s.views.find(in.View)
+func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*generationsOutput, error) {
+	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
 	}
-	body := generationsBody{View: v.name(), Sinks: map[string][]projectors.GenerationStatus{}}
-	for sink, p := range v.projectors() {
+	body := generationsBody{View: v.Name(), Sinks: map[string][]projectors.GenerationStatus{}}
+	for sink, p := range v.Projectors() {
 		body.Sinks[sink] = append([]projectors.GenerationStatus{}, p.Status().Generations...)
 	}
 	return &generationsOutput{Body: body}, nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -34,12 +35,12 @@ func TestRollback(t *testing.T) {
 	var state rebuildBody
 	devstack.Eventually(t, time.Minute, func() error {
 		state = into[rebuildBody](t, w.get("/v1/views/orders/rollback").want(t, 200))
-		if state.State == JobRunning {
+		if state.State == wire.JobRunning {
 			return fmt.Errorf("%+v", state)
 		}
 		return nil
 	})
-	if state.State != JobFailed || state.Sinks["cache"].State != JobDone || state.Sinks["search"].Error != projectors.ErrNoRollback.Error() {
+	if state.State != wire.JobFailed || state.Sinks["cache"].State != wire.JobDone || state.Sinks["search"].Error != projectors.ErrNoRollback.Error() {
 		t.Errorf("got %+v", state)
 	}
 }
@@ -56,12 +57,12 @@ func TestRetire(t *testing.T) {
 	var state rebuildBody
 	devstack.Eventually(t, time.Minute, func() error {
 		state = into[rebuildBody](t, w.get("/v1/views/orders/retire").want(t, 200))
-		if state.State == JobRunning {
+		if state.State == wire.JobRunning {
 			return fmt.Errorf("%+v", state)
 		}
 		return nil
 	})
-	if state.Sinks["cache"].State != JobDone || state.Sinks["cache"].Done != 1 || state.Sinks["search"].State != JobFailed {
+	if state.Sinks["cache"].State != wire.JobDone || state.Sinks["cache"].Done != 1 || state.Sinks["search"].State != wire.JobFailed {
 		t.Errorf("got %+v", state)
 	}
 }

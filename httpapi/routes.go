@@ -7,17 +7,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/lanternist/lanternist/httpapi/console"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // routes returns the handler for everything that the server answers. It fails if a route has no scope.
 func (s *Server) routes(parts *Parts) (http.Handler, error) {
-	mux := &declaringMux{ServeMux: http.NewServeMux()}
+	mux := &route.Mux{ServeMux: http.NewServeMux()}
 	var describe []huma.AddOpFunc
 	if s.node != nil {
 		describe = append(describe, describeForwarding)
 	}
-	api := newAPI(mux, s.cfg, marshalJSON, describe...)
-	api.UseMiddleware(requireJSON)
+	api := route.NewAPI(mux, s.cfg, reads.WriteJSON, describe...)
+	api.UseMiddleware(route.RequireJSON)
 	changed := &viewRoutes{jobs: s.jobs, node: s.node, verify: parts.Verify, views: s.views}
 	events := &eventRoutes{
 		audit: parts.Audit, cfg: s.cfg, consumers: s.consumers, ending: s.ending, eventStreams: s.eventStreams, jobs: s.jobs, journal: s.journal,
@@ -51,16 +53,16 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	registerLocks(api, s, parts)
 	describeProblems(api.OpenAPI().Components.Schemas)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(parts.Metrics, promhttp.HandlerOpts{}))
-	console.Register(mux, s.cfg.authenticates())
-	if err := mux.checkScopes(); err != nil {
+	console.Register(mux, s.cfg.Authenticates())
+	if err := mux.CheckScopes(); err != nil {
 		return nil, err
 	}
-	mux.HandleFunc("/", notFound(mux.ServeMux))
+	mux.HandleFunc("/", route.NotFound(mux.ServeMux))
 	if s.node != nil {
 		s.reads.SetPort(mux) // a Port replaces it
 		return s.handlers.adopt(mux), nil
 	}
-	guarded := s.gate.guard(mux)
+	guarded := s.gate.Guard(mux)
 	s.reads.SetPort(guarded)
 	return guarded, nil
 }

@@ -6,19 +6,21 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
 // schemaRoutes answers requests for definitions of tables and event types.
 type schemaRoutes struct {
-	cfg     *Config
+	cfg     *route.Config
 	schemas Schemas
 }
 
 // Schemas is what the API needs of a daemon whose tables may change under it.
 type Schemas interface {
 	// TableSchemas returns the captured tables, ordered by name.
-	TableSchemas() []TableSchema
+	TableSchemas() []wire.TableSchema
 	// Acknowledge resumes the views of a table with its newest definition. It returns the projectors that were paused.
 	// The error names the views that cannot be resumed, with the reasons.
 	Acknowledge(ctx context.Context, table string) ([]string, error)
@@ -28,7 +30,7 @@ type Schemas interface {
 
 type schemasOutput struct {
 	Body struct {
-		Tables []TableSchema `json:"tables" doc:"Ordered by name."`
+		Tables []wire.TableSchema `json:"tables" doc:"Ordered by name."`
 	}
 }
 
@@ -37,7 +39,7 @@ type schemaInput struct {
 }
 
 type schemaOutput struct {
-	Body TableSchema
+	Body wire.TableSchema
 }
 
 type acknowledgeOutput struct {
@@ -47,21 +49,21 @@ type acknowledgeOutput struct {
 }
 
 func (s *schemaRoutes) registerSchemas(api huma.API) {
-	huma.Register(api, get("list-schemas", "/v1/schemas", "schemas", "List the captured tables with the versions of their definitions", 501),
+	huma.Register(api, route.Get("list-schemas", "/v1/schemas", "schemas", "List the captured tables with the versions of their definitions", 501),
 		func(context.Context, *struct{}) (*schemasOutput, error) {
 			if s.schemas == nil {
-				return nil, problem(codeNotConfigured, "this server does not provide the definitions of tables")
+				return nil, route.NewProblem(route.CodeNotConfigured, "this server does not provide the definitions of tables")
 			}
 			out := &schemasOutput{}
 			out.Body.Tables = s.schemas.TableSchemas()
 			return out, nil
 		})
-	huma.Register(api, get("get-schema", "/v1/schemas/{table}", "schemas", "Read the versions of a table's definition", 404, 501),
+	huma.Register(api, route.Get("get-schema", "/v1/schemas/{table}", "schemas", "Read the versions of a table's definition", 404, 501),
 		func(_ context.Context, in *schemaInput) (*schemaOutput, error) {
 			t, err := s.tableSchema(in.Table)
 			return &schemaOutput{Body: t}, err
 		})
-	ack := get("acknowledge-schema", "/v1/schemas/{table}/ack", "schemas", "Resume the paused views of a changed table with its current definition", 404, 409, 501)
+	ack := route.Get("acknowledge-schema", "/v1/schemas/{table}/ack", "schemas", "Resume the paused views of a changed table with its current definition", 404, 409, 501)
 	ack.Method = http.MethodPost
 	huma.Register(api, ack, func(ctx context.Context, in *schemaInput) (*acknowledgeOutput, error) {
 		t, err := s.tableSchema(in.Table)
@@ -71,7 +73,7 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 		out := &acknowledgeOutput{}
 		// This continues after the client has disconnected, because views may have to be rebuilt.
 		if out.Body.Projectors, err = s.schemas.Acknowledge(context.WithoutCancel(ctx), t.Table); err != nil {
-			return nil, problem(codeConflict, "%v", err)
+			return nil, route.NewProblem(route.CodeConflict, "%v", err)
 		}
 		if out.Body.Projectors == nil {
 			out.Body.Projectors = []string{}
@@ -80,9 +82,9 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 	})
 }
 
-func (s *schemaRoutes) tableSchema(name string) (TableSchema, error) {
+func (s *schemaRoutes) tableSchema(name string) (wire.TableSchema, error) {
 	if s.schemas == nil {
-		return TableSchema{}, problem(codeNotConfigured, "this server does not provide the definitions of tables")
+		return wire.TableSchema{}, route.NewProblem(route.CodeNotConfigured, "this server does not provide the definitions of tables")
 	}
 	var names []string
 	for _, t := range s.schemas.TableSchemas() {
@@ -91,5 +93,5 @@ func (s *schemaRoutes) tableSchema(name string) (TableSchema, error) {
 		}
 		names = append(names, t.Table)
 	}
-	return TableSchema{}, problem(codeNotFound, "table %q is not captured; there are %q", name, names)
+	return wire.TableSchema{}, route.NewProblem(route.CodeNotFound, "table %q is not captured; there are %q", name, names)
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
@@ -32,19 +35,19 @@ import (
 
 // Parts are the components that the API uses. They are required unless their comment says otherwise.
 type Parts struct {
-	Views   []*View
-	Source  Source
+	Views   []*reads.View
+	Source  reads.Source
 	Journal *journal.Journal
 	Mirror  *mirror.Mirror
 	Letters *deadletter.Store
 	// Load returns the progress of the first load. It may be nil.
-	Load func() LoadStatus
+	Load func() wire.LoadStatus
 	// Lobby has the port, in place of Config.Listener. It may be nil.
 	Lobby *Lobby
 	// Outages may be nil.
 	Outages Outages
 	// Recoveries returns the last recoveries, the newest first. It does not block, and may be nil.
-	Recoveries func() []Recovery
+	Recoveries func() []wire.Recovery
 	// Warnings returns Status.Warnings. It may be nil.
 	Warnings func() []string
 	// Translator makes envelopes of the journal's events.
@@ -56,7 +59,7 @@ type Parts struct {
 	// Archive archives the journal; nil if there is no archive.
 	Archive Archiver
 	// Streams are projectors of events. Their status can be read, and they can be replayed. Optional.
-	Streams []Replayer
+	Streams []reads.Replayer
 	// Audit is the index that keeps events for searches. Optional.
 	Audit *Audit
 	// Verify compares documents. Optional: without it, requests to compare are answered 501.
@@ -80,7 +83,7 @@ type Parts struct {
 	// Disks returns the stores that wait for their disk. Optional.
 	Disks func() []disk.Waiting
 	// Slot returns what the source keeps for the daemon's slot; nil while that is not known. Optional.
-	Slot func() *SlotStatus
+	Slot func() *wire.SlotStatus
 	// Schemas knows the captured tables' definitions. Optional: without it, requests for them are answered 501.
 	Schemas Schemas
 	// EventStore is what events are appended to. Optional: without it, requests for streams are answered 501.
@@ -105,11 +108,11 @@ type Parts struct {
 	// Personal returns the columns of a table that have personal data. Optional.
 	Personal func(*row.Schema) []string
 	// Ages has the ages of positions from earlier servers of the process, for Config.MaxStaleness. Optional.
-	Ages *Ages
+	Ages *reads.Ages
 	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
 	Node Node
 	// Confirmer finds the migrations before a token. Default: Node, if that is one. Without one, positions are trusted.
-	Confirmer Confirmer
+	Confirmer reads.Confirmer
 	// RunConfirmer runs while the server answers requests. Optional.
 	RunConfirmer func(context.Context)
 	// Claims finds the views that claims_from names. Optional: without it, callers with such claims get 503.
@@ -117,25 +120,25 @@ type Parts struct {
 	// WithheldClaims returns Status.WithheldClaims. It may be nil.
 	WithheldClaims func() []string
 	// Preparation returns Status.Preparation. It may be nil.
-	Preparation func() *Preparation
+	Preparation func() *wire.Preparation
 }
 
 // Server is the API.
 type Server struct {
-	cfg      *Config
-	views    *servedViews
-	source   Source
+	cfg      *route.Config
+	views    *reads.Views
+	source   reads.Source
 	journal  *journal.Journal
 	mirror   *mirror.Mirror
 	letters  *deadletter.Store
-	load     func() LoadStatus
+	load     func() wire.LoadStatus
 	warnings func() []string
 
-	preparation func() *Preparation
+	preparation func() *wire.Preparation
 	withheld    func() []string // see Parts.WithheldClaims
 	outages     Outages
 
-	recoveries func() []Recovery
+	recoveries func() []wire.Recovery
 
 	lobby *Lobby
 	sinks func() []projectors.SinkStatus
@@ -145,8 +148,8 @@ type Server struct {
 	objects      func() Objects
 	eventStreams chan struct{} // has an element for each open stream
 
-	reads        *Service
-	gate         *gate           // on a node, the Port has the gate in use
+	reads        *reads.Service
+	gate         *route.Gate     // on a node, the Port has the gate in use
 	ending       context.Context // ends when the server begins to stop, which ends all waits
 	end          context.CancelFunc
 	jobs         *jobs
@@ -158,29 +161,29 @@ type Server struct {
 	keeper       *copies.Keeper
 	alert        *deadletter.Alert
 	waitingDisks func() []disk.Waiting
-	slotStatus   func() *SlotStatus
+	slotStatus   func() *wire.SlotStatus
 	node         Node          // nil without a cluster
 	handlers     *handlerGroup // only on a node
 	registry     *prometheus.Registry
 	handler      http.Handler
-	strangers    strangers
+	strangers    route.Strangers
 	started      time.Time
 	address      atomic.Pointer[net.Addr]
 }
 
 // New makes the API. It does no I/O.
-func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
+func New(cfg route.Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	cfg = cfg.withDefaults()
+	cfg = cfg.WithDefaults()
 	s := &Server{
-		cfg: &cfg, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror, gate: newGate(&cfg, log, nil),
+		cfg: &cfg, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror, gate: route.NewGate(&cfg, log, nil),
 		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: parts.allObjects(), started: time.Now(),
 		lobby: parts.Lobby, outages: parts.Outages, recoveries: parts.Recoveries, waitingDisks: parts.Disks, slotStatus: parts.Slot,
-		strangers: strangers{idle: strangerIdleTimeout},
+		strangers: route.Strangers{Idle: route.StrangerIdleTimeout},
 	}
 	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
 		s.handlers = newHandlerGroup(context.Background())
@@ -195,7 +198,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		s.personal = func(*row.Schema) []string { return nil }
 	}
 	s.withheld, s.preparation = parts.WithheldClaims, parts.Preparation
-	s.reads = NewService(s.cfg, s.readParts(&parts), log)
+	s.reads = reads.New(s.cfg, s.readParts(&parts), log)
 	s.views = s.reads.Views()
 	for _, v := range parts.Views {
 		if err := s.PutView(v); err != nil {
@@ -213,15 +216,15 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 }
 
 // readParts returns the components that reads use.
-func (s *Server) readParts(parts *Parts) ServiceParts {
-	p := ServiceParts{
+func (s *Server) readParts(parts *Parts) reads.Parts {
+	p := reads.Parts{
 		Source: parts.Source, Journal: parts.Journal, Mirror: parts.Mirror, Letters: parts.Letters, History: parts.History, Folds: parts.Folds,
 		Comparison: parts.Comparison, Claims: parts.Claims, Ages: parts.Ages, Holders: parts.Node, Confirmer: parts.Confirmer,
 		RunConfirmer: parts.RunConfirmer, Personal: s.personal, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
-		Streams: func() []Replayer { return s.objects().Streams },
+		Streams: func() []reads.Replayer { return s.objects().Streams },
 	}
 	if p.Confirmer == nil {
-		p.Confirmer, _ = parts.Node.(Confirmer)
+		p.Confirmer, _ = parts.Node.(reads.Confirmer)
 	}
 	if parts.Source != nil {
 		p.SourceLag = s.SourceLag
@@ -233,13 +236,13 @@ func (s *Server) readParts(parts *Parts) ServiceParts {
 }
 
 // Reads returns the part of the server that answers reads.
-func (s *Server) Reads() *Service { return s.reads }
+func (s *Server) Reads() *reads.Service { return s.reads }
 
 // PutView serves a view from now on. It replaces a view of the same name.
-func (s *Server) PutView(v *View) error { return s.views.put(v) }
+func (s *Server) PutView(v *reads.View) error { return s.views.Put(v) }
 
 // DropView stops serving a view. Requests that already have the view are still answered.
-func (s *Server) DropView(name string) { s.views.drop(name) }
+func (s *Server) DropView(name string) { s.views.Drop(name) }
 
 // Handler returns the API's handler, for use in the caller's own HTTP server. Run is still needed: it stops the jobs,
 // and reads transactions from the journal so that requests need not ask the source.
@@ -263,14 +266,14 @@ func (s *Server) Run(ctx context.Context) error {
 	if s.lobby != nil {
 		return s.lobby.run(ctx, s)
 	}
-	listener, err := s.cfg.listen(ctx, s.log)
+	listener, err := s.cfg.OpenListener(ctx, s.log)
 	if err != nil {
 		return err
 	}
 	address := listener.Addr()
 	s.address.Store(&address)
 	handlers := newHandlerGroup(context.WithoutCancel(ctx))
-	server := newHTTPServer(handlers.ctx, s.cfg, &s.strangers, s.log)
+	server := route.NewHTTPServer(handlers.ctx, s.cfg, &s.strangers, s.log)
 	server.Handler = handlers.track(s.handler)
 	stopBackground := s.startBackground(ctx)
 	defer stopBackground()

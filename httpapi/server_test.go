@@ -23,7 +23,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -31,7 +32,7 @@ import (
 )
 
 func TestValidate(t *testing.T) {
-	good := []Config{
+	good := []route.Config{
 		{Epoch: epoch},
 		{Epoch: epoch, Listen: "localhost:0"},
 		{Epoch: epoch, Listen: "[::1]:8080"},
@@ -44,7 +45,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%+v: %v", cfg, err)
 		}
 	}
-	for want, cfg := range map[string]Config{
+	for want, cfg := range map[string]route.Config{
 		"set http.token":               {Epoch: epoch, Listen: ":8080"},
 		"0.0.0.0:8080 can be reached":  {Epoch: epoch, Listen: "0.0.0.0:8080"},
 		"[::]:8080 can be reached":     {Epoch: epoch, Listen: "[::]:8080"},
@@ -57,7 +58,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%+v: got %v, want %q", cfg, err, want)
 		}
 	}
-	err := Config{Listen: ":80"}.Validate()
+	err := route.Config{Listen: ":80"}.Validate()
 	for _, want := range []string{"epoch", "token"} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("not all problems at once: %v", err)
@@ -66,7 +67,7 @@ func TestValidate(t *testing.T) {
 }
 
 func TestBearerToken(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token = "s3cret" })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token = "s3cret" })
 	w.docs.get = anything
 	for _, path := range []string{"/v1/views/orders/1", "/v1/status", "/metrics", "/openapi.json", "/v1/nothing"} {
 		for _, header := range []string{"", "Bearer", "Bearer ", "Bearer wrong", "Basic s3cret", "s3cret", "Bearer s3cret2", "Bearer s3cre"} {
@@ -113,7 +114,7 @@ func TestPanicIsAProblem(t *testing.T) {
 }
 
 func TestRequestsInFlight(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.MaxRequests = 1 })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.MaxRequests = 1 })
 	entered, leave := make(chan struct{}), make(chan struct{})
 	w.docs.get = func(id string) (query.Document, error) {
 		entered <- struct{}{}
@@ -141,7 +142,7 @@ func TestHealthAndReadiness(t *testing.T) {
 		if status != 200 && !strings.Contains(string(r.body), "orders.cache is "+string(state)) {
 			t.Errorf("%s: %s", state, r.body)
 		}
-		if ready := into[Status](t, w.get("/v1/status").want(t, 200)).Ready; ready != (status == 200) {
+		if ready := into[wire.Status](t, w.get("/v1/status").want(t, 200)).Ready; ready != (status == 200) {
 			t.Errorf("%s: ready is %v", state, ready)
 		}
 	}
@@ -155,13 +156,20 @@ func TestStatusAndViews(t *testing.T) {
 	w.cache.status.LSN = 0x2030
 	w.source.heard(0x2030)
 	r := w.get("/v1/status").want(t, 200)
-	status := into[Status](t, r)
+	status := into[wire.Status](t, r)
 	if status.Epoch != epoch || status.Version != "test" || status.Journal.Head != w.journal.Head().Offset || status.Journal.LSN != "0/2030" ||
 		status.Source.Heard.IsZero() || len(status.Projectors) != 3 || status.Projectors[0].LSN != "0/2030" {
 		t.Errorf("got %s", r.body)
 	}
 	r = w.get("/v1/views").want(t, 200)
-	list := into[viewsBody](t, r).Views
+	list := into[struct {
+		Views []struct {
+			Name, Root string
+			Sinks      []string
+			Lookups    [][]string
+			Fields     []struct{ Path string }
+		}
+	}](t, r).Views
 	if len(list) != 2 || list[0].Name != "orders" || len(list[0].Lookups) != 2 || len(list[0].Fields) != 3 || list[0].Root != "public.orders" ||
 		len(list[0].Sinks) != 2 || len(list[1].Sinks) != 1 {
 		t.Errorf("got %s", r.body)
@@ -197,11 +205,11 @@ func TestRebuild(t *testing.T) {
 	<-progressed
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 409)
 	state := into[rebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
-	if s := state.Sinks["cache"]; state.State != JobRunning || s.State != JobRunning || s.Done != 3 || s.Total != 10 {
+	if s := state.Sinks["cache"]; state.State != wire.JobRunning || s.State != wire.JobRunning || s.Done != 3 || s.Total != 10 {
 		t.Errorf("got %+v", state)
 	}
 	leave <- nil
-	ended := func(want JobState) (state rebuildBody) {
+	ended := func(want wire.JobState) (state rebuildBody) {
 		devstack.Eventually(t, time.Minute, func() error {
 			state = into[rebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
 			if state.State != want {
@@ -211,13 +219,13 @@ func TestRebuild(t *testing.T) {
 		})
 		return state
 	}
-	if state := ended(JobDone); state.Finished.IsZero() || len(state.Sinks) != 2 {
+	if state := ended(wire.JobDone); state.Finished.IsZero() || len(state.Sinks) != 2 {
 		t.Errorf("got %+v", state)
 	}
 	w.do(http.MethodPost, "/v1/views/orders/rebuild?sink=cache").want(t, 202)
 	<-progressed
 	leave <- errors.New("disk is full")
-	if state := ended(JobFailed); state.Sinks["cache"].Error != "disk is full" || len(state.Sinks) != 1 {
+	if state := ended(wire.JobFailed); state.Sinks["cache"].Error != "disk is full" || len(state.Sinks) != 1 {
 		t.Errorf("got %+v", state)
 	}
 	w.do(http.MethodPost, "/v1/views/searched/rebuild?sink=cache").want(t, 422)
@@ -226,14 +234,14 @@ func TestRebuild(t *testing.T) {
 	w.do(http.MethodPost, "/v1/views/orders/rebuild?sink=cache").want(t, 202)
 	<-progressed
 	w.server.jobs.stop()
-	ended(JobFailed)
+	ended(wire.JobFailed)
 	w.do(http.MethodPost, "/v1/views/orders/rebuild?sink=cache").want(t, 409)
 }
 
 // A view whose documents are in Postgres can be rebuilt there alone.
 func TestRebuildInPostgres(t *testing.T) {
 	rebuilt := make(chan struct{})
-	w := newWorld(t, func(_ *Config, p *Parts) {
+	w := newWorld(t, func(_ *route.Config, p *Parts) {
 		postgres := newProjector("orders.postgres")
 		postgres.rebuild = func(context.Context, projectors.Progress) error {
 			close(rebuilt)
@@ -288,7 +296,7 @@ func TestDeadLetters(t *testing.T) {
 }
 
 func TestOpenAPI(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Token = "s3cret" })
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token = "s3cret" })
 	doc := into[struct {
 		OpenAPI    string
 		Info       struct{ Title, Version, Description string }
@@ -343,7 +351,7 @@ func TestOpenAPI(t *testing.T) {
 // TestRun serves over TLS, then stops while a request waits: the request is answered with 503.
 func TestRun(t *testing.T) {
 	cert, key, pool := certificate(t)
-	w := newWorld(t, func(cfg *Config, _ *Parts) {
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) {
 		cfg.Listen, cfg.TLSCert, cfg.TLSKey = "127.0.0.1:0", cert, key
 	})
 	w.docs.get = anything
@@ -390,34 +398,6 @@ func TestRunCannotListen(t *testing.T) {
 	if err := w.server.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "address already in use") {
 		t.Errorf("got %v", err)
 	}
-}
-
-// TestTransactionsFromTheJournal resolves transactions that were read from the log, without asking the source.
-func TestTransactionsFromTheJournal(t *testing.T) {
-	w := newWorld(t, nil)
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan struct{})
-	head := w.journal.Head().Offset
-	go func() {
-		defer close(ended)
-		w.server.reads.follower.run(ctx, head)
-	}()
-	appendOrders(t, w, 2)
-	w.docs.get = anything
-	w.cache.advance(0x2030, event.NewOffset(2, 0))
-	devstack.Eventually(t, time.Minute, func() error {
-		if _, _, err := w.server.reads.follower.resolve(ctx, 702); err != nil {
-			return err
-		}
-		return nil
-	})
-	w.get("/v1/views/orders/1?after=xid:702").want(t, 200)
-	p := w.get("/v1/views/orders/1?after=xid:703").want(t, 422).problem(t)
-	if !strings.Contains(p.Errors[0].Message, "703 is not known") {
-		t.Errorf("got %+v", p.Errors[0])
-	}
-	cancel()
-	<-ended
 }
 
 // certificate makes a certificate for 127.0.0.1 and returns its files and a pool that trusts it.

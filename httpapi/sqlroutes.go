@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // sqlRoutes is a group of routes that use Lanternist's tables in the source. They share a time limit and the
@@ -29,7 +30,7 @@ type sqlRoutes struct {
 type sqlOutput[T any] struct{ Body T }
 
 func (g *sqlRoutes) operation(id, method, path, summary string, statuses ...int) huma.Operation {
-	op := get(id, path, g.tag, summary, append(statuses, 501, 503, 504)...)
+	op := route.Get(id, path, g.tag, summary, append(statuses, 501, 503, 504)...)
 	op.Method = method
 	return op
 }
@@ -51,7 +52,7 @@ var notMigrated = []string{"3F000", "42P01", "42883", "42501"}
 // do runs a handler and converts its error to a problem. Unknown errors are only logged, because they may name hosts.
 func (g *sqlRoutes) do(ctx context.Context, handle func(context.Context) error) error {
 	if g.disabled != "" {
-		return problem(codeNotConfigured, "%s", g.disabled)
+		return route.NewProblem(route.CodeNotConfigured, "%s", g.disabled)
 	}
 	ctx, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
@@ -62,22 +63,22 @@ func (g *sqlRoutes) do(ctx context.Context, handle func(context.Context) error) 
 	pg, fromDatabase := errors.AsType[*pgconn.PgError](err)
 	switch {
 	case errors.Is(err, executor.ErrNotFound):
-		return problem(codeNotFound, "%v", err)
+		return route.NewProblem(route.CodeNotFound, "%v", err)
 	case errors.Is(err, executor.ErrRefused):
-		return problem(codeConflict, "%v", err)
+		return route.NewProblem(route.CodeConflict, "%v", err)
 	case errors.Is(err, inspect.ErrBuilding):
-		return problem(codeUnavailable, "%v", err).retryAfter(time.Second)
+		return route.NewProblem(route.CodeUnavailable, "%v", err).RetryAfter(time.Second)
 	case errors.Is(err, executor.ErrInvalid), errors.Is(err, eventstore.ErrStored), errors.Is(err, eventstore.ErrInvalid):
-		return problem(codeInvalidRequest, "%v", err)
+		return route.NewProblem(route.CodeInvalidRequest, "%v", err)
 	case fromDatabase && strings.HasPrefix(pg.Code, "22"):
-		return problem(codeInvalidRequest, "%s", pg.Message)
+		return route.NewProblem(route.CodeInvalidRequest, "%s", pg.Message)
 	case errors.Is(err, eventstore.ErrNotInstalled), fromDatabase && slices.Contains(notMigrated, pg.Code):
-		return problem(codeNotConfigured, "the source lacks a migration or a privilege for %s; run: lanternist migrations apply", g.tag)
+		return route.NewProblem(route.CodeNotConfigured, "the source lacks a migration or a privilege for %s; run: lanternist migrations apply", g.tag)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(codeTimeout, "the source did not answer in time").retryAfter(time.Second)
+		return route.NewProblem(route.CodeTimeout, "the source did not answer in time").RetryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(codeClientGone, "the client has gone")
+		return route.NewProblem(route.CodeClientGone, "the client has gone")
 	}
 	g.log.Error("request failed", "resource", g.tag, "error", err)
-	return problem(codeUnavailable, "%s cannot be used now; see the log", g.tag).retryAfter(time.Second)
+	return route.NewProblem(route.CodeUnavailable, "%s cannot be used now; see the log", g.tag).RetryAfter(time.Second)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -19,7 +20,7 @@ func TestServerIsStoppedWhileClientsWait(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport}
 	for range 15 {
-		w := newWorld(t, func(c *Config, _ *Parts) { c.Listen, c.StopTimeout = "127.0.0.1:0", time.Minute })
+		w := newWorld(t, func(c *route.Config, _ *Parts) { c.Listen, c.StopTimeout = "127.0.0.1:0", time.Minute })
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- w.server.Run(ctx) }()

@@ -7,40 +7,42 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 type statusOutput struct {
-	Body Status
+	Body wire.Status
 }
 
 func (s *Server) registerStatus(api huma.API) {
-	huma.Register(api, get("get-status", "/v1/status", "operation", "Read the state of all components"), func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
+	huma.Register(api, route.Get("get-status", "/v1/status", "operation", "Read the state of all components"), func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
 		return &statusOutput{Body: s.clusterStatus(ctx)}, nil
 	})
 }
 
 // Status returns the state of all components. It does no I/O, except that dead letters may have to be counted again.
-func (s *Server) Status() Status {
+func (s *Server) Status() wire.Status {
 	stats, head := s.source.Stats(), s.journal.Head()
 	progress, _ := s.mirror.Progress()
-	status := Status{
+	status := wire.Status{
 		Version: s.cfg.Version, Epoch: s.cfg.Epoch, Deployment: s.cfg.Deployment, Started: s.started.UTC(), Waiting: s.reads.Waiting(),
-		Source: SourceStatus{
+		Source: wire.SourceStatus{
 			Connected: stats.Connected, Received: stats.Received.String(), WALEnd: stats.WALEnd.String(),
 			Acknowledged: stats.Acknowledged.String(), LagBytes: stats.LagBytes, Reconnects: stats.Reconnects, Heard: stats.Keepalive.Time,
 			HeldBy: stats.HeldBy, Slot: s.slot(),
 		},
-		Journal: JournalStatus{
+		Journal: wire.JournalStatus{
 			Identity: s.journal.Identity(), First: event.NewOffset(s.journal.Retained(), 0), Head: head.Offset,
 			LSN: head.EndLSN.String(), Time: head.Time,
 		},
-		Mirror: MirrorStatus{Offset: progress.Offset, LSN: progress.LSN.String()},
-		Frozen: s.views.frozen(), Checkpoints: s.checkpoints(), Disks: s.disks(),
+		Mirror: wire.MirrorStatus{Offset: progress.Offset, LSN: progress.LSN.String()},
+		Frozen: s.views.Frozen(), Checkpoints: s.checkpoints(), Disks: s.disks(),
 	}
 	if s.archiver != nil {
-		archived := ArchiveStatusOf(s.archiver.Status())
+		archived := wire.ArchiveStatusOf(s.archiver.Status())
 		status.Journal.Archive = &archived
 	}
 	if s.load != nil {
@@ -69,7 +71,7 @@ func (s *Server) Status() Status {
 	if r := s.watch.reading(kindLoad, loadSubject); status.Load.Loading {
 		status.Load.Percent, status.Load.Rate, status.Load.Left = r.Percent, r.Rate, r.Left
 	}
-	status.Projectors = s.views.statuses()
+	status.Projectors = s.views.Statuses()
 	shareSinkErrors(&status)
 	status.NotReady = s.notReady(status.Projectors)
 	status.Ready = len(status.NotReady) == 0
@@ -78,7 +80,7 @@ func (s *Server) Status() Status {
 		status.Kept = kept()
 	}
 	if s.alert != nil {
-		told := AlertStatus(s.alert.Status())
+		told := wire.AlertStatus(s.alert.Status())
 		status.Alert = &told
 	}
 	return status
@@ -100,7 +102,7 @@ func (s *Server) SourceLag() float64 {
 
 // shareSinkErrors replaces the error of each projector that waits for its sink's circuit with a reference to the
 // circuit. The original error comes from the projector that opened the circuit, and names that projector's view.
-func shareSinkErrors(status *Status) {
+func shareSinkErrors(status *wire.Status) {
 	for _, sink := range status.Sinks {
 		if sink.Circuit.Error == "" {
 			continue

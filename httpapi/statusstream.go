@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // The rates are sampled every second, and kept for ten minutes.
@@ -79,7 +81,7 @@ func (f *statusFeed) sample(now time.Time) rateSample {
 	perSecond := func(n uint64) float64 { return math.Round(float64(n) / max(now.Sub(f.sampled).Seconds(), 0.1)) }
 	journaled, written := f.events(), map[string]uint64{}
 	documents, lag := uint64(0), 0.0
-	for _, p := range f.server.views.statuses() {
+	for _, p := range f.server.views.Statuses() {
 		if p.View == "" {
 			continue
 		}
@@ -104,8 +106,8 @@ func (f *statusFeed) publish(samples []rateSample) {
 }
 
 func (f *statusFeed) register(api huma.API) {
-	op := get("stream-status", "/v1/status/stream", "operation", "Follow the status as server-sent events", http.StatusServiceUnavailable)
-	op.Responses = sseResponses(`Every second {"status": …, "rates": [{"time", "events", "documents", "lag_seconds"}]}. The status is that of /v1/status. ` +
+	op := route.Get("stream-status", "/v1/status/stream", "operation", "Follow the status as server-sent events", http.StatusServiceUnavailable)
+	op.Responses = route.SSEResponses(`Every second {"status": …, "rates": [{"time", "events", "documents", "lag_seconds"}]}. The status is that of /v1/status. ` +
 		"The first message has the rates of the last ten minutes, later ones those that are new.")
 	huma.Register(api, op, f.open)
 }
@@ -115,19 +117,19 @@ func (f *statusFeed) open(context.Context, *struct{}) (*huma.StreamResponse, err
 	select {
 	case s.eventStreams <- struct{}{}:
 	default:
-		return nil, problem(codeOverloaded, "%d streams are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, route.NewProblem(route.CodeOverloaded, "%d streams are open already", s.cfg.MaxStreams).RetryAfter(time.Second)
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()
-		w := newSSEWriter(out, s.cfg)
-		ctx, drained := untilDrained(out.Context(), s.ending)
+		w := route.NewSSEWriter(out, s.cfg)
+		ctx, drained := route.UntilDrained(out.Context(), s.ending)
 		defer drained()
 		s.log.Debug("stream of the status ended", "error", f.stream(ctx, &w))
 	}}, nil
 }
 
 // stream sends frames until ctx ends or the client stops reading. A slow client skips statuses, but no rates.
-func (f *statusFeed) stream(ctx context.Context, w *sseWriter) error {
+func (f *statusFeed) stream(ctx context.Context, w *route.SSEWriter) error {
 	var sent time.Time
 	for {
 		frame := f.frame.Load()
@@ -149,7 +151,7 @@ func (f *statusFeed) stream(ctx context.Context, w *sseWriter) error {
 	}
 }
 
-func (f *statusFeed) send(w *sseWriter, frame *statusFrame, samples []rateSample) error {
+func (f *statusFeed) send(w *route.SSEWriter, frame *statusFrame, samples []rateSample) error {
 	status, err := frame.status()
 	if err != nil {
 		return fmt.Errorf("encode the status: %w", err)
@@ -158,6 +160,6 @@ func (f *statusFeed) send(w *sseWriter, frame *statusFrame, samples []rateSample
 	if err != nil {
 		return fmt.Errorf("encode the rates: %w", err)
 	}
-	w.buf = fmt.Appendf(w.buf, "data: {\"status\":%s,\"rates\":%s}\n\n", status, rates)
-	return w.flush()
+	w.Buf = fmt.Appendf(w.Buf, "data: {\"status\":%s,\"rates\":%s}\n\n", status, rates)
+	return w.Flush()
 }

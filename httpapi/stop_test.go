@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -80,7 +81,7 @@ func (l *slowLocks) Get(ctx context.Context, _ string) (inspect.Lock, error) {
 
 func TestStopWaitsForHandlersThatItCutsOff(t *testing.T) {
 	slow := &slowLocks{began: make(chan struct{})}
-	w := newWorld(t, func(cfg *Config, parts *Parts) {
+	w := newWorld(t, func(cfg *route.Config, parts *Parts) {
 		cfg.Listen, cfg.StopTimeout, cfg.ReadTimeout, parts.Locks = "127.0.0.1:0", time.Millisecond, time.Hour, slow
 	})
 	address, stop := w.run()
@@ -93,21 +94,23 @@ func TestStopWaitsForHandlersThatItCutsOff(t *testing.T) {
 }
 
 func TestConnectionsWithoutTokenAreClosed(t *testing.T) {
-	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Listen, cfg.Token, cfg.MaxConnections = "127.0.0.1:0", "s3cret", 2 })
-	w.server.strangers.idle = time.Millisecond
+	w := newWorld(t, func(cfg *route.Config, _ *Parts) {
+		cfg.Listen, cfg.Token, cfg.MaxConnections = "127.0.0.1:0", "s3cret", 2
+	})
+	w.server.strangers.Idle = time.Millisecond
 	address, _ := w.run()
 	const token = "Authorization: Bearer s3cret\r\n"
-	trusted := dialAndAsk(t, address, healthPath, token)
+	trusted := dialAndAsk(t, address, route.HealthPath, token)
 	answerOn(t, trusted)
 
 	// Each client keeps its connection, and the next one needs the same place.
-	for _, path := range []string{"/v1/status", healthPath, "/v1/status", "/ui/", healthPath} {
+	for _, path := range []string{"/v1/status", route.HealthPath, "/v1/status", "/ui/", route.HealthPath} {
 		status, closes := answerOn(t, dialAndAsk(t, address, path, ""))
 		if refused := path == "/v1/status"; refused != (status == http.StatusUnauthorized) || refused != closes {
 			t.Errorf("%s: status %d, closes its connection: %v", path, status, closes)
 		}
 	}
-	_, err := fmt.Fprintf(trusted, "GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n", healthPath)
+	_, err := fmt.Fprintf(trusted, "GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n", route.HealthPath)
 	must(t, err)
 	if status, _ := answerOn(t, trusted); status != http.StatusOK {
 		t.Errorf("the connection with the token answers %d", status)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -44,7 +46,7 @@ func TestStreamProjector(t *testing.T) {
 	t.Cleanup(func() { must(t, store.Close()) })
 	p, err := stream.New(stream.Config{Name: "relay"}, r, stream.Parts{Journal: w.journal, Control: store, Letters: w.letters}, quiet)
 	must(t, err)
-	streams := []Replayer{p}
+	streams := []reads.Replayer{p}
 	w.server.objects = func() Objects { return Objects{Streams: streams} }
 	appendOrders(t, w, 5)
 	all := allEvents(t, w, "")
@@ -56,14 +58,14 @@ func TestStreamProjector(t *testing.T) {
 
 	devstack.Eventually(t, time.Minute, func() error {
 		listed := into[projectorsBody](t, w.get("/v1/projectors").want(t, 200)).Projectors
-		at := slices.IndexFunc(listed, func(s ProjectorStatus) bool { return s.Projector == "relay" })
+		at := slices.IndexFunc(listed, func(s wire.ProjectorStatus) bool { return s.Projector == "relay" })
 		if at < 0 || listed[at].Sink != "stream" || listed[at].Events != 15 || listed[at].Offset != all[14] || listed[at].LSN != "0/5030" {
 			return fmt.Errorf("%+v", listed)
 		}
 		return nil
 	})
 	w.get("/readyz").want(t, 200)
-	if s := into[Status](t, w.get("/v1/status").want(t, 200)); len(s.Projectors) != 4 || !s.Ready {
+	if s := into[wire.Status](t, w.get("/v1/status").want(t, 200)); len(s.Projectors) != 4 || !s.Ready {
 		t.Errorf("status: %+v", s.Projectors)
 	}
 	const path = "/v1/projectors/relay/replay"
@@ -76,7 +78,7 @@ func TestStreamProjector(t *testing.T) {
 		r.mu.Unlock()
 		w.do(http.MethodPost, path+"?"+query).want(t, 202)
 		devstack.Eventually(t, time.Minute, func() error {
-			if b := into[replayBody](t, w.get(path).want(t, 200)); b.State != JobDone || b.Touching != int64(len(want)) {
+			if b := into[replayBody](t, w.get(path).want(t, 200)); b.State != wire.JobDone || b.Touching != int64(len(want)) {
 				return fmt.Errorf("%+v", b)
 			}
 			return nil

@@ -8,6 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/verify"
 )
 
@@ -15,7 +17,7 @@ import (
 type Verify func(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error)
 
 type verifyInput struct {
-	ViewInput
+	route.ViewInput
 	Against string `query:"against" enum:"mirror,source" default:"mirror" doc:"What documents are compared with: the mirror, or a new copy of the view's tables from the source."`
 	Sample  int    `query:"sample" minimum:"0" maximum:"1000000" doc:"How many rows of the root table are compared, chosen at random. Default: all rows, and also documents that should not exist."`
 	Seed    uint64 `query:"seed" doc:"Chooses the sample. Default: at random."`
@@ -31,7 +33,7 @@ type verifyOutput struct {
 // verifyBody is the progress of a comparison, and its result.
 type verifyBody struct {
 	View     string          `json:"view"`
-	State    JobState        `json:"state" enum:"running,done,failed"`
+	State    wire.JobState   `json:"state" enum:"running,done,failed"`
 	Started  time.Time       `json:"started"`
 	Finished time.Time       `json:"finished,omitzero"`
 	Progress verify.Progress `json:"progress"`
@@ -40,32 +42,32 @@ type verifyBody struct {
 }
 
 func (s *viewRoutes) registerVerify(api huma.API) {
-	start := get("start-verify", "/v1/views/{view}/verify", "views", "Compare the documents in all sinks with what they should be", 404, 409, 501)
+	start := route.Get("start-verify", "/v1/views/{view}/verify", "views", "Compare the documents in all sinks with what they should be", 404, 409, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startVerify)
-	stop := get("stop-verify", "/v1/views/{view}/verify", "views", "Stop the running comparison", 404)
+	stop := route.Get("stop-verify", "/v1/views/{view}/verify", "views", "Stop the running comparison", 404)
 	stop.Method = http.MethodDelete
 	huma.Register(api, stop, s.stopVerify)
-	huma.Register(api, get("get-verify", "/v1/views/{view}/verify", "views", "Read the progress and the result of the latest comparison", 404), s.getVerify)
+	huma.Register(api, route.Get("get-verify", "/v1/views/{view}/verify", "views", "Read the progress and the result of the latest comparison", 404), s.getVerify)
 }
 
 func (s *viewRoutes) startVerify(_ context.Context, in *verifyInput) (*verifyOutput, error) {
-	v, err := s.views.following(in.View, "compared with what the source has now")
+	v, err := s.views.Following(in.View, "compared with what the source has now")
 	if err != nil {
 		return nil, err
 	}
 	if s.verify == nil {
-		return nil, problem(codeNotConfigured, "this server cannot compare documents")
+		return nil, route.NewProblem(route.CodeNotConfigured, "this server cannot compare documents")
 	}
 	o := verify.Options{Against: verify.Against(in.Against), Sample: in.Sample, Seed: in.Seed, Repair: in.Repair, Rate: in.Rate}
-	j, started := s.jobs.start(s.verifyPlan(v.name(), o))
+	j, started := s.jobs.start(s.verifyPlan(v.Name(), o))
 	if !started {
-		return nil, problem(codeJobRunning, "view %s is being verified; see /v1/views/%s/verify", v.name(), v.name())
+		return nil, route.NewProblem(route.CodeJobRunning, "view %s is being verified; see /v1/views/%s/verify", v.Name(), v.Name())
 	}
-	return &verifyOutput{Location: "/v1/views/" + v.name() + "/verify", Body: verifyState(j)}, nil
+	return &verifyOutput{Location: "/v1/views/" + v.Name() + "/verify", Body: verifyState(j)}, nil
 }
 
-func (s *viewRoutes) getVerify(_ context.Context, in *ViewInput) (*verifyOutput, error) {
+func (s *viewRoutes) getVerify(_ context.Context, in *route.ViewInput) (*verifyOutput, error) {
 	j, err := s.verification(in)
 	if err != nil {
 		return nil, err
@@ -73,7 +75,7 @@ func (s *viewRoutes) getVerify(_ context.Context, in *ViewInput) (*verifyOutput,
 	return &verifyOutput{Body: verifyState(j)}, nil
 }
 
-func (s *viewRoutes) stopVerify(ctx context.Context, in *ViewInput) (*verifyOutput, error) {
+func (s *viewRoutes) stopVerify(ctx context.Context, in *route.ViewInput) (*verifyOutput, error) {
 	j, err := s.verification(in)
 	if err != nil {
 		return nil, err
@@ -87,14 +89,14 @@ func (s *viewRoutes) stopVerify(ctx context.Context, in *ViewInput) (*verifyOutp
 	return &verifyOutput{Body: verifyState(j)}, nil
 }
 
-func (s *viewRoutes) verification(in *ViewInput) (*job, error) {
-	v, err := s.views.find(in.View)
+func (s *viewRoutes) verification(in *route.ViewInput) (*job, error) {
+	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
 	}
-	j := s.jobs.get(kindVerify, v.name())
+	j := s.jobs.get(kindVerify, v.Name())
 	if j == nil {
-		return nil, problem(codeJobNotFound, "view %s was not verified since the daemon was started", v.name())
+		return nil, route.NewProblem(route.CodeJobNotFound, "view %s was not verified since the daemon was started", v.Name())
 	}
 	return j, nil
 }

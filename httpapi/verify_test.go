@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -18,7 +20,7 @@ func TestVerify(t *testing.T) {
 		options verify.Options
 	}
 	calls, go1 := make(chan call, 1), make(chan error)
-	w := newWorld(t, func(_ *Config, p *Parts) {
+	w := newWorld(t, func(_ *route.Config, p *Parts) {
 		p.Verify = func(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
 			progress(verify.Progress{Phase: verify.Comparing, Done: 3, Total: 9})
 			calls <- call{view, o}
@@ -41,11 +43,11 @@ func TestVerify(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	w.do(http.MethodPost, path).want(t, 409)
-	if body := into[verifyBody](t, w.get(path).want(t, 200)); body.State != JobRunning || body.Progress.Total != 9 || body.Result != nil {
+	if body := into[verifyBody](t, w.get(path).want(t, 200)); body.State != wire.JobRunning || body.Progress.Total != 9 || body.Result != nil {
 		t.Errorf("running: %+v", body)
 	}
 	go1 <- nil
-	if body := w.verified(path); body.State != JobDone || body.Result == nil || body.Finished.IsZero() {
+	if body := w.verified(path); body.State != wire.JobDone || body.Result == nil || body.Finished.IsZero() {
 		t.Errorf("done: %+v", body)
 	}
 
@@ -54,20 +56,20 @@ func TestVerify(t *testing.T) {
 		t.Errorf("defaults: %+v", got)
 	}
 	go1 <- errors.New("no luck")
-	if body := w.verified(path); body.State != JobFailed || body.Error != "no luck" {
+	if body := w.verified(path); body.State != wire.JobFailed || body.Error != "no luck" {
 		t.Errorf("failed: %+v", body)
 	}
 
 	w.do(http.MethodPost, path).want(t, 202)
 	<-calls
-	if body := into[verifyBody](t, w.do(http.MethodDelete, path).want(t, 200)); body.State != JobFailed || !strings.Contains(body.Error, "stopped") {
+	if body := into[verifyBody](t, w.do(http.MethodDelete, path).want(t, 200)); body.State != wire.JobFailed || !strings.Contains(body.Error, "stopped") {
 		t.Errorf("stopped: %+v", body)
 	}
 
 	w.do(http.MethodPost, path).want(t, 202)
 	<-calls
 	w.server.jobs.stop()
-	if body := w.verified(path); body.State != JobFailed {
+	if body := w.verified(path); body.State != wire.JobFailed {
 		t.Errorf("the server stopped: %+v", body)
 	}
 	w.do(http.MethodPost, path).want(t, 409)
@@ -77,7 +79,7 @@ func TestVerify(t *testing.T) {
 func (w *world) verified(path string) (body verifyBody) {
 	w.t.Helper()
 	devstack.Eventually(w.t, time.Minute, func() error {
-		if body = into[verifyBody](w.t, w.get(path).want(w.t, 200)); body.State == JobRunning {
+		if body = into[verifyBody](w.t, w.get(path).want(w.t, 200)); body.State == wire.JobRunning {
 			return errors.New("still running")
 		}
 		return nil

@@ -8,6 +8,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -28,15 +31,15 @@ type jobsOutput struct {
 }
 
 type jobsBody struct {
-	Jobs []Job `json:"jobs" doc:"In the order in which they began."`
+	Jobs []wire.Job `json:"jobs" doc:"In the order in which they began."`
 }
 
 func (s *Server) registerJobs(api huma.API) {
-	huma.Register(api, get("list-jobs", "/v1/jobs", "operation", "List the running jobs, and the latest finished job of each kind and subject"),
+	huma.Register(api, route.Get("list-jobs", "/v1/jobs", "operation", "List the running jobs, and the latest finished job of each kind and subject"),
 		func(ctx context.Context, _ *struct{}) (*jobsOutput, error) {
 			all := s.Jobs()
-			missing := askHolders(ctx, s.node, "/v1/jobs", func(_ []string, other *jobsBody) { all = append(all, other.Jobs...) })
-			if err := incomplete(missing); err != nil {
+			missing := reads.AskHolders(ctx, s.node, "/v1/jobs", func(_ []string, other *jobsBody) { all = append(all, other.Jobs...) })
+			if err := reads.Incomplete(missing); err != nil {
 				return nil, err
 			}
 			sortJobs(all)
@@ -46,7 +49,7 @@ func (s *Server) registerJobs(api huma.API) {
 
 // Jobs returns all long-running work: jobs that were started here, the first load, existing rows, and generations
 // that projectors build without a request to the API. It does no I/O.
-func (s *Server) Jobs() []Job {
+func (s *Server) Jobs() []wire.Job {
 	s.watch.look(s)
 	all := append(s.jobs.list(), s.watch.list()...)
 	sortJobs(all)
@@ -60,7 +63,7 @@ type watch struct {
 }
 
 type watched struct {
-	job   Job
+	job   wire.Job
 	meter output.Meter
 }
 
@@ -91,7 +94,7 @@ func (w *watch) look(s *Server) {
 			now[w.see(kindLoad, loadSubject, "rows", l.Rows, l.Total)] = true
 		}
 	}
-	for _, p := range s.views.projectors() {
+	for _, p := range s.views.Projectors() {
 		status := p.Status()
 		if b := status.Build; b != nil && b.Step != projectors.StepWaiting && !s.jobs.changing(status.View) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
@@ -105,7 +108,7 @@ func (w *watch) look(s *Server) {
 	}
 	w.seeExisting(runs)
 	for name, other := range w.seen {
-		if name.kind != kindExisting && !now[name] && other.job.State == JobRunning {
+		if name.kind != kindExisting && !now[name] && other.job.State == wire.JobRunning {
 			other.end()
 		}
 	}
@@ -117,7 +120,7 @@ func (w *watch) seeExisting(runs []consumers.RunStatus) {
 	for _, run := range runs {
 		present[run.Projector] = true
 		running, one := run.State == consumers.RunRunning, w.seen[jobName{kindExisting, run.Projector}]
-		if !running && (one == nil || one.job.State != JobRunning) {
+		if !running && (one == nil || one.job.State != wire.JobRunning) {
 			continue
 		}
 		one = w.seen[w.see(kindExisting, run.Projector, "rows", run.Rows, run.Total)]
@@ -132,8 +135,8 @@ func (w *watch) seeExisting(runs []consumers.RunStatus) {
 func (w *watch) see(kind, subject, unit string, done, total int64) jobName {
 	name := jobName{kind, subject}
 	one := w.seen[name]
-	if one == nil || one.job.State != JobRunning {
-		one = &watched{job: Job{Kind: kind, Subject: subject, Unit: unit, State: JobRunning, Started: time.Now().UTC()}}
+	if one == nil || one.job.State != wire.JobRunning {
+		one = &watched{job: wire.Job{Kind: kind, Subject: subject, Unit: unit, State: wire.JobRunning, Started: time.Now().UTC()}}
 		w.seen[name] = one
 	}
 	one.meter.Observe(done, total)
@@ -143,13 +146,13 @@ func (w *watch) see(kind, subject, unit string, done, total int64) jobName {
 
 // end marks the work as ended. The status of its projector or of the load shows whether it succeeded.
 func (o *watched) end() {
-	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting = JobDone, time.Now().UTC(), nil, ""
+	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting = wire.JobDone, time.Now().UTC(), nil, ""
 }
 
-func (w *watch) list() []Job {
+func (w *watch) list() []wire.Job {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	all := make([]Job, 0, len(w.seen))
+	all := make([]wire.Job, 0, len(w.seen))
 	for _, one := range w.seen {
 		all = append(all, one.job)
 	}
@@ -160,7 +163,7 @@ func (w *watch) list() []Job {
 func (w *watch) reading(kind, subject string) output.Reading {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if one := w.seen[jobName{kind, subject}]; one != nil && one.job.State == JobRunning {
+	if one := w.seen[jobName{kind, subject}]; one != nil && one.job.State == wire.JobRunning {
 		return one.job.Reading
 	}
 	return output.Reading{}

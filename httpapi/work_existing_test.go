@@ -3,6 +3,7 @@ package httpapi
 import (
 	"testing"
 
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
@@ -11,7 +12,7 @@ func TestJobOfExistingRowsEndsWithItsLastCountAndGoesWithItsConsumer(t *testing.
 	w.seeExisting([]consumers.RunStatus{{Projector: "relay.e", State: consumers.RunRunning, Rows: 2000, Total: 2500}})
 	for range 2 {
 		w.seeExisting([]consumers.RunStatus{{Projector: "relay.e", State: consumers.RunDone, Rows: 2500, Total: 2500}})
-		if jobs := w.list(); len(jobs) != 1 || jobs[0].State != JobDone || jobs[0].Done != 2500 {
+		if jobs := w.list(); len(jobs) != 1 || jobs[0].State != wire.JobDone || jobs[0].Done != 2500 {
 			t.Errorf("after the end: %+v", jobs)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
@@ -35,14 +35,14 @@ type applyCmd struct {
 
 // applyAnswer is the API's description of an applied configuration.
 type applyAnswer struct {
-	State    string         `json:"state"`
-	Started  time.Time      `json:"started,omitzero"`
-	Finished time.Time      `json:"finished,omitzero"`
-	File     string         `json:"file,omitempty"`
-	Plan     *plan.Plan     `json:"plan"`
-	Steps    []httpapi.Step `json:"steps"`
-	Error    string         `json:"error,omitempty"`
-	Replaces time.Time      `json:"replaces,omitzero"`
+	State    string      `json:"state"`
+	Started  time.Time   `json:"started,omitzero"`
+	Finished time.Time   `json:"finished,omitzero"`
+	File     string      `json:"file,omitempty"`
+	Plan     *plan.Plan  `json:"plan"`
+	Steps    []wire.Step `json:"steps"`
+	Error    string      `json:"error,omitempty"`
+	Replaces time.Time   `json:"replaces,omitzero"`
 }
 
 // afterPreparation is the last sentence of apply --prepare.
@@ -170,11 +170,11 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 	bar := output.NewProgress(a.stderr, "apply", "steps", false)
 	defer bar.Finish()
 	retries := retryPrinter{w: a.stderr, bar: bar}
-	for answer.State == string(httpapi.JobRunning) {
+	for answer.State == string(wire.JobRunning) {
 		done, retrying := int64(0), map[string]string{}
 		for _, s := range answer.Steps {
 			retrying[s.Subject] = s.Retrying
-			if s.State == httpapi.StepDone {
+			if s.State == wire.StepDone {
 				done++
 			}
 		}
@@ -209,10 +209,10 @@ func (a applyAnswer) isReplacedBy(next applyAnswer) bool {
 }
 
 // whatIsLeft returns who completes a failed apply. The daemon repeats the steps of objects by itself.
-func whatIsLeft(steps []httpapi.Step) string {
+func whatIsLeft(steps []wire.Step) string {
 	var retried []string
 	for _, s := range steps {
-		if s.Kind == "object" && s.State == httpapi.StepFailed {
+		if s.Kind == "object" && s.State == wire.StepFailed {
 			retried = append(retried, s.Subject)
 		}
 	}

@@ -12,20 +12,20 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/past"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/asof"
 )
 
 // asofAnswer is the API's status of a view that is being built as of a moment.
 type asofAnswer struct {
-	State       string                `json:"state"`
-	Unit        string                `json:"unit"`
-	Done, Total int64                 //
-	Started     time.Time             `json:"started"`
-	Finished    time.Time             `json:"finished"`
-	Result      *httpapi.FrozenStatus `json:"result"`
-	Error       string                `json:"error"`
+	State       string             `json:"state"`
+	Unit        string             `json:"unit"`
+	Done, Total int64              //
+	Started     time.Time          `json:"started"`
+	Finished    time.Time          `json:"finished"`
+	Result      *wire.FrozenStatus `json:"result"`
+	Error       string             `json:"error"`
 }
 
 // makeAsOf builds a view as of a moment. The running daemon does it; without a daemon, this process does.
@@ -63,7 +63,7 @@ func (c *rebuildCmd) makeAsOf(a *app, cfg *config.Config, client *remote.Client)
 }
 
 // askAsOf makes the daemon build the view, and waits for it. If this command ends early, the daemon continues.
-func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *phases) (*httpapi.FrozenStatus, error) {
+func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *phases) (*wire.FrozenStatus, error) {
 	path := "/v1/views/" + url.PathEscape(c.View) + "/asof"
 	var answer asofAnswer
 	if err := client.Post(ctx, path+"?"+url.Values{"at": {c.AsOf}, "into": {c.Into}}.Encode(), &answer); err != nil {
@@ -99,7 +99,7 @@ func refusedInput(err error) error {
 }
 
 // aloneAsOf builds the view without a running daemon. It runs one in this process until the view is built.
-func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, bar *phases) (*httpapi.FrozenStatus, error) {
+func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, bar *phases) (*wire.FrozenStatus, error) {
 	if err := hasRun(a.ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (p *phases) Finish() {
 }
 
 // frozenTable prints the views that were built as of a moment.
-func frozenTable(a *app, frozen []httpapi.FrozenStatus) error {
+func frozenTable(a *app, frozen []wire.FrozenStatus) error {
 	if len(frozen) == 0 {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/erasure"
 )
@@ -47,7 +47,7 @@ func (c *eraseCmd) Run(a *app) error {
 }
 
 // ask starts an erasure in the daemon and follows it. If this command ends early, the daemon continues.
-func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (answer httpapi.Erasure, err error) {
+func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (answer wire.Erasure, err error) {
 	const path = "/v1/erasures"
 	query := url.Values{"kind": {c.Subject}, "id": {c.ID}}
 	if c.DryRun {
@@ -56,14 +56,14 @@ func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.P
 	if err := client.Post(ctx, path+"?"+query.Encode(), &answer); err != nil {
 		return answer, err
 	}
-	for answer.State == httpapi.JobRunning {
+	for answer.State == wire.JobRunning {
 		bar.Set(answer.Batches, answer.BatchesTotal)
 		select {
 		case <-ctx.Done():
 			return answer, fmt.Errorf("%w; the daemon goes on with the erasure", context.Cause(ctx))
 		case <-time.After(pollEvery):
 		}
-		answer = httpapi.Erasure{}
+		answer = wire.Erasure{}
 		if err := client.Get(ctx, path, nil, &answer); err != nil {
 			return answer, err
 		}
@@ -71,7 +71,7 @@ func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.P
 	return answer, nil
 }
 
-func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
+func (c *eraseCmd) print(a *app, e *wire.Erasure) error {
 	again := fmt.Sprintf("lanternist erase %s %s --config %s", c.Subject, c.ID, c.File)
 	if e.Error != "" {
 		return fmt.Errorf("%s; the daemon finishes what was begun when it is started again, and so does: %s", e.Error, again)
@@ -79,14 +79,14 @@ func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
 	if err := c.printReport(a, e, again); err != nil {
 		return err
 	}
-	unconfirmed := func(s httpapi.ErasureStore) bool { return s.Store == erasure.NodesStore && len(s.Left) > 0 }
+	unconfirmed := func(s wire.ErasureStore) bool { return s.Store == erasure.NodesStore && len(s.Left) > 0 }
 	if !e.DryRun && slices.ContainsFunc(e.Stores, unconfirmed) {
 		return fmt.Errorf("the keys are destroyed, but the nodes in the report have not confirmed the erasure; when they run, repeat: %s", again)
 	}
 	return nil
 }
 
-func (c *eraseCmd) printReport(a *app, e *httpapi.Erasure, again string) error {
+func (c *eraseCmd) printReport(a *app, e *wire.Erasure, again string) error {
 	if c.JSON {
 		return output.JSON(a.stdout, e)
 	}

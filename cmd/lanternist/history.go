@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/docpath"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/asof"
@@ -50,10 +50,10 @@ func (c *historyCmd) Run(a *app) error {
 		return err
 	}
 	query.Set("documents", strconv.FormatBool(c.JSON))
-	all := httpapi.DocumentHistory{Changes: []httpapi.DocumentChange{}}
+	all := wire.DocumentHistory{Changes: []wire.DocumentChange{}}
 	for len(all.Changes) < c.Limit {
 		query.Set("limit", strconv.Itoa(min(c.Limit-len(all.Changes), 100)))
-		var page httpapi.DocumentHistory
+		var page wire.DocumentHistory
 		if err := c.askPast(a.ctx, c.View, c.ID, "history", query, &page); err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (c *historyCmd) Run(a *app) error {
 	return nil
 }
 
-func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
+func (c *historyCmd) print(w io.Writer, h *wire.DocumentHistory) {
 	for _, change := range h.Changes {
 		cause := fmt.Sprintf(" by %s  (transaction %d, ", strings.Join(change.Events, ", "), change.XID)
 		if change.Events == nil { // a key with claims gets neither
@@ -103,7 +103,7 @@ func (c *diffCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	var diff httpapi.DocumentDiff
+	var diff wire.DocumentDiff
 	if err := c.askPast(a.ctx, c.View, c.ID, "diff", query, &diff); err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (f configFlag) askPast(ctx context.Context, view, id, what string, query ur
 }
 
 // printFields prints one changed field per line: was → is.
-func printFields(w io.Writer, fields []httpapi.FieldChange, more bool) {
+func printFields(w io.Writer, fields []wire.FieldChange, more bool) {
 	widest := 0
 	for _, f := range fields {
 		widest = max(widest, min(utf8.RuneCountInString(f.Path), 40))

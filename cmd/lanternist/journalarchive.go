@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/journal/archive"
 )
@@ -53,7 +53,7 @@ func (c *journalArchiveCmd) Run(a *app) error {
 const archiveFailures = 5
 
 // ask makes the daemon archive, and waits for it.
-func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (status httpapi.ArchiveStatus, err error) {
+func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (status wire.ArchiveStatus, err error) {
 	const path = "/v1/journal/archive"
 	if err := client.Post(ctx, path, &status); err != nil {
 		return status, err
@@ -69,7 +69,7 @@ func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar 
 			return status, fmt.Errorf("%w; the daemon goes on", context.Cause(ctx))
 		case <-time.After(pollEvery):
 		}
-		status = httpapi.ArchiveStatus{}
+		status = wire.ArchiveStatus{}
 		if err := client.Get(ctx, path, nil, &status); err != nil {
 			return status, err
 		}
@@ -78,7 +78,7 @@ func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar 
 }
 
 // alone archives while no daemon is running.
-func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *output.Progress) (status httpapi.ArchiveStatus, err error) {
+func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *output.Progress) (status wire.ArchiveStatus, err error) {
 	err = stores.With(ctx, cfg, stores.Journal, func(s *stores.Stores) (err error) {
 		if err := s.Lock(ctx); err != nil {
 			return err
@@ -96,7 +96,7 @@ func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *
 }
 
 // drain runs an archiver until everything is archived.
-func (c *journalArchiveCmd) drain(ctx context.Context, r *archive.Archiver, bar *output.Progress) (httpapi.ArchiveStatus, error) {
+func (c *journalArchiveCmd) drain(ctx context.Context, r *archive.Archiver, bar *output.Progress) (wire.ArchiveStatus, error) {
 	wanted := r.Request()
 	from := r.Status().Last
 	running, stop := context.WithCancelCause(ctx)
@@ -123,5 +123,5 @@ func (c *journalArchiveCmd) drain(ctx context.Context, r *archive.Archiver, bar 
 	if err := <-done; !errors.Is(err, daemon.ErrStop) && failed == nil {
 		failed = err
 	}
-	return httpapi.ArchiveStatusOf(r.Status()), failed
+	return wire.ArchiveStatusOf(r.Status()), failed
 }

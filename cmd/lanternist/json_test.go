@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -30,9 +30,9 @@ func TestJSONIsAskedFor(t *testing.T) {
 func TestStatusShowsJobs(t *testing.T) {
 	var out bytes.Buffer
 	left := 3.2
-	printJobs(&out, []httpapi.Job{
-		{Kind: "verify", Subject: "customers", State: httpapi.JobDone, Unit: "documents"},
-		{Kind: "rebuild", Subject: "order_summary", State: httpapi.JobRunning, Unit: "documents",
+	printJobs(&out, []wire.Job{
+		{Kind: "verify", Subject: "customers", State: wire.JobDone, Unit: "documents"},
+		{Kind: "rebuild", Subject: "order_summary", State: wire.JobRunning, Unit: "documents",
 			Reading: output.Reading{Done: 12_000, Total: 48_000, Percent: 25, Rate: 11_893.4, Left: &left}},
 	})
 	if want := "running  rebuild order_summary: 12,000 of 48,000 documents (25.0%), 11,893/s, 3s left\n"; out.String() != want {
@@ -43,8 +43,8 @@ func TestStatusShowsJobs(t *testing.T) {
 // TestStatusNamesItsValues checks that the time of the start is not shown as that of being ready, and the number of
 // writes not as that of documents.
 func TestStatusNamesItsValues(t *testing.T) {
-	s := &httpapi.Status{Ready: true, Started: time.Date(2026, 1, 31, 12, 0, 0, 0, time.Local)}
-	s.Projectors = []httpapi.ProjectorStatus{{Status: projectors.Status{Projector: "orders.cache", Documents: 100_001}}}
+	s := &wire.Status{Ready: true, Started: time.Date(2026, 1, 31, 12, 0, 0, 0, time.Local)}
+	s.Projectors = []wire.ProjectorStatus{{Status: projectors.Status{Projector: "orders.cache", Documents: 100_001}}}
 	var out bytes.Buffer
 	if err := (&statusCmd{}).print(&app{ctx: t.Context(), stdout: &out}, s); err != nil {
 		t.Fatal(err)

@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 func TestHistoryWithoutChanges(t *testing.T) {
 	var out strings.Builder
-	new(historyCmd).print(&out, &httpapi.DocumentHistory{End: "what the table was then is not known", EndSummary: "Older changes are not known."})
+	new(historyCmd).print(&out, &wire.DocumentHistory{End: "what the table was then is not known", EndSummary: "Older changes are not known."})
 	if got := out.String(); got != "No change of this document was found. Older changes are not known.\n" {
 		t.Errorf("got:\n%s", got)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/mirror/copies"
 )
@@ -26,10 +26,10 @@ type mirrorCheckpointCmd struct {
 
 // checkpointAnswer is the API's status of a copy that is being made.
 type checkpointAnswer struct {
-	State       string                    `json:"state"`
-	Done, Total int64                     //
-	Result      *httpapi.CheckpointStatus `json:"result"`
-	Error       string                    `json:"error"`
+	State       string                 `json:"state"`
+	Done, Total int64                  //
+	Result      *wire.CheckpointStatus `json:"result"`
+	Error       string                 `json:"error"`
 }
 
 // Run copies the mirror. The running daemon does it; without a daemon, this process does.
@@ -55,7 +55,7 @@ func (c *mirrorCheckpointCmd) Run(a *app) error {
 	return nil
 }
 
-func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (*httpapi.CheckpointStatus, error) {
+func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (*wire.CheckpointStatus, error) {
 	const path = "/v1/mirror/checkpoints"
 	var answer checkpointAnswer
 	if err := client.Post(ctx, path, &answer); err != nil {
@@ -79,11 +79,11 @@ func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, ba
 	return answer.Result, nil
 }
 
-func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Progress) (status *httpapi.CheckpointStatus, err error) {
+func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Progress) (status *wire.CheckpointStatus, err error) {
 	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
 		stored, err := k.Make(a.ctx, bar.Set)
 		if err == nil {
-			told := httpapi.CheckpointStatusOf(stored.Manifest)
+			told := wire.CheckpointStatusOf(stored.Manifest)
 			status = &told
 		}
 		return err
@@ -98,8 +98,8 @@ type mirrorListCmd struct {
 
 // checkpointsAnswer is the API's list of copies.
 type checkpointsAnswer struct {
-	Checkpoints []httpapi.CheckpointStatus `json:"checkpoints"`
-	Damaged     []string                   `json:"damaged,omitempty"`
+	Checkpoints []wire.CheckpointStatus `json:"checkpoints"`
+	Damaged     []string                `json:"damaged,omitempty"`
 }
 
 // Run lists the copies. Without a running daemon, it reads the archive.
@@ -135,11 +135,11 @@ func (c *mirrorListCmd) Run(a *app) error {
 }
 
 func (c *mirrorListCmd) alone(a *app, cfg *config.Config) (answer checkpointsAnswer, err error) {
-	answer.Checkpoints = []httpapi.CheckpointStatus{}
+	answer.Checkpoints = []wire.CheckpointStatus{}
 	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
 		list, err := k.List(a.ctx)
 		for _, m := range list.Manifests {
-			answer.Checkpoints = append(answer.Checkpoints, httpapi.CheckpointStatusOf(m))
+			answer.Checkpoints = append(answer.Checkpoints, wire.CheckpointStatusOf(m))
 		}
 		for _, d := range list.Damaged {
 			answer.Damaged = append(answer.Damaged, d.Error())

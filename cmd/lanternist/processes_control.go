@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 // instanceRequest has the arguments of an operator's request.
@@ -68,7 +68,7 @@ func (c *instanceRequest) ask(a *app, action, step string) error {
 	}
 	var refusals []error
 	for _, r := range selected {
-		body := httpapi.InstanceRequest{Why: c.Why, Step: step, By: cmp.Or(c.By, os.Getenv("USER"))}
+		body := wire.InstanceRequest{Why: c.Why, Step: step, By: cmp.Or(c.By, os.Getenv("USER"))}
 		err := client.PostJSON(a.ctx, remote.ProcessPath(c.Name, r.Key, action), body, nil)
 		if refused, ok := errors.AsType[*remote.AnswerError](err); ok && refused.Status == http.StatusConflict {
 			refusals = append(refusals, fmt.Errorf("%q: %w", r.Key, err))
@@ -133,7 +133,7 @@ func (c *processesPurgeCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	for answer := (httpapi.PurgedInstances{More: true}); answer.More; {
+	for answer := (wire.PurgedInstances{More: true}); answer.More; {
 		if err := client.PostJSON(a.ctx, remote.ProcessPath(c.Name, "purge"), map[string]string{"older": c.Older}, &answer); err != nil {
 			return remote.Refusal(err)
 		}

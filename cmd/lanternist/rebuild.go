@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/control"
@@ -90,7 +90,7 @@ func (c *rebuildCmd) Run(a *app) error {
 
 // warnOfConsumers prints the consumers of the view that wait.
 func (c *rebuildCmd) warnOfConsumers(a *app, cfg *config.Config, client *remote.Client) {
-	var s httpapi.Status
+	var s wire.Status
 	if err := client.Get(a.ctx, "/v1/status", nil, &s); err != nil { // the rollback is done, and status reports this error
 		return
 	}

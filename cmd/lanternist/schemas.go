@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
@@ -129,7 +129,7 @@ func (c *schemasShowCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(tables, func(t httpapi.TableSchema) bool { return t.Table == c.Name || t.Table == "public."+c.Name })
+	i := slices.IndexFunc(tables, func(t wire.TableSchema) bool { return t.Table == c.Name || t.Table == "public."+c.Name })
 	if i < 0 {
 		return badInput(fmt.Errorf("%q is no captured table and no declared event type; see: lanternist schemas list", c.Name))
 	}
@@ -203,13 +203,13 @@ func (c *schemasAckCmd) Run(a *app) error {
 }
 
 // tableSchemas returns the tables' definitions from the running daemon, or else from the control store.
-func tableSchemas(ctx context.Context, flag *configFlag) ([]httpapi.TableSchema, error) {
+func tableSchemas(ctx context.Context, flag *configFlag) ([]wire.TableSchema, error) {
 	cfg, client, err := flag.connect()
 	if err != nil {
 		return nil, err
 	}
 	var answer struct {
-		Tables []httpapi.TableSchema `json:"tables"`
+		Tables []wire.TableSchema `json:"tables"`
 	}
 	err = client.Get(ctx, "/v1/schemas", nil, &answer)
 	if err == nil || !errors.Is(err, remote.ErrNoDaemon) {
@@ -219,8 +219,8 @@ func tableSchemas(ctx context.Context, flag *configFlag) ([]httpapi.TableSchema,
 }
 
 // storedSchemas reads the tables from the control store, as the last daemon left them.
-func storedSchemas(ctx context.Context, cfg *config.Config) (tables []httpapi.TableSchema, err error) {
-	tables = []httpapi.TableSchema{}
+func storedSchemas(ctx context.Context, cfg *config.Config) (tables []wire.TableSchema, err error) {
+	tables = []wire.TableSchema{}
 	err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) error {
 		for _, s := range captured {
 			tables = append(tables, daemon.SchemaOf(registry, s))

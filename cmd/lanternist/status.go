@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -30,7 +30,7 @@ func (c *statusCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	var s httpapi.Status
+	var s wire.Status
 	err = client.Get(a.ctx, "/v1/status", nil, &s)
 	switch {
 	case c.Check && err != nil:
@@ -70,7 +70,7 @@ func (c *statusCmd) whyNot(a *app) error {
 
 // notReady returns an error with the reasons why the daemon is not ready. If the daemon sends none, the error names
 // lanternist status.
-func notReady(s *httpapi.Status) error {
+func notReady(s *wire.Status) error {
 	reasons := s.NotReady
 	if s.Starting != "" && s.Cluster == nil {
 		reasons = []string{"the daemon is starting: " + s.Starting}
@@ -82,7 +82,7 @@ func notReady(s *httpapi.Status) error {
 }
 
 // checkClaims returns an error for each reason why claims are withheld.
-func checkClaims(s *httpapi.Status) error {
+func checkClaims(s *wire.Status) error {
 	var errs []error
 	for _, why := range s.WithheldClaims {
 		errs = append(errs, errors.New(output.EscapeLine(why)))
@@ -91,7 +91,7 @@ func checkClaims(s *httpapi.Status) error {
 }
 
 // printPreparation prints the state of each prepared view. p may be nil.
-func printPreparation(w io.Writer, p *httpapi.Preparation) {
+func printPreparation(w io.Writer, p *wire.Preparation) {
 	if p == nil {
 		return
 	}
@@ -106,7 +106,7 @@ func printPreparation(w io.Writer, p *httpapi.Preparation) {
 }
 
 // printReady prints whether the daemon is ready, or why it is not.
-func printReady(w io.Writer, s *httpapi.Status) {
+func printReady(w io.Writer, s *wire.Status) {
 	state := "ready"
 	if !s.Ready {
 		state = "NOT READY"
@@ -118,7 +118,7 @@ func printReady(w io.Writer, s *httpapi.Status) {
 }
 
 // printSource prints the state of the connection to the source.
-func printSource(w io.Writer, s *httpapi.SourceStatus) {
+func printSource(w io.Writer, s *wire.SourceStatus) {
 	source := "connected"
 	if !s.Connected {
 		source = "NOT CONNECTED"
@@ -135,7 +135,7 @@ func printSource(w io.Writer, s *httpapi.SourceStatus) {
 	}
 }
 
-func (c *statusCmd) print(a *app, s *httpapi.Status) error {
+func (c *statusCmd) print(a *app, s *wire.Status) error {
 	if s.Starting != "" && s.Cluster != nil {
 		fmt.Fprintf(a.stdout, "NOT READY; no leader answers: %s\n\n", output.EscapeLine(s.Starting))
 		return printCluster(a.stdout, s.Cluster)
@@ -240,7 +240,7 @@ func buildText(projector string, b *projectors.BuildProgress) string {
 }
 
 // printSlot prints how much log the source keeps for the slot and which process holds the slot, unless all is normal.
-func printSlot(w io.Writer, s *httpapi.SlotStatus) {
+func printSlot(w io.Writer, s *wire.SlotStatus) {
 	if s != nil {
 		for _, table := range s.Refused {
 			fmt.Fprintf(w, "REFUSED  updates and deletes by applications: %s\n", table)
@@ -256,9 +256,9 @@ func printSlot(w io.Writer, s *httpapi.SlotStatus) {
 }
 
 // printJobs prints the progress of running jobs.
-func printJobs(w io.Writer, jobs []httpapi.Job) {
+func printJobs(w io.Writer, jobs []wire.Job) {
 	for _, j := range jobs {
-		if j.State == httpapi.JobRunning {
+		if j.State == wire.JobRunning {
 			line := output.ProgressLine{Kind: j.Kind, Subject: j.Subject, Reading: j.Reading, Unit: j.Unit}
 			fmt.Fprintf(w, "running  %s\n", line.Text())
 			if j.Retrying != "" {
@@ -287,7 +287,7 @@ func printSinks(w io.Writer, sinks []projectors.SinkStatus) {
 }
 
 // printArchive prints the state of the journal's archive, if it has one.
-func printArchive(w io.Writer, s *httpapi.ArchiveStatus) {
+func printArchive(w io.Writer, s *wire.ArchiveStatus) {
 	if s == nil {
 		return
 	}

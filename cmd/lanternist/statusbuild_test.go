@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 func TestStatusShowsNoProgressOfAWaitingBuild(t *testing.T) {
 	for step, runs := range map[projectors.Step]bool{projectors.StepFilling: true, projectors.StepWaiting: false} {
-		var s httpapi.Status
-		s.Projectors = append(s.Projectors, httpapi.ProjectorStatus{Status: projectors.Status{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}}})
+		var s wire.Status
+		s.Projectors = append(s.Projectors, wire.ProjectorStatus{Status: projectors.Status{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}}})
 		var out strings.Builder
 		if err := (&statusCmd{}).print(&app{stdout: &out}, &s); err != nil {
 			t.Fatal(err)

@@ -6,13 +6,13 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
 // printCluster prints the nodes with their duties, followed by an empty line. It prints nothing without a cluster.
-func printCluster(w io.Writer, c *httpapi.ClusterStatus) error {
+func printCluster(w io.Writer, c *wire.ClusterStatus) error {
 	if c == nil {
 		return nil
 	}
@@ -42,7 +42,7 @@ func printCluster(w io.Writer, c *httpapi.ClusterStatus) error {
 	return err
 }
 
-func nodeState(n *httpapi.NodeStatus) string {
+func nodeState(n *wire.NodeStatus) string {
 	switch {
 	case !n.Alive:
 		return "DOWN"
@@ -55,7 +55,7 @@ func nodeState(n *httpapi.NodeStatus) string {
 }
 
 // nodeNotes returns a line for each problem of a live node.
-func nodeNotes(n *httpapi.NodeStatus) (notes string) {
+func nodeNotes(n *wire.NodeStatus) (notes string) {
 	switch {
 	case !n.Alive:
 		return ""
@@ -75,7 +75,7 @@ func nodeNotes(n *httpapi.NodeStatus) (notes string) {
 const viewsNamedMax = 3
 
 // dutiesOf describes the duties that a node holds.
-func dutiesOf(c *httpapi.ClusterStatus, node string) string {
+func dutiesOf(c *wire.ClusterStatus, node string) string {
 	var parts, views []string
 	for _, d := range c.Duties {
 		switch {

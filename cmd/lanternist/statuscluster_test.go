@@ -4,19 +4,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 func TestStatusWithoutLeader(t *testing.T) {
 	var out strings.Builder
-	status := &httpapi.Status{Starting: "no node holds the duty source", NotReady: []string{"no node holds the duty source"}, Cluster: &httpapi.ClusterStatus{
+	status := &wire.Status{Starting: "no node holds the duty source", NotReady: []string{"no node holds the duty source"}, Cluster: &wire.ClusterStatus{
 		Node: "b", Reachable: true,
-		Nodes: []httpapi.NodeStatus{
+		Nodes: []wire.NodeStatus{
 			{Name: "a", Waiting: "outdated reason"},
 			{Name: "b", Alive: true, Waiting: "it loads public.orders", Unreachable: []string{"cache"}},
 			{Name: "c", Alive: true, Ready: true, DigestDiffers: true},
 		},
-		Duties: []httpapi.DutyStatus{{Name: "source", Term: 3, Node: "a"}, {Name: "view/orders", Term: 2, Node: "b", Held: true}},
+		Duties: []wire.DutyStatus{{Name: "source", Term: 3, Node: "a"}, {Name: "view/orders", Term: 2, Node: "b", Held: true}},
 	}}
 	if err := (&statusCmd{}).print(&app{stdout: &out}, status); err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -14,10 +14,10 @@ import (
 const shownRecoveries, shownTables = 3, 5
 
 // printRecoveries prints the first of some recoveries.
-func printRecoveries(w io.Writer, all []httpapi.Recovery) {
+func printRecoveries(w io.Writer, all []wire.Recovery) {
 	for _, r := range all[:min(len(all), shownRecoveries)] {
 		label, progress := "recovery", fmt.Sprintf("%s after %s", r.State, r.Ended.Sub(r.Began).Round(time.Second))
-		if r.State == httpapi.RecoveryRunning {
+		if r.State == wire.RecoveryRunning {
 			label, progress = "RECOVERY", fmt.Sprintf("%d of %s read", r.TablesDone, output.Count(r.TablesTotal, "table", "tables"))
 		}
 		fmt.Fprintf(w, "%s %s, %s: %s; %s\n", label, r.Began.Local().Format(time.DateTime),
@@ -26,7 +26,7 @@ func printRecoveries(w io.Writer, all []httpapi.Recovery) {
 }
 
 // recoveryResult returns a text such as "3 differences (public.books 2, public.outbox 1)".
-func recoveryResult(r *httpapi.Recovery) string {
+func recoveryResult(r *wire.Recovery) string {
 	text := output.Count(int(r.Differences), "difference", "differences")
 	switch {
 	case r.Compared:

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 // checkStreams returns an error for each projector of events that has stopped, or waits for a correction that no
 // preparation brings. Readiness covers only views.
-func checkStreams(s *httpapi.Status) error {
+func checkStreams(s *wire.Status) error {
 	var errs []error
 	for _, p := range s.Projectors {
 		if p.View == "" && (p.State == projectors.StateStopped || p.State == projectors.StateWaiting && s.Preparation == nil) {
@@ -22,7 +22,7 @@ func checkStreams(s *httpapi.Status) error {
 }
 
 // keptText returns the note about a removed relay or queue.
-func keptText(k httpapi.KeptBacklog) string {
+func keptText(k wire.KeptBacklog) string {
 	text := output.Escapef("\n%s is not configured; kept: its position %s", k.Projector, k.Offset.String())
 	if k.Messages > 0 {
 		text += ", " + output.Count(k.Messages, "message", "messages")

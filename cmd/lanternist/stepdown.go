@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -34,7 +34,7 @@ func (c *stepDownCmd) Run(a *app) error {
 	if c.Adopt {
 		query.Set("adopt", "true")
 	}
-	var done httpapi.Succession
+	var done wire.Succession
 	err = client.Do(a.ctx, http.MethodPost, "/v1/cluster/step-down", query, &done)
 	switch {
 	case errors.Is(err, remote.ErrNoDaemon):

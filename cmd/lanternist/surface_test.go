@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/queue"
@@ -146,7 +147,7 @@ func (noMember) Reachable() bool          { return false }
 // api adds the metrics and the API's description of itself.
 func (s *surface) api(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	server, err := httpapi.New(httpapi.Config{Epoch: "1-1"}, httpapi.Parts{Metrics: registry}, daemon.Quiet)
+	server, err := httpapi.New(route.Config{Epoch: "1-1"}, httpapi.Parts{Metrics: registry}, daemon.Quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +161,7 @@ func (s *surface) api(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	node, err := front.Listen(t.Context(), httpapi.Config{Listen: "127.0.0.1:0"}, front.Options{Member: noMember{}}, daemon.Quiet)
+	node, err := front.Listen(t.Context(), route.Config{Listen: "127.0.0.1:0"}, front.Options{Member: noMember{}}, daemon.Quiet)
 	if err != nil {
 		t.Fatal(err)
 	}

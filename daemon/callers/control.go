@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/issuer"
 	accessrules "github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -20,7 +20,7 @@ import (
 // Control has the keys, issuers and rules in force. It lasts as long as the process, so that a deployment that is
 // opened again neither restores a revoked key nor opens the API. It is safe for concurrent use.
 type Control struct {
-	Ages httpapi.Ages // for access.max_staleness
+	Ages reads.Ages // for access.max_staleness
 
 	log         *slog.Logger
 	authority   *access.Authority // nil if the process has started without an access section

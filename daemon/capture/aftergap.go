@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
@@ -35,7 +35,7 @@ func (p *PendingGap) beginRecovery(ctx context.Context, s *Source, tables []*row
 			s.log.Warn("undelivered events lost with the earlier journal", "events", p.Undelivered)
 		}
 	}
-	entry := StoredRecovery{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: httpapi.Recovery{
+	entry := StoredRecovery{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: wire.Recovery{
 		Reasons: p.Info.Reasons, What: p.Info.What, From: p.Info.From, To: p.Info.To, Began: p.Info.Accepted, TablesTotal: len(tables),
 	}}
 	if p.Bridged {

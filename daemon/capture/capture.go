@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -162,7 +162,7 @@ func (c *Capture) read(ctx context.Context, hooks Hooks) error {
 }
 
 // SlotStatus returns how much log the slot retains on the server, or nil if that is not known.
-func (c *Capture) SlotStatus() *httpapi.SlotStatus { return c.slots.latest.Load() }
+func (c *Capture) SlotStatus() *wire.SlotStatus { return c.slots.latest.Load() }
 
 // showLoad shows the progress of loads until the returned function is called.
 func (c *Capture) showLoad(bar Progress) (stop func()) {
@@ -239,16 +239,16 @@ func (c *Capture) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
 }
 
 // LoadStatus returns the progress of loading tables.
-func (c *Capture) LoadStatus() httpapi.LoadStatus {
+func (c *Capture) LoadStatus() wire.LoadStatus {
 	p := c.loader.Progress()
 	p.Failing = append(p.Failing, c.Tables.Failing()...)
 	return loadStatus(p)
 }
 
-func loadStatus(p ingest.LoadProgress) httpapi.LoadStatus {
-	s := httpapi.LoadStatus{Loading: p.Loading, Rows: p.Rows, Total: p.Total}
+func loadStatus(p ingest.LoadProgress) wire.LoadStatus {
+	s := wire.LoadStatus{Loading: p.Loading, Rows: p.Rows, Total: p.Total}
 	for _, t := range p.Failing {
-		s.Failing = append(s.Failing, httpapi.LoadError(t))
+		s.Failing = append(s.Failing, wire.LoadError(t))
 	}
 	return s
 }

@@ -115,10 +115,10 @@ func lastCurrent(ctx context.Context, j *journal.Journal) (time.Time, error) {
 	return last.Parts[len(last.Parts)-1].CommitTime, nil
 }
 
-// RequestKeepalive implements httpapi.Source.
+// RequestKeepalive implements reads.Source.
 func (c *Capture) RequestKeepalive() { c.Reader.RequestKeepalive() }
 
-// Stats implements httpapi.Source. After a detached start, documents are as old as the journal's last transaction.
+// Stats implements reads.Source. After a detached start, documents are as old as the journal's last transaction.
 func (c *Capture) Stats() cdc.Stats {
 	stats := c.Reader.Stats()
 	if c.source.isDetached() {

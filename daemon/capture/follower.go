@@ -18,7 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -218,7 +218,7 @@ func (f *Follower) Lineage() Lineage {
 func (f *Follower) Tables() []*row.Schema { return f.leader.Load().tables }
 
 // LoadStatus returns the progress of loading tables.
-func (f *Follower) LoadStatus() httpapi.LoadStatus { return loadStatus(f.copier.progress()) }
+func (f *Follower) LoadStatus() wire.LoadStatus { return loadStatus(f.copier.progress()) }
 
 // RequestKeepalive has the leader ask the source where its log ends now.
 func (f *Follower) RequestKeepalive() { f.feed.Ask(0) }

@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/follow"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/cluster/pgstate"
 )
@@ -51,13 +51,13 @@ type unusableError struct{ error }
 const StateCopied = "state-copied"
 
 // Outage implements httpapi.Outages.
-func (w *outageWatch) Outage() *httpapi.Outage {
+func (w *outageWatch) Outage() *wire.Outage {
 	since := w.source.stores.RefusesStateCopy()
 	if since == nil {
 		return w.source.outage.Load()
 	}
 	// Without its state, the daemon cannot examine the source.
-	return &httpapi.Outage{
+	return &wire.Outage{
 		Since: since.UTC(), Reasons: []string{StateCopied}, What: []string{pgstate.ErrCopy.Error()},
 		Next: "correct journal.url or, if that database replaces the old one, run: " + identity.AcceptCommand,
 	}
@@ -65,7 +65,7 @@ func (w *outageWatch) Outage() *httpapi.Outage {
 
 // setOutage publishes why the source is not read. Either findings or failure may be nil. It logs only what is new.
 func (s *Source) setOutage(findings identity.Findings, failure error, next remedy) {
-	now := &httpapi.Outage{Since: time.Now().UTC(), Next: next.text, Heals: next.heals}
+	now := &wire.Outage{Since: time.Now().UTC(), Next: next.text, Heals: next.heals}
 	if now.Reasons, now.What = describeFindings(findings); failure != nil {
 		now.Reasons, now.What = append(now.Reasons, "source-unavailable"), append(now.What, strings.Join(strings.Fields(failure.Error()), " "))
 	}
@@ -229,12 +229,12 @@ func (w *outageWatch) accept(ctx context.Context, e *examination) error {
 }
 
 // AcceptGap implements httpapi.Outages.
-func (w *outageWatch) AcceptGap(ctx context.Context) (httpapi.AcceptedGap, error) {
+func (w *outageWatch) AcceptGap(ctx context.Context) (wire.AcceptedGap, error) {
 	if w.Outage() == nil {
 		if !w.stats().Connected {
-			return httpapi.AcceptedGap{}, errors.New("the daemon cannot reach the source now; see: lanternist status")
+			return wire.AcceptedGap{}, errors.New("the daemon cannot reach the source now; see: lanternist status")
 		}
-		return httpapi.AcceptedGap{}, nil
+		return wire.AcceptedGap{}, nil
 	}
 	w.accepting.Lock()
 	defer w.accepting.Unlock()
@@ -245,7 +245,7 @@ func (w *outageWatch) AcceptGap(ctx context.Context) (httpapi.AcceptedGap, error
 		}
 	}
 	if err != nil || e.pending == nil {
-		return httpapi.AcceptedGap{}, err
+		return wire.AcceptedGap{}, err
 	}
-	return httpapi.AcceptedGap{Accepted: true, From: e.pending.Info.From, NewJournal: e.pending.Anew}, nil
+	return wire.AcceptedGap{Accepted: true, From: e.pending.Info.From, NewJournal: e.pending.Anew}, nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -27,7 +27,7 @@ const (
 
 // StoredRecovery is a stored recovery.
 type StoredRecovery struct {
-	httpapi.Recovery
+	wire.Recovery
 	Journal string       `json:"journal"` // its identity
 	Offset  event.Offset `json:"offset"`  // of the gap
 	Counted event.Offset `json:"counted"` // the differences up to here are counted
@@ -62,14 +62,14 @@ func AddRecovery(ctx context.Context, store control.Store, e StoredRecovery) err
 	if err != nil {
 		return err
 	}
-	e.Number, e.State, e.Counted, e.Tables = 1, httpapi.RecoveryRunning, e.Offset, []httpapi.RecoveredTable{}
+	e.Number, e.State, e.Counted, e.Tables = 1, wire.RecoveryRunning, e.Offset, []wire.RecoveredTable{}
 	if len(l) > 0 {
 		last := &l[len(l)-1]
 		if last.Journal == e.Journal && last.To == e.To {
 			return nil
 		}
-		if e.Number = last.Number + 1; last.State == httpapi.RecoveryRunning {
-			last.State, last.Ended = httpapi.RecoverySuperseded, e.Began
+		if e.Number = last.Number + 1; last.State == wire.RecoveryRunning {
+			last.State, last.Ended = wire.RecoverySuperseded, e.Began
 		}
 	}
 	return append(l[max(0, len(l)+1-maxEntries):], e).write(ctx, store)

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -33,13 +33,13 @@ func (e *StoredRecovery) count(ev *event.Event) {
 const otherTables = "(others)"
 
 // table returns the figures of a table, which it adds if they are missing.
-func (e *StoredRecovery) table(name string) *httpapi.RecoveredTable {
-	at, found := slices.BinarySearchFunc(e.Tables, name, func(t httpapi.RecoveredTable, name string) int { return strings.Compare(t.Table, name) })
+func (e *StoredRecovery) table(name string) *wire.RecoveredTable {
+	at, found := slices.BinarySearchFunc(e.Tables, name, func(t wire.RecoveredTable, name string) int { return strings.Compare(t.Table, name) })
 	if !found && len(e.Tables) >= maxTables && name != otherTables {
 		return e.table(otherTables)
 	}
 	if !found {
-		e.Tables = slices.Insert(e.Tables, at, httpapi.RecoveredTable{Table: name})
+		e.Tables = slices.Insert(e.Tables, at, wire.RecoveredTable{Table: name})
 	}
 	return &e.Tables[at]
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 // register adds the metrics of the last recovery.
@@ -28,14 +28,14 @@ func (e StoredRecovery) age() float64 {
 	switch e.State {
 	case "":
 		return math.Inf(1)
-	case httpapi.RecoveryRunning:
+	case wire.RecoveryRunning:
 		return 0
 	}
 	return time.Since(e.Ended).Seconds()
 }
 
 func (e StoredRecovery) tablesLeft() float64 {
-	if e.State != httpapi.RecoveryRunning {
+	if e.State != wire.RecoveryRunning {
 		return 0
 	}
 	return float64(e.TablesTotal - e.TablesDone)

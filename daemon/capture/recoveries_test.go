@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -26,12 +26,12 @@ func openStore(t *testing.T) control.Store {
 func TestAddIsBoundedAndRepeatable(t *testing.T) {
 	store := openStore(t)
 	for n := range 2 * (maxEntries + 5) {
-		if err := AddRecovery(t.Context(), store, StoredRecovery{Recovery: httpapi.Recovery{To: strconv.Itoa(n / 2)}}); err != nil {
+		if err := AddRecovery(t.Context(), store, StoredRecovery{Recovery: wire.Recovery{To: strconv.Itoa(n / 2)}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	l, err := ReadRecoveries(t.Context(), store)
-	if err != nil || len(l) != maxEntries || l[0].Number != 6 || l[0].State != httpapi.RecoverySuperseded || l[maxEntries-1].State != httpapi.RecoveryRunning {
+	if err != nil || len(l) != maxEntries || l[0].Number != 6 || l[0].State != wire.RecoverySuperseded || l[maxEntries-1].State != wire.RecoveryRunning {
 		t.Errorf("the list is %+v: %v", l, err)
 	}
 }

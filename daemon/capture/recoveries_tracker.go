@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
@@ -46,7 +47,7 @@ func OpenRecoveryTracker(ctx context.Context, h *kind.Host) (kind.Service, error
 }
 
 // recoveries returns the list for the status, the newest first.
-func (t *RecoveryTracker) recoveries() (all []httpapi.Recovery) {
+func (t *RecoveryTracker) recoveries() (all []wire.Recovery) {
 	for _, e := range slices.Backward(*t.list.Load()) {
 		all = append(all, e.Recovery)
 	}
@@ -62,12 +63,12 @@ func (t *RecoveryTracker) last() StoredRecovery {
 }
 
 func (t *RecoveryTracker) run(ctx context.Context) {
-	for failing := false; t.last().State == httpapi.RecoveryRunning; {
+	for failing := false; t.last().State == wire.RecoveryRunning; {
 		err := t.update(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
 			t.host.Logger.Warn("progress of the recovery not updated", "error", err)
 		}
-		if failing = err != nil; failing || t.last().State != httpapi.RecoveryRunning {
+		if failing = err != nil; failing || t.last().State != wire.RecoveryRunning {
 			t.host.Journal.Release(claimant) // figures must not fill the journal
 		} else {
 			t.host.Journal.Retain(claimant, t.last().Counted)
@@ -90,7 +91,7 @@ func (t *RecoveryTracker) update(ctx context.Context) error {
 	}
 	done := e.TablesDone == e.TablesTotal
 	if done {
-		e.State, e.Ended = httpapi.RecoveryDone, time.Now().UTC()
+		e.State, e.Ended = wire.RecoveryDone, time.Now().UTC()
 	}
 	if done || e.Counted != t.last().Counted {
 		if err := l.write(ctx, t.host.Control); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 const (
@@ -28,7 +28,7 @@ const slotLimitQuery = `SELECT greatest(max(setting::bigint), 0) * 1048576 FROM 
 
 // slotWatch knows how much log the slot retains on the server, and which transaction is the reason.
 type slotWatch struct {
-	latest atomic.Pointer[httpapi.SlotStatus]
+	latest atomic.Pointer[wire.SlotStatus]
 }
 
 // run asks the server until ctx ends. It calls guard each time with the connection; guard returns the tables that
@@ -80,13 +80,13 @@ func (w *slotWatch) look(ctx context.Context, source cdc.Config, conn **pgx.Conn
 	if err != nil {
 		return nil, err
 	}
-	s := &httpapi.SlotStatus{Restart: use.RestartLSN.String(), RetainedBytes: use.Retained, WALStatus: use.WALStatus, Seen: time.Now().UTC()}
+	s := &wire.SlotStatus{Restart: use.RestartLSN.String(), RetainedBytes: use.Retained, WALStatus: use.WALStatus, Seen: time.Now().UTC()}
 	if err := (*conn).QueryRow(ctx, slotLimitQuery).Scan(&s.LimitBytes); err != nil {
 		return nil, fmt.Errorf("read max_slot_wal_keep_size: %w", err)
 	}
 	s.Refused = guard(ctx, *conn)
 	if h := use.Holder; h != nil {
-		s.Holder = &httpapi.SlotHolder{
+		s.Holder = &wire.SlotHolder{
 			PID: h.PID, Prepared: h.Prepared, XID: h.XID, Database: h.Database, User: h.User, Application: h.Application,
 			State: h.State, Seconds: h.Age.Seconds(), Text: h.String(),
 		}

@@ -26,7 +26,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -66,11 +66,11 @@ type Source struct {
 
 	tablesDigest string // from before SetUp has read the catalog; "" if it has not
 
-	waits  bool                           // the daemon keeps running during an outage
-	facts  *identity.Facts                // with which AllowOutage has found no outage, or nil
-	stored []*row.Schema                  // the captured tables of a detached start, or none
-	outage atomic.Pointer[httpapi.Outage] // why the daemon cannot read the source; nil while it can
-	system atomic.Pointer[string]         // see httpapi.Outage.System; may be nil
+	waits  bool                        // the daemon keeps running during an outage
+	facts  *identity.Facts             // with which AllowOutage has found no outage, or nil
+	stored []*row.Schema               // the captured tables of a detached start, or none
+	outage atomic.Pointer[wire.Outage] // why the daemon cannot read the source; nil while it can
+	system atomic.Pointer[string]      // see wire.Outage.System; may be nil
 
 	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
 	loads   *cluster.LoadKeeper         // set by OpenJournal; nil without a cluster

@@ -9,7 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/ingest"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -49,11 +50,11 @@ type ConfirmerConfig struct {
 	// AddsTenants reports that views get new tenants without an apply. A read of all tenants then waits for them.
 	AddsTenants bool
 	// Outage returns why the source is not read, or nil. It may then have gone back, and give out old positions again.
-	Outage func() *httpapi.Outage
-	Stream httpapi.Source
+	Outage func() *wire.Outage
+	Stream reads.Source
 }
 
-// Confirmer implements httpapi.Confirmer. It is safe for concurrent use.
+// Confirmer implements reads.Confirmer. It is safe for concurrent use.
 type Confirmer struct {
 	cfg     ConfirmerConfig
 	looks   *looker
@@ -80,9 +81,9 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 		check, next := c.cfg.Tables.LastCheck()
 		current := map[string]*views.View{}
 		for _, name := range c.cfg.Deployment.ProjectorNames() {
-			if s, ok := c.scopeOf(httpapi.ConfirmRequest{Projector: name}); ok {
+			if s, ok := c.scopeOf(wire.ConfirmRequest{Projector: name}); ok {
 				current[name] = s.View
-				c.conclude(httpapi.ConfirmRequest{Projector: name}, s, check, check.Moment)
+				c.conclude(wire.ConfirmRequest{Projector: name}, s, check, check.Moment)
 			}
 		}
 		c.covered.keep(current)
@@ -97,8 +98,8 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 // streamWait is how long an attempt waits for the stream. That usually saves a second look.
 const streamWait = 10 * time.Millisecond
 
-// Confirm implements httpapi.Confirmer.
-func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
+// Confirm implements reads.Confirmer.
+func (c *Confirmer) Confirm(ctx context.Context, q wire.ConfirmRequest) wire.Confirmation {
 	if outage := c.cfg.Outage(); outage != nil {
 		return hold("the daemon does not read the source: " + strings.Join(outage.Reasons, ", "))
 	}
@@ -110,7 +111,7 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 		return hold(holdMoving)
 	}
 	if floor, ok := c.covered.floor(s, q.LSN, c.looks.isAway()); ok {
-		return httpapi.Confirmation{Floor: floor}
+		return wire.Confirmation{Floor: floor}
 	}
 	check, _ := c.cfg.Tables.LastCheck()
 	// A further migration can end a pause. Other holds end without a look.
@@ -121,7 +122,7 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 }
 
 // confirmByLook looks at the catalog, and performs the step that decide returns.
-func (c *Confirmer) confirmByLook(ctx context.Context, q httpapi.ConfirmRequest, s scope, check ingest.Check) httpapi.Confirmation {
+func (c *Confirmer) confirmByLook(ctx context.Context, q wire.ConfirmRequest, s scope, check ingest.Check) wire.Confirmation {
 	_, wasSeen := c.covered.floor(s, q.LSN, true)
 	seen, ok := c.looks.look(ctx, s.signs(check), s.names(check), wasSeen || q.LSN <= check.Flushed)
 	found := findings{answered: ok, away: !ok && c.looks.isAway(), checked: q.LSN <= check.Flushed && len(s.unknown) == 0}
@@ -129,7 +130,7 @@ func (c *Confirmer) confirmByLook(ctx context.Context, q httpapi.ConfirmRequest,
 		found.early, found.running = seen.Inserted < q.LSN, q.XID != 0 && seen.Running(q.XID)
 		found.newTenant, found.changed = s.newTenant(check, seen.named, c.cfg.Tables), !s.isUnchanged(check, seen)
 	} else if floor, covered := c.covered.floor(s, q.LSN, true); covered && found.away {
-		return httpapi.Confirmation{Floor: floor}
+		return wire.Confirmation{Floor: floor}
 	}
 	switch next, held := decide(found, c.cfg.AddsTenants); next {
 	case stepHold:
@@ -154,14 +155,14 @@ func (c *Confirmer) confirmByLook(ctx context.Context, q httpapi.ConfirmRequest,
 }
 
 // conclude returns the verdict on a scope whose migrations up to a moment are known to a check, and remembers it.
-func (c *Confirmer) conclude(q httpapi.ConfirmRequest, looked scope, check ingest.Check, at cdc.Moment) httpapi.Confirmation {
+func (c *Confirmer) conclude(q wire.ConfirmRequest, looked scope, check ingest.Check, at cdc.Moment) wire.Confirmation {
 	s, ok := c.scopeOf(q)
 	if !ok || !s.same(looked) {
 		return hold(holdMoving)
 	}
 	if streamed, _ := c.cfg.Mirror.Progress(); s.needsStream(check, streamed) {
 		if streamed.LSN < q.LSN {
-			return httpapi.Confirmation{Hold: "the stream has not reached it", Early: true}
+			return wire.Confirmation{Hold: "the stream has not reached it", Early: true}
 		}
 		at.Settled, at.Flushed = min(at.Settled, streamed.LSN), min(at.Flushed, streamed.LSN)
 	}

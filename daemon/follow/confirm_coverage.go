@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -29,7 +29,7 @@ type cover struct {
 }
 
 // add records the verdict on a scope at a moment, unless it is a hold.
-func (c *coverage) add(s scope, at cdc.Moment, verdict httpapi.Confirmation) {
+func (c *coverage) add(s scope, at cdc.Moment, verdict wire.Confirmation) {
 	if verdict.Hold != "" || len(s.unknown) > 0 {
 		return
 	}

@@ -1,11 +1,11 @@
 package follow
 
 import (
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/views/trust"
 )
 
-func hold(reason string) httpapi.Confirmation { return httpapi.Confirmation{Hold: reason} }
+func hold(reason string) wire.Confirmation { return wire.Confirmation{Hold: reason} }
 
 const (
 	holdMoving    = "it is being moved or changed"
@@ -40,14 +40,14 @@ const (
 )
 
 // decide returns what follows a look, with the hold if that ends the attempt.
-func decide(f findings, addsTenants bool) (step, httpapi.Confirmation) {
+func decide(f findings, addsTenants bool) (step, wire.Confirmation) {
 	switch {
 	case !f.answered && f.away && f.checked:
-		return stepLastCheck, httpapi.Confirmation{}
+		return stepLastCheck, wire.Confirmation{}
 	case !f.answered:
 		return stepHold, hold(holdAway)
 	case f.early:
-		return stepHold, httpapi.Confirmation{Hold: "the source has not reached it", Early: true}
+		return stepHold, wire.Confirmation{Hold: "the source has not reached it", Early: true}
 	case f.running:
 		return stepHold, hold("its transaction is not visible yet")
 	case f.newTenant != "" && addsTenants:
@@ -55,21 +55,21 @@ func decide(f findings, addsTenants bool) (step, httpapi.Confirmation) {
 	case f.newTenant != "":
 		return stepHold, hold("tenant " + f.newTenant + " is not part of it yet; run `lanternist apply`")
 	case f.changed:
-		return stepNewCheck, httpapi.Confirmation{}
+		return stepNewCheck, wire.Confirmation{}
 	}
-	return stepConclude, httpapi.Confirmation{}
+	return stepConclude, wire.Confirmation{}
 }
 
 // verdictOf returns what the known migrations demand of a read.
-func verdictOf(a trust.Answer) httpapi.Confirmation {
+func verdictOf(a trust.Answer) wire.Confirmation {
 	if len(a.Reasons) == 0 {
-		return httpapi.Confirmation{Floor: a.Floor}
+		return wire.Confirmation{Floor: a.Floor}
 	}
 	switch r := a.Reasons[0]; r.Cause {
 	case trust.TenantPaused:
-		return httpapi.Confirmation{Hold: "tenant " + r.Tenant + ": " + r.Why, Paused: true}
+		return wire.Confirmation{Hold: "tenant " + r.Tenant + ": " + r.Why, Paused: true}
 	case trust.Paused:
-		return httpapi.Confirmation{Hold: r.Why, Paused: true}
+		return wire.Confirmation{Hold: r.Why, Paused: true}
 	case trust.Rebuilding:
 		return hold("it is being rebuilt after a migration")
 	case trust.InDoubt:

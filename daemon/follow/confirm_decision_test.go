@@ -3,7 +3,7 @@ package follow
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/trust"
@@ -35,10 +35,10 @@ func TestEveryResultOfALook(t *testing.T) {
 
 func TestVerdicts(t *testing.T) {
 	a := trust.Answer{Floor: mirror.Progress{LSN: 3}}
-	if got := verdictOf(a); got != (httpapi.Confirmation{Floor: a.Floor}) {
+	if got := verdictOf(a); got != (wire.Confirmation{Floor: a.Floor}) {
 		t.Errorf("without a reason: got %+v", got)
 	}
-	for cause, want := range map[trust.Cause]httpapi.Confirmation{
+	for cause, want := range map[trust.Cause]wire.Confirmation{
 		trust.TenantPaused: {Hold: "tenant a: why", Paused: true},
 		trust.Paused:       {Hold: "why", Paused: true},
 		trust.Rebuilding:   {Hold: "it is being rebuilt after a migration"},

@@ -8,8 +8,8 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/eventstore/folds"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -29,7 +29,7 @@ type scope struct {
 }
 
 // scopeOf reports false if the node that asks does not run the projector, or composes claims by another definition.
-func (c *Confirmer) scopeOf(q httpapi.ConfirmRequest) (scope, bool) {
+func (c *Confirmer) scopeOf(q wire.ConfirmRequest) (scope, bool) {
 	p, ok := c.cfg.Deployment.ProjectorState(q.Projector)
 	if !ok || q.Composes == "" && q.Remote && p.Local || q.Composes != "" && q.Composes != rules.ClaimsVersionOf(p.View) {
 		return scope{}, false
@@ -143,7 +143,7 @@ func (s scope) newTenant(check ingest.Check, named []*row.Schema, tables *ingest
 
 // verdict returns what the known migrations demand of a read. unseen may be nil. Watermark and stale tenants are
 // left to the node that runs the projector.
-func (s scope) verdict(m *mirror.Mirror, unseen func(oid uint32) bool) httpapi.Confirmation {
+func (s scope) verdict(m *mirror.Mirror, unseen func(oid uint32) bool) wire.Confirmation {
 	p := trust.Projector{
 		View:       func() *views.View { return s.View },
 		Rebuilding: s.isSwitching(),

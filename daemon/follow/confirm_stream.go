@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 )
 
@@ -15,7 +15,7 @@ const heardWithin = 500 * time.Millisecond
 // isOfStream reports whether a token belongs to the history that the stream reads. After a failover that loses commits,
 // the new primary gives out positions that the daemon has passed on the old one. So a token without an epoch needs a
 // stream that is alive.
-func (c *Confirmer) isOfStream(ctx context.Context, q httpapi.ConfirmRequest) bool {
+func (c *Confirmer) isOfStream(ctx context.Context, q wire.ConfirmRequest) bool {
 	stream := c.cfg.Stream
 	if q.HasEpoch {
 		return true

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 // fakeStream calls asked for each request of a keepalive.
@@ -31,7 +31,7 @@ func TestBareTokenNeedsALiveStream(t *testing.T) {
 			s.asked = func() { s.stats.Keepalive.Time = time.Now() }
 		}
 		confirmer := &Confirmer{cfg: ConfirmerConfig{Stream: s}}
-		if got := confirmer.isOfStream(ctx, httpapi.ConfirmRequest{LSN: 5, HasEpoch: c.hasEpoch}); got != c.want {
+		if got := confirmer.isOfStream(ctx, wire.ConfirmRequest{LSN: 5, HasEpoch: c.hasEpoch}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 		cancel()

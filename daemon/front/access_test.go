@@ -9,8 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/accesstest"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -22,10 +23,10 @@ type guardedNode struct {
 	log  accesstest.Log
 }
 
-func (w *world) guardedNode(name string, change ...func(*httpapi.Config)) *guardedNode {
+func (w *world) guardedNode(name string, change ...func(*route.Config)) *guardedNode {
 	n := &guardedNode{}
 	w.log = n.log.Logger(slog.LevelDebug)
-	n.node = w.node(name, append(change, func(c *httpapi.Config) { c.Token, c.Access = accesstest.Secret+accesstest.Token, &n.keys })...)
+	n.node = w.node(name, append(change, func(c *route.Config) { c.Token, c.Access = accesstest.Secret+accesstest.Token, &n.keys })...)
 	n.log.Take()
 	return n
 }
@@ -125,7 +126,7 @@ func TestNodesShareReportsWhileNoneHoldsAView(t *testing.T) {
 	a, b, c := w.node("a"), w.node("b"), w.node("c")
 	report := func(age time.Duration) sinks {
 		at := time.Now().Add(-age)
-		return sinks{reports: map[string]httpapi.Position{"orders.cache": {Generation: 1, Time: at, Current: at}}}
+		return sinks{reports: map[string]reads.Position{"orders.cache": {Generation: 1, Time: at, Current: at}}}
 	}
 	newer := report(time.Minute)
 	a.front.SetReader(newer)

@@ -8,7 +8,9 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -18,23 +20,23 @@ const confirmPath = InternalPath + "confirm"
 // confirmBytesMax bounds requests and answers.
 const confirmBytesMax = 1 << 20
 
-var _ httpapi.Confirmer = (*Front)(nil)
+var _ reads.Confirmer = (*Front)(nil)
 
-// Confirm implements httpapi.Confirmer for a follower.
-func (f *Front) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
+// Confirm implements reads.Confirmer for a follower.
+func (f *Front) Confirm(ctx context.Context, q wire.ConfirmRequest) wire.Confirmation {
 	leader := f.state.Load().holders[cluster.Source]
 	if !leader.alive || leader.self {
-		return httpapi.Confirmation{Hold: "no leader can look for migrations"}
+		return wire.Confirmation{Hold: "no leader can look for migrations"}
 	}
 	c, err := f.peers.confirm(ctx, leader.address, q)
 	if err != nil {
 		f.log.Debug("token not confirmed by the leader", "node", leader.name, "error", err)
-		return httpapi.Confirmation{Hold: "node " + leader.name + " has not answered whether there was a migration"}
+		return wire.Confirmation{Hold: "node " + leader.name + " has not answered whether there was a migration"}
 	}
 	return c
 }
 
-func (p *peers) confirm(ctx context.Context, address string, q httpapi.ConfirmRequest) (c httpapi.Confirmation, err error) {
+func (p *peers) confirm(ctx context.Context, address string, q wire.ConfirmRequest) (c wire.Confirmation, err error) {
 	body, err := json.Marshal(q)
 	if err != nil {
 		return c, err
@@ -60,14 +62,14 @@ func (p *peers) confirm(ctx context.Context, address string, q httpapi.ConfirmRe
 }
 
 func (f *Front) serveConfirm(w http.ResponseWriter, r *http.Request) {
-	var q httpapi.ConfirmRequest
+	var q wire.ConfirmRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, confirmBytesMax)).Decode(&q); err != nil {
-		httpapi.Refuse(w, http.StatusBadRequest, 0, "the body is not a token to confirm: "+err.Error())
+		route.Refuse(w, http.StatusBadRequest, 0, "the body is not a token to confirm: "+err.Error())
 		return
 	}
 	s := f.state.Load()
 	if !s.leads() {
-		httpapi.Refuse(w, http.StatusServiceUnavailable, 0, "node "+f.peers.self+" is not the leader")
+		route.Refuse(w, http.StatusServiceUnavailable, 0, "node "+f.peers.self+" is not the leader")
 		return
 	}
 	writeJSON(w, s.local.Reads().Confirm(r.Context(), q))

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -116,7 +116,7 @@ func (f *Front) hold(q *request, s *state, pause time.Duration) bool {
 	}
 	switch {
 	case q.r.Context().Err() != nil:
-		httpapi.Refuse(q.w, statusClientGone, 0, "the client has gone")
+		route.Refuse(q.w, statusClientGone, 0, "the client has gone")
 	case f.isClosing():
 		f.giveUp(q, http.StatusServiceUnavailable, fmt.Sprintf("node %s is stopping", f.peers.self))
 	case q.write:
@@ -153,9 +153,9 @@ func (f *Front) giveUp(q *request, status int, why string) {
 	case q.r.Pattern == statusRoute:
 		f.serveStatusWithoutLeader(q.w, why)
 	case q.write:
-		httpapi.Refuse(q.w, status, time.Second, "nothing was changed: "+why)
+		route.Refuse(q.w, status, time.Second, "nothing was changed: "+why)
 	default:
-		httpapi.Refuse(q.w, status, time.Second, why)
+		route.Refuse(q.w, status, time.Second, why)
 	}
 }
 

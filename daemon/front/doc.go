@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   - The client is checked before its request is routed. A node that gets a forwarded request checks and routes it again.
-//   - With httpapi.Config.Access, a forwarded request has the client's own credential. Only the node that was asked
+//   - With route.Config.Access, a forwarded request has the client's own credential. Only the node that was asked
 //     audits it and counts it against the client's limits.
 //   - The token alone opens no route between nodes, and does not make a request a forwarded one.
 //   - A request is forwarded once: a node refuses a forwarded request for a duty that it does not hold.

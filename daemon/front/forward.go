@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // The headers between nodes.
 const (
 	originHeader   = "Lanternist-Forwarded-By" // the name of the node that a client has asked
 	instanceHeader = "Lanternist-Instance"     // proves that name: see IsFromNode
-	refusedHeader  = httpapi.NotRunHeader      // of an answer: the request was not run, and may be sent again
+	refusedHeader  = route.NotRunHeader        // of an answer: the request was not run, and may be sent again
 	locationHeader = "Lanternist-Location"     // of an answer: Location without http.prefix
 )
 
@@ -50,8 +50,8 @@ var errLate = errors.New("it has not answered in time")
 
 // refuseForwarded answers a forwarded request that was not run.
 func refuseForwarded(w http.ResponseWriter, why string) {
-	w.Header().Set(refusedHeader, httpapi.NotRun)
-	httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, why)
+	w.Header().Set(refusedHeader, route.NotRun)
+	route.Refuse(w, http.StatusServiceUnavailable, time.Second, why)
 }
 
 // forward sends a request to another node, and reports whether the client has got an answer.
@@ -150,7 +150,7 @@ func (f *Front) unanswered(q *request, h holder, sent bool, err error) bool {
 	}
 	f.metrics.forwarded(outcomeUnknown)
 	f.log.Debug("outcome of a forwarded request unknown", "route", q.r.Pattern, "node", h.name, "error", err)
-	httpapi.Refuse(q.w, http.StatusBadGateway, 0, fmt.Sprintf("the outcome is unknown: the request was sent to node %s, which has not answered (%v); "+
+	route.Refuse(q.w, http.StatusBadGateway, 0, fmt.Sprintf("the outcome is unknown: the request was sent to node %s, which has not answered (%v); "+
 		"check whether it has taken effect before you repeat it", h.name, err))
 	return true
 }
@@ -165,7 +165,7 @@ func (f *Front) misconfigured(q *request, why string) bool {
 // relay passes an answer to the client, unless the other node has not run the request. begin was read from its body.
 func (f *Front) relay(q *request, h holder, res *http.Response, begin []byte) bool {
 	switch refused := res.Header.Get(refusedHeader); {
-	case refused == httpapi.NotRun, refused != "" && q.plain: // the sinks may answer the next attempt
+	case refused == route.NotRun, refused != "" && q.plain: // the sinks may answer the next attempt
 		f.metrics.forwarded(outcomeRefused)
 		q.why = detailOf(res.StatusCode, begin)
 		return false

@@ -15,6 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -52,13 +54,13 @@ type Reader interface {
 	// Views returns the names of the cluster's views. It reports false until it has read them.
 	Views() ([]string, bool)
 	// View returns a view that can be read, or nil.
-	View(name string) *httpapi.View
+	View(name string) *reads.View
 	// Unreadable returns why a view cannot be read. It returns "" if it can, or if it was added and has no documents yet.
 	Unreadable(name string) string
 	// NeedsHolder reports whether a view is unreadable only because this node cannot compile its definition.
 	NeedsHolder(name string) bool
 	// Reports returns the last position that was reported for each projector. The caller must not change the map.
-	Reports() map[string]httpapi.Position
+	Reports() map[string]reads.Position
 }
 
 // Role is the role that a node's Server was made for.
@@ -71,12 +73,12 @@ const (
 )
 
 // InternalPath begins the paths of the routes between nodes. They refuse clients, and are never forwarded.
-const InternalPath = httpapi.NodesPath
+const InternalPath = route.NodesPath
 
 // Front is the port of a node. It implements httpapi.Node, and is safe for concurrent use.
 type Front struct {
 	options Options
-	cfg     httpapi.Config
+	cfg     route.Config
 	log     *slog.Logger
 	port    *httpapi.Port
 	mux     *http.ServeMux
@@ -99,7 +101,7 @@ type Front struct {
 var _ httpapi.Node = (*Front)(nil)
 
 // Listen takes the port, and answers until Close is called. Config.Epoch is not needed.
-func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger) (*Front, error) {
+func Listen(ctx context.Context, cfg route.Config, o Options, log *slog.Logger) (*Front, error) {
 	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/views/plan"
@@ -21,7 +22,7 @@ import (
 func TestClientIsCheckedFirst(t *testing.T) {
 	const page = "https://app.example.com"
 	w := newWorld(t)
-	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.CORS = []string{page} })
+	a, b := w.node("a"), w.node("b", func(c *route.Config) { c.CORS = []string{page} })
 	a.lead()
 	b.front.Handle(InternalPath+"echo", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
@@ -81,7 +82,7 @@ func TestRequestIsForwardedOnce(t *testing.T) {
 func TestOtherTokenIsNamed(t *testing.T) {
 	w := newWorld(t)
 	w.node("a").lead()
-	b := w.node("b", func(c *httpapi.Config) { c.Token = "other" })
+	b := w.node("b", func(c *route.Config) { c.Token = "other" })
 	b.send("POST /v1/apply").want(t, 503, "nothing was changed", "give all nodes the same http.token")
 }
 
@@ -95,7 +96,7 @@ func TestTLS(t *testing.T) {
 	cert, key := filepath.Join(t.TempDir(), "cert.pem"), filepath.Join(t.TempDir(), "key.pem")
 	must(t, os.WriteFile(cert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw}), 0o600))
 	must(t, os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
-	secure := func(c *httpapi.Config) { c.TLSCert, c.TLSKey = cert, key }
+	secure := func(c *route.Config) { c.TLSCert, c.TLSKey = cert, key }
 	w.node("a", secure).lead()
 	w.node("b", secure).send("GET /v1/views").want(t, 503, "cluster.ca_file")
 	w.options.CAFile = tlsproxy.NewAuthority(t).File

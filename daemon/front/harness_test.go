@@ -21,6 +21,9 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -134,9 +137,9 @@ func (w *world) edit(node string, edit func(*cluster.Node)) {
 }
 
 // node is a node with a proxy before its port, through which only other nodes reach it. It implements Member,
-// httpapi.Source, httpapi.Documents and httpapi.Projector.
+// reads.Source, reads.Documents and reads.Projector.
 type node struct {
-	httpapi.Projector // the methods that no test uses
+	reads.Projector // the methods that no test uses
 	*world
 	name  string
 	front *Front
@@ -149,10 +152,10 @@ type node struct {
 	rebuilds int
 }
 
-func (w *world) node(name string, change ...func(*httpapi.Config)) *node {
+func (w *world) node(name string, change ...func(*route.Config)) *node {
 	w.t.Helper()
 	n := &node{world: w, name: name, advanced: make(chan struct{})}
-	cfg, options := httpapi.Config{Listen: "127.0.0.1:0", Token: token, Wait: patience, StopTimeout: 100 * time.Millisecond}, w.options
+	cfg, options := route.Config{Listen: "127.0.0.1:0", Token: token, Wait: patience, StopTimeout: 100 * time.Millisecond}, w.options
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -180,7 +183,7 @@ func (n *node) open(role Role, withView bool, change ...func(*httpapi.Parts)) *h
 	parts, cfg := n.parts, n.front.cfg
 	parts.Node, parts.Source, parts.Metrics, cfg.Epoch = n.front, n, prometheus.NewRegistry(), epoch
 	if withView {
-		parts.Views = []*httpapi.View{{Definition: n.view, Cache: &httpapi.CacheSink{Documents: n, Projector: n}}}
+		parts.Views = []*reads.View{{Definition: n.view, Cache: &reads.CacheSink{Documents: n, Projector: n}}}
 	}
 	parts.Confirmer = noMigrations{}
 	for _, c := range change {
@@ -357,22 +360,22 @@ func into[T any](t *testing.T, r reply) (v T) {
 type sinks struct {
 	unreadable  string
 	needsHolder bool
-	reports     map[string]httpapi.Position
+	reports     map[string]reads.Position
 }
 
 func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/expired"):
 		w.Header().Set("Lanternist-As-Of", "must not reach the client")
-		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, "not composed")
+		route.Refuse(w, http.StatusServiceUnavailable, time.Second, "not composed")
 	case strings.HasSuffix(r.URL.Path, "/deleted"):
 		w.Header().Set("Lanternist-Read-From", "sink")
-		httpapi.Refuse(w, http.StatusNotFound, 0, "no document in the sink")
+		route.Refuse(w, http.StatusNotFound, 0, "no document in the sink")
 	case strings.HasSuffix(r.URL.Path, "/withdrawn"):
 		w.Header().Set("Lanternist-Outdated", "true")
-		httpapi.Refuse(w, http.StatusServiceUnavailable, 0, "a dead letter in the sink")
+		route.Refuse(w, http.StatusServiceUnavailable, 0, "a dead letter in the sink")
 	case r.URL.Query().Has("typo"):
-		httpapi.Refuse(w, http.StatusUnprocessableEntity, 0, "refused by the reader")
+		route.Refuse(w, http.StatusUnprocessableEntity, 0, "refused by the reader")
 	default:
 		writeJSON(w, map[string]string{"by": "sink"})
 	}
@@ -382,18 +385,18 @@ func (sinks) Views() ([]string, bool)    { return []string{"orders"}, true }
 func (s sinks) Unreadable(string) string { return s.unreadable }
 func (s sinks) NeedsHolder(string) bool  { return s.needsHolder }
 
-func (s sinks) Reports() map[string]httpapi.Position { return s.reports }
+func (s sinks) Reports() map[string]reads.Position { return s.reports }
 
-func (s sinks) View(name string) *httpapi.View {
+func (s sinks) View(name string) *reads.View {
 	if name != "orders" || s.unreadable != "" {
 		return nil
 	}
-	return &httpapi.View{}
+	return &reads.View{}
 }
 
 // noMigrations confirms every token. The nodes of these tests have no source to look at.
 type noMigrations struct{}
 
-func (noMigrations) Confirm(context.Context, httpapi.ConfirmRequest) httpapi.Confirmation {
-	return httpapi.Confirmation{}
+func (noMigrations) Confirm(context.Context, wire.ConfirmRequest) wire.Confirmation {
+	return wire.Confirmation{}
 }

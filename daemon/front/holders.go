@@ -12,7 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -31,7 +33,7 @@ type ownKey struct{}
 func (f *Front) serveOwn(w http.ResponseWriter, r *http.Request, path string) {
 	local := f.state.Load().local
 	if local == nil {
-		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, f.why())
+		route.Refuse(w, http.StatusServiceUnavailable, time.Second, f.why())
 		return
 	}
 	r = r.Clone(context.WithValue(r.Context(), ownKey{}, true))
@@ -40,7 +42,7 @@ func (f *Front) serveOwn(w http.ResponseWriter, r *http.Request, path string) {
 }
 
 // AskHolders implements httpapi.Node.
-func (f *Front) AskHolders(ctx context.Context, path string) []httpapi.Answer {
+func (f *Front) AskHolders(ctx context.Context, path string) []reads.Answer {
 	if ctx.Value(ownKey{}) != nil {
 		return nil
 	}
@@ -51,14 +53,14 @@ func (f *Front) AskHolders(ctx context.Context, path string) []httpapi.Answer {
 func hasDuty(_ holder, duties []string) bool { return len(duties) > 0 }
 
 // ask sends a GET to the chosen nodes. The answers are ordered by node.
-func (f *Front) ask(ctx context.Context, path string, chosen func(h holder, duties []string) bool) []httpapi.Answer {
+func (f *Front) ask(ctx context.Context, path string, chosen func(h holder, duties []string) bool) []reads.Answer {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	s := f.state.Load()
-	var answers []httpapi.Answer
+	var answers []reads.Answer
 	for _, name := range slices.Sorted(maps.Keys(s.nodes)) {
 		if duties := s.dutiesOf(name); chosen(s.nodes[name], duties) {
-			answers = append(answers, httpapi.Answer{Node: name, Views: viewsOfDuties(duties)})
+			answers = append(answers, reads.Answer{Node: name, Views: viewsOfDuties(duties)})
 		}
 	}
 	var asking sync.WaitGroup
@@ -92,10 +94,10 @@ func (f *Front) askNode(ctx context.Context, h holder, path string) ([]byte, err
 }
 
 // Get implements httpapi.Node.
-func (f *Front) Get(ctx context.Context, target string) (answer httpapi.Answer) {
+func (f *Front) Get(ctx context.Context, target string) (answer reads.Answer) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, target, http.NoBody)
 	if err != nil {
-		return httpapi.Answer{Err: err}
+		return reads.Answer{Err: err}
 	}
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler { //nolint:errorlint // net/http compares it in the same way
@@ -107,7 +109,7 @@ func (f *Front) Get(ctx context.Context, target string) (answer httpapi.Answer) 
 	f.peers.identify(r.Header)
 	w := &recorder{header: http.Header{}}
 	f.mux.ServeHTTP(w, r)
-	return httpapi.Answer{Status: cmp.Or(w.status, http.StatusOK), Header: w.header, Body: w.Bytes()}
+	return reads.Answer{Status: cmp.Or(w.status, http.StatusOK), Header: w.header, Body: w.Bytes()}
 }
 
 // Holder implements httpapi.Node.
@@ -119,7 +121,7 @@ func (f *Front) Holder(view string) string {
 }
 
 // View implements httpapi.Node.
-func (f *Front) View(name string) *httpapi.View {
+func (f *Front) View(name string) *reads.View {
 	if reader := f.state.Load().reader; reader != nil {
 		return reader.View(name)
 	}
@@ -132,10 +134,10 @@ func (f *Front) dutyOfLatestJob(q *request) string {
 	node := f.peers.self
 	if q.origin == "" {
 		node = ""
-		var latest httpapi.Job
+		var latest wire.Job
 		for _, answer := range f.ask(q.r.Context(), ownPrefix+"/v1/jobs", hasDuty) {
 			var body struct {
-				Jobs []httpapi.Job `json:"jobs"`
+				Jobs []wire.Job `json:"jobs"`
 			}
 			if err := cmp.Or(answer.Err, json.Unmarshal(answer.Body, &body)); err != nil {
 				node = answer.Node // it may have the job; the request is held until it answers or loses its duties
@@ -154,8 +156,8 @@ func (f *Front) dutyOfLatestJob(q *request) string {
 	return cluster.Source
 }
 
-func isLater(a, b httpapi.Job) bool {
-	if running := a.State == httpapi.JobRunning; running != (b.State == httpapi.JobRunning) {
+func isLater(a, b wire.Job) bool {
+	if running := a.State == wire.JobRunning; running != (b.State == wire.JobRunning) {
 		return running
 	}
 	return a.Started.After(b.Started)

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/test/livetest"
 )
 
 func TestForwardedClientThatVanishesFreesItsPlace(t *testing.T) {
 	w := newWorld(t)
-	quick := func(c *httpapi.Config) { c.StreamHeartbeat, c.StreamStall = 500*time.Millisecond, 3*time.Second }
+	quick := func(c *route.Config) { c.StreamHeartbeat, c.StreamStall = 500*time.Millisecond, 3*time.Second }
 	holder, asked := w.node("holder", quick), w.node("asked", quick)
 	holder.holdLive()
 	usual := w.client.Transport

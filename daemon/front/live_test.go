@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -86,8 +87,8 @@ func ticketURL(t *testing.T, r reply) string {
 
 func TestLiveQueryIsServedByTheHolder(t *testing.T) {
 	w := newWorld(t)
-	leader, holder := w.guardedNode("leader"), w.guardedNode("holder", func(c *httpapi.Config) { c.Prefix = "/inner" })
-	asked := w.guardedNode("asked", func(c *httpapi.Config) { c.Prefix, c.MaxLive = "/outer", 2 })
+	leader, holder := w.guardedNode("leader"), w.guardedNode("holder", func(c *route.Config) { c.Prefix = "/inner" })
+	asked := w.guardedNode("asked", func(c *route.Config) { c.Prefix, c.MaxLive = "/outer", 2 })
 	w.give("leader", cluster.Source)
 	leader.open(Leader, false)
 	projector := holder.holdLive()
@@ -152,8 +153,8 @@ func TestRefusedTicketRevealsNoView(t *testing.T) {
 // The leader answers for the unknown view. The other view moves from a third node to the node that was asked.
 func TestSharedConnectionFollowsItsViews(t *testing.T) {
 	w := newWorld(t)
-	leader, holder := w.guardedNode("leader"), w.guardedNode("holder", func(c *httpapi.Config) { c.Prefix = "/inner" })
-	asked := w.guardedNode("asked", func(c *httpapi.Config) { c.Prefix = "/outer" })
+	leader, holder := w.guardedNode("leader"), w.guardedNode("holder", func(c *route.Config) { c.Prefix = "/inner" })
+	asked := w.guardedNode("asked", func(c *route.Config) { c.Prefix = "/outer" })
 	w.give("leader", cluster.Source)
 	leader.open(Leader, false)
 	holder.holdLive()

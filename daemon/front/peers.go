@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/store/cluster"
 )
@@ -91,7 +91,7 @@ func (f *Front) IsFromNode(r *http.Request) bool {
 func (f *Front) forNodes(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !f.IsFromNode(r) {
-			httpapi.Refuse(w, http.StatusForbidden, 0, "this route is only for the nodes of the cluster, and node "+f.peers.self+" does not know the sender")
+			route.Refuse(w, http.StatusForbidden, 0, "this route is only for the nodes of the cluster, and node "+f.peers.self+" does not know the sender")
 			return
 		}
 		next(w, r)

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 )
 
 const (
@@ -23,17 +23,17 @@ type positionsBody struct {
 	Projectors map[string]position `json:"projectors"`
 }
 
-// position is an httpapi.Position with an age instead of a time, because the clocks of nodes differ.
+// position is an reads.Position with an age instead of a time, because the clocks of nodes differ.
 type position struct {
 	Generation int            `json:"generation"`
 	Offset     event.Offset   `json:"offset"`
 	LSN        pglogrepl.LSN  `json:"lsn"`
 	Age        time.Duration  `json:"age_ns"`
-	CurrentAge *time.Duration `json:"current_age_ns,omitempty"` // of httpapi.Position.Current, if that is known
+	CurrentAge *time.Duration `json:"current_age_ns,omitempty"` // of reads.Position.Current, if that is known
 	Withholds  bool           `json:"withholds,omitempty"`
 }
 
-func encodePositions(all map[string]httpapi.Position) map[string]position {
+func encodePositions(all map[string]reads.Position) map[string]position {
 	encoded := map[string]position{}
 	for name, p := range all {
 		sent := position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Age: max(0, time.Since(p.Time)), Withholds: p.Withholds}
@@ -47,7 +47,7 @@ func encodePositions(all map[string]httpapi.Position) map[string]position {
 
 func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
 	s := f.state.Load()
-	var own map[string]httpapi.Position
+	var own map[string]reads.Position
 	if s.local != nil {
 		own = s.local.Reads().Positions()
 	}
@@ -55,7 +55,7 @@ func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (f *Front) serveReports(w http.ResponseWriter, _ *http.Request) {
-	var reports map[string]httpapi.Position
+	var reports map[string]reads.Position
 	if reader := f.state.Load().reader; reader != nil {
 		reports = reader.Reports()
 	}
@@ -64,18 +64,18 @@ func (f *Front) serveReports(w http.ResponseWriter, _ *http.Request) {
 
 // Positions returns what the projectors of all views have reached, by their names. It leaves out nodes that do not
 // answer.
-func (f *Front) Positions(ctx context.Context) map[string]httpapi.Position {
+func (f *Front) Positions(ctx context.Context) map[string]reads.Position {
 	return f.askPositions(ctx, positionsPath, hasDuty)
 }
 
 // Reports returns the positions that holders have last reported to the other nodes.
-func (f *Front) Reports(ctx context.Context) map[string]httpapi.Position {
+func (f *Front) Reports(ctx context.Context) map[string]reads.Position {
 	return f.askPositions(ctx, reportsPath, func(h holder, _ []string) bool { return h.alive && !h.self })
 }
 
 // askPositions returns the newest position of each projector among the answers of the chosen nodes.
-func (f *Front) askPositions(ctx context.Context, path string, chosen func(holder, []string) bool) map[string]httpapi.Position {
-	asked, all := time.Now(), map[string]httpapi.Position{}
+func (f *Front) askPositions(ctx context.Context, path string, chosen func(holder, []string) bool) map[string]reads.Position {
+	asked, all := time.Now(), map[string]reads.Position{}
 	for _, answer := range f.ask(ctx, path, chosen) {
 		var body positionsBody
 		err := answer.Err
@@ -87,7 +87,7 @@ func (f *Front) askPositions(ctx context.Context, path string, chosen func(holde
 			continue
 		}
 		for name, p := range body.Projectors {
-			got := httpapi.Position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Time: asked.Add(-p.Age), Withholds: p.Withholds}
+			got := reads.Position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Time: asked.Add(-p.Age), Withholds: p.Withholds}
 			if p.CurrentAge != nil {
 				got.Current = asked.Add(-*p.CurrentAge)
 			}

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
 )
 
 // request is a request on its way to the node that answers it.
@@ -80,11 +80,11 @@ func (q *request) readBody() bool {
 	tooLarge, isTooLarge := errors.AsType[*http.MaxBytesError](err)
 	switch {
 	case isTooLarge:
-		httpapi.Refuse(q.w, http.StatusRequestEntityTooLarge, 0, fmt.Sprintf("the body may have at most %d bytes", tooLarge.Limit))
+		route.Refuse(q.w, http.StatusRequestEntityTooLarge, 0, fmt.Sprintf("the body may have at most %d bytes", tooLarge.Limit))
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		httpapi.Refuse(q.w, http.StatusRequestTimeout, 0, "the body was not sent in time")
+		route.Refuse(q.w, http.StatusRequestTimeout, 0, "the body was not sent in time")
 	case err != nil:
-		httpapi.Refuse(q.w, http.StatusBadRequest, 0, "the body cannot be read: "+err.Error())
+		route.Refuse(q.w, http.StatusBadRequest, 0, "the body cannot be read: "+err.Error())
 	}
 	return err == nil
 }

@@ -11,8 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -121,7 +122,7 @@ func TestReadsWithoutToken(t *testing.T) {
 
 func TestViewOnFollower(t *testing.T) {
 	w := newWorld(t)
-	a, b, c := w.node("a"), w.node("b"), w.node("c", func(c *httpapi.Config) { c.Prefix = "/api" })
+	a, b, c := w.node("a"), w.node("b"), w.node("c", func(c *route.Config) { c.Prefix = "/api" })
 	w.give("a", cluster.Source)
 	w.give("b", orders)
 	a.open(Leader, false)
@@ -132,7 +133,7 @@ func TestViewOnFollower(t *testing.T) {
 	must(t, w.parts.Letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", DocumentID: "1", Offset: 1, Class: "permanent", Reason: "refused"}))
 	c.send("POST /v1/deadletters/redrive?all=true").want(t, 409, "view orders runs on node b", "--view orders")
 	c.send("DELETE /v1/deadletters?all=true").want(t, 409, "nothing was discarded", "--view orders")
-	if status := into[httpapi.Status](t, c.send("GET /v1/status")); !status.Ready || len(status.Projectors) != 1 || len(status.DeadLetters) != 1 || status.Cluster.Leader != "a" {
+	if status := into[wire.Status](t, c.send("GET /v1/status")); !status.Ready || len(status.Projectors) != 1 || len(status.DeadLetters) != 1 || status.Cluster.Leader != "a" {
 		t.Errorf("status %+v", status)
 	}
 	c.send("DELETE /v1/deadletters?view=orders").want(t, 202)

@@ -4,19 +4,20 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
 // Cluster implements httpapi.Node. It lists the duty of each view, even if it was never taken, and no free duty of a
 // removed view.
-func (f *Front) Cluster() httpapi.ClusterStatus {
+func (f *Front) Cluster() wire.ClusterStatus {
 	roster, s := f.options.Member.Roster(), f.state.Load()
-	status := httpapi.ClusterStatus{
-		Node: f.peers.self, Reachable: f.options.Member.Reachable(), Digest: f.options.Digest(), Nodes: []httpapi.NodeStatus{},
+	status := wire.ClusterStatus{
+		Node: f.peers.self, Reachable: f.options.Member.Reachable(), Digest: f.options.Digest(), Nodes: []wire.NodeStatus{},
 	}
 	for _, n := range roster.Nodes {
-		status.Nodes = append(status.Nodes, httpapi.NodeStatus{
+		status.Nodes = append(status.Nodes, wire.NodeStatus{
 			Name: n.Name, Address: n.Address, Version: n.Version, Alive: n.Alive, Ready: n.Alive && n.Ready, Waiting: n.Waiting,
 			Digest: n.Digest, DigestDiffers: differs(n.Digest, status.Digest), Unreachable: n.Unreachable,
 		})
@@ -35,7 +36,7 @@ func (f *Front) Cluster() httpapi.ClusterStatus {
 		d := roster.Duty(name)
 		holder, taken := roster.Holder(name)
 		held := taken && holder.Alive
-		status.Duties = append(status.Duties, httpapi.DutyStatus{Name: name, Term: d.Term, Node: d.Node, Held: held, Next: d.Next})
+		status.Duties = append(status.Duties, wire.DutyStatus{Name: name, Term: d.Term, Node: d.Node, Held: held, Next: d.Next})
 		if name == cluster.Source && held {
 			status.Leader = d.Node
 		}
@@ -107,9 +108,9 @@ func (s *state) viewsNotReady(forReads bool) []string {
 }
 
 // hasReadableSink reports whether a view of the Reader answers either searches or reads by id. v may be nil.
-func hasReadableSink(v *httpapi.View) bool {
-	answers := func(p httpapi.Projector) bool {
-		remote, ok := p.(httpapi.Checkpointed)
+func hasReadableSink(v *reads.View) bool {
+	answers := func(p reads.Projector) bool {
+		remote, ok := p.(reads.Checkpointed)
 		if ok {
 			_, _, ok = remote.Checkpoint()
 		}

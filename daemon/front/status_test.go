@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -16,7 +17,7 @@ func TestClusterAndMetrics(t *testing.T) {
 	a.lead()
 	w.give("", "view/removed")
 	w.edit("b", func(n *cluster.Node) { n.Digest, n.Ready, n.Waiting = "other", false, "it loads" })
-	got := into[httpapi.ClusterStatus](t, b.send("GET /v1/cluster"))
+	got := into[wire.ClusterStatus](t, b.send("GET /v1/cluster"))
 	if n := got.Nodes[1]; got.Node != "b" || got.Leader != "a" || len(got.Duties) != 2 || !n.DigestDiffers || n.Ready || n.Waiting != "it loads" || got.Nodes[0].DigestDiffers {
 		t.Errorf("cluster %+v", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -21,10 +22,10 @@ const (
 )
 
 // StepDown implements httpapi.Node. A client that disconnects does not interrupt the move.
-func (f *Front) StepDown(ctx context.Context, to string, adopt bool) (httpapi.Succession, error) {
+func (f *Front) StepDown(ctx context.Context, to string, adopt bool) (wire.Succession, error) {
 	status := f.Cluster()
 	if problems := refusals(&status, to, adopt); len(problems) > 0 {
-		return httpapi.Succession{}, &httpapi.RefusedError{Problems: problems}
+		return wire.Succession{}, &httpapi.RefusedError{Problems: problems}
 	}
 	term := f.options.Member.Roster().Duty(cluster.Source).Term
 	ctx, cancel := context.WithTimeout(ctx, stepDownTimeout)
@@ -32,23 +33,23 @@ func (f *Front) StepDown(ctx context.Context, to string, adopt bool) (httpapi.Su
 	moving, stop := context.WithTimeout(context.WithoutCancel(ctx), stepDownTimeout)
 	defer stop()
 	if err := f.options.StepDown(moving, to, adopt); err != nil {
-		return httpapi.Succession{}, fmt.Errorf("step down: %w", err)
+		return wire.Succession{}, fmt.Errorf("step down: %w", err)
 	}
 	d, err := f.awaitSuccessor(ctx, term)
 	switch {
 	case err != nil:
-		return httpapi.Succession{}, err
+		return wire.Succession{}, err
 	case d.Node == status.Leader:
-		return httpapi.Succession{}, fmt.Errorf("no other node has taken over, and node %s is the leader again", d.Node)
+		return wire.Succession{}, fmt.Errorf("no other node has taken over, and node %s is the leader again", d.Node)
 	case to != "" && d.Node != to:
-		return httpapi.Succession{}, fmt.Errorf("node %s has not taken over, and node %s is the leader", to, d.Node)
+		return wire.Succession{}, fmt.Errorf("node %s has not taken over, and node %s is the leader", to, d.Node)
 	}
-	return httpapi.Succession{From: status.Leader, Leader: d.Node, Term: d.Term}, nil
+	return wire.Succession{From: status.Leader, Leader: d.Node, Term: d.Term}, nil
 }
 
 // refusals returns the reasons why the leader's duty cannot move.
-func refusals(c *httpapi.ClusterStatus, to string, adopt bool) []string {
-	i := slices.IndexFunc(c.Nodes, func(n httpapi.NodeStatus) bool { return n.Name == to })
+func refusals(c *wire.ClusterStatus, to string, adopt bool) []string {
+	i := slices.IndexFunc(c.Nodes, func(n wire.NodeStatus) bool { return n.Name == to })
 	switch {
 	case !c.Reachable:
 		return []string{"node " + c.Node + " cannot reach the state of the cluster (journal.url)"}
@@ -83,7 +84,7 @@ func refusals(c *httpapi.ClusterStatus, to string, adopt bool) []string {
 }
 
 // objection returns why a node cannot become the leader, or "". With adopt, its settings may differ.
-func objection(n httpapi.NodeStatus, adopt bool) string {
+func objection(n wire.NodeStatus, adopt bool) string {
 	switch {
 	case !n.Alive:
 		return "node " + n.Name + " sends no heartbeats"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/test/faultproxy"
 )
@@ -21,7 +22,7 @@ func (n *node) awaitHeld(requests int) {
 
 func TestRequestsAreHeld(t *testing.T) {
 	w := newWorld(t)
-	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.MaxWaiters = 3 })
+	a, b := w.node("a"), w.node("b", func(c *route.Config) { c.MaxWaiters = 3 })
 	b.send("GET /v1/events?wait=1ms").want(t, 504, "no node holds the duty source")
 	b.send("POST /v1/queues/q/pull?wait=1ms").want(t, 503, "nothing was changed: no node holds the duty source")
 
@@ -165,7 +166,7 @@ func (r recording) RoundTrip(req *http.Request) (*http.Response, error) {
 
 func TestClientFollowsAcrossTakeOver(t *testing.T) {
 	w := newWorld(t)
-	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.Wait = 1 })
+	a, b := w.node("a"), w.node("b", func(c *route.Config) { c.Wait = 1 })
 	a.lead()
 	resumed := make(chan string, 1000)
 	c, err := client.New(client.Config{URL: b.front.URL(), Token: token, HTTP: &http.Client{Transport: recording{w.client.Transport, resumed}}})

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views/plan"
@@ -19,8 +19,8 @@ type Instance struct {
 	// Projector appears in status and metrics. The API replays it, and redrives its dead letters. The daemon ends the
 	// claim that its name has on the journal when the object is removed.
 	Projector interface {
-		httpapi.Replayer
-		httpapi.Redriver
+		reads.Replayer
+		reads.Redriver
 	}
 	// Tasks run until their context ends, and report their own errors.
 	Tasks []func(context.Context)
@@ -169,10 +169,10 @@ func (h *Handle) CloseError() error {
 // that they never send beside its successor.
 type GuardedProjector struct{ *Handle }
 
-// Status implements httpapi.Replayer.
+// Status implements reads.Replayer.
 func (p GuardedProjector) Status() projectors.Status { return p.Projector.Status() }
 
-// Replay implements httpapi.Replayer.
+// Replay implements reads.Replayer.
 func (p GuardedProjector) Replay(ctx context.Context, what projectors.ReplayRange, progress func(projectors.ReplayResult)) (result projectors.ReplayResult, err error) {
 	err = p.Use(ctx, func(ctx context.Context) (err error) {
 		result, err = p.Projector.Replay(ctx, what, progress)
@@ -181,7 +181,7 @@ func (p GuardedProjector) Replay(ctx context.Context, what projectors.ReplayRang
 	return result, err
 }
 
-// Redrive implements httpapi.Redriver.
+// Redrive implements reads.Redriver.
 func (p GuardedProjector) Redrive(ctx context.Context, letters []deadletter.Letter) error {
 	return p.Use(ctx, func(ctx context.Context) error { return p.Projector.Redrive(ctx, letters) })
 }

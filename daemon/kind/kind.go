@@ -5,6 +5,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/views/plan"
 )
 
@@ -28,7 +29,7 @@ type Service struct {
 	// stops.
 	Objects []*ObjectKind
 	// Projectors appear in status and metrics. The API replays them and redrives their dead letters.
-	Projectors []httpapi.Replayer
+	Projectors []reads.Replayer
 	// Tasks start and stop with the projectors of views. Each blocks until its context ends, and reports its own
 	// errors.
 	Tasks []func(context.Context)

@@ -14,7 +14,8 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -33,12 +34,12 @@ type readerOptions struct {
 	// Control is the cluster's control store. It is only read, and the caller closes it.
 	Control control.Store
 	// API is the configuration of the API. Its epoch is read from the control store.
-	API httpapi.Config
+	API route.Config
 	// Positions returns what the holders' projectors have reached. The staleness of answers is computed from it. Optional.
-	Positions func(context.Context) map[string]httpapi.Position
+	Positions func(context.Context) map[string]reads.Position
 	// Reports returns the positions that other readers know. A reader begins with them, because a view may have no holder
 	// at its start. Optional.
-	Reports func(context.Context) map[string]httpapi.Position
+	Reports func(context.Context) map[string]reads.Position
 	// Interval is how often the control store, the sinks and the holders are asked. Default 1s.
 	Interval time.Duration
 }
@@ -54,7 +55,7 @@ type sinkReader struct {
 	tables  tableCache
 
 	catalog   atomic.Pointer[catalog] // nil until a leader has stored its views
-	positions atomic.Pointer[map[string]httpapi.Position]
+	positions atomic.Pointer[map[string]reads.Position]
 	built     sync.Map // by projector: whether its holder has last reported a live generation
 	following sync.WaitGroup
 }
@@ -65,7 +66,7 @@ func openSinkReader(cfg *config.Config, o readerOptions, log *slog.Logger) (*sin
 		o.Interval = time.Second
 	}
 	r := &sinkReader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
-	r.positions.Store(&map[string]httpapi.Position{})
+	r.positions.Store(&map[string]reads.Position{})
 	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.
 	unnamed := *cfg
 	unnamed.Cluster = nil
@@ -134,13 +135,13 @@ func (r *sinkReader) readPositions(ctx context.Context) {
 }
 
 // Reports returns the last position that was reported for each projector. The caller must not change the map.
-func (r *sinkReader) Reports() map[string]httpapi.Position { return *r.positions.Load() }
+func (r *sinkReader) Reports() map[string]reads.Position { return *r.positions.Load() }
 
 // ServeHTTP answers a document, a lookup or a search without a token.
 func (r *sinkReader) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	c := r.catalog.Load()
 	if c == nil {
-		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, "the views of the cluster are not known yet")
+		route.Refuse(w, http.StatusServiceUnavailable, time.Second, "the views of the cluster are not known yet")
 		return
 	}
 	c.handler.ServeHTTP(w, req)
@@ -162,7 +163,7 @@ func (r *sinkReader) HasTriedAll() bool {
 }
 
 // View returns a view that has documents in a sink, or nil.
-func (r *sinkReader) View(name string) *httpapi.View {
+func (r *sinkReader) View(name string) *reads.View {
 	if v := r.find(name); v != nil {
 		return v.served.Load()
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -19,11 +19,11 @@ func (g *generation) Reachable() ([]projectors.Reachable, bool) {
 }
 
 // Reported returns the last report of the view's holder about this generation, or the zero value.
-func (g *generation) Reported() httpapi.Position {
+func (g *generation) Reported() reads.Position {
 	p := g.placement
 	holder := (*p.view.reader.positions.Load())[p.name]
 	if holder.Generation != g.info.Number {
-		return httpapi.Position{}
+		return reads.Position{}
 	}
 	if cp := g.checkpoint.Load(); uint64(cp.Offset) < g.highest.Load() { // the report may count lost documents
 		holder.Time = slices.MinFunc([]time.Time{holder.Time, cp.Time}, time.Time.Compare)

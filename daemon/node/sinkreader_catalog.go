@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/shared"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 )
 
 // catalog is what the control store has about the views. It is immutable.
@@ -39,7 +39,7 @@ func (r *sinkReader) readCatalog(life, ctx context.Context) error {
 	if before == nil || before.identity.Source.Epoch() != record.Source.Epoch() {
 		cfg := r.options.API
 		cfg.Epoch = record.Source.Epoch()
-		if next.handler, err = httpapi.NewReader(cfg, r.View, r.log); err != nil {
+		if next.handler, err = reads.NewReader(cfg, r.View, r.log); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// generation is a live generation as a reader sees it. It implements httpapi.Checkpointed and sinks.Projector.
+// generation is a live generation as a reader sees it. It implements reads.Checkpointed and sinks.Projector.
 type generation struct {
 	projectors.Definition
 	placement  *placement
@@ -59,12 +59,12 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	return nil
 }
 
-// Checkpoint implements httpapi.Checkpointed. A checkpoint does not show how far the source was at its time, so the
+// Checkpoint implements reads.Checkpointed. A checkpoint does not show how far the source was at its time, so the
 // time comes from the holder. Without that, it is the creation of the generation.
-func (g *generation) Checkpoint() (_ httpapi.Position, written event.Offset, ok bool) {
+func (g *generation) Checkpoint() (_ reads.Position, written event.Offset, ok bool) {
 	p := g.placement
 	progress, _ := g.Watermark()
-	pos := httpapi.Position{Generation: g.info.Number, Offset: progress.Offset, LSN: progress.LSN, Time: g.info.Created}
+	pos := reads.Position{Generation: g.info.Number, Offset: progress.Offset, LSN: progress.LSN, Time: g.info.Created}
 	written = g.checkpoint.Load().Offset
 	if holder := g.Reported(); holder.Time.After(pos.Time) {
 		pos.Time, written = holder.Time, max(written, holder.Offset)
@@ -72,7 +72,7 @@ func (g *generation) Checkpoint() (_ httpapi.Position, written event.Offset, ok 
 	return pos, written, p.problem.Load() == nil && p.live.Load() == g
 }
 
-// Watermark implements httpapi.Projector. In the middle of a round, the offset is not known. No request waits for it.
+// Watermark implements reads.Projector. In the middle of a round, the offset is not known. No request waits for it.
 func (g *generation) Watermark() (mirror.Progress, <-chan struct{}) {
 	cp := g.checkpoint.Load()
 	if cp.Round > cp.Offset {
@@ -81,7 +81,7 @@ func (g *generation) Watermark() (mirror.Progress, <-chan struct{}) {
 	return mirror.Progress{Offset: cp.Offset, LSN: cp.LSN}, nil
 }
 
-// Status implements httpapi.Projector.
+// Status implements reads.Projector.
 func (g *generation) Status() projectors.Status {
 	p := g.placement
 	progress, _ := g.Watermark()
@@ -101,21 +101,21 @@ func (g *generation) Admit(live sink.Info) error {
 	return projectors.Owned(live, p.view.name, p.sink.Name, p.view.reader.catalog.Load().identity.Deployments)
 }
 
-// Recheck implements httpapi.Projector. It does nothing, because the sink is asked once in each interval.
+// Recheck implements reads.Projector. It does nothing, because the sink is asked once in each interval.
 func (*generation) Recheck() {}
 
 var errElsewhere = errors.New("the view runs on another node")
 
-// Rebuild implements httpapi.Projector.
+// Rebuild implements reads.Projector.
 func (*generation) Rebuild(context.Context, projectors.Progress) error { return errElsewhere }
 
-// Rollback implements httpapi.Projector.
+// Rollback implements reads.Projector.
 func (*generation) Rollback(context.Context, projectors.Progress) error { return errElsewhere }
 
-// Retire implements httpapi.Projector.
+// Retire implements reads.Projector.
 func (*generation) Retire(context.Context, projectors.Progress) error { return errElsewhere }
 
-// Replay implements httpapi.Projector.
+// Replay implements reads.Projector.
 func (*generation) Replay(context.Context, projectors.ReplayRange, func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
 	return projectors.ReplayResult{}, errElsewhere
 }

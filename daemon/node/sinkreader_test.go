@@ -23,8 +23,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/schemas"
@@ -86,7 +86,7 @@ type world struct {
 	table    *row.Schema
 	written  sinks.Set
 	reader   *sinkReader
-	holder   atomic.Pointer[httpapi.Position]
+	holder   atomic.Pointer[reads.Position]
 }
 
 // newWorld returns a world with Postgres, and with Redis if wanted. The reader's sessions in Postgres cannot write.
@@ -154,9 +154,9 @@ func (w *world) identify(timeline int32, earlier map[string]pglogrepl.LSN) {
 	must(w.t, record.Write(w.t.Context(), w.store))
 }
 
-func (w *world) positions(context.Context) map[string]httpapi.Position {
+func (w *world) positions(context.Context) map[string]reads.Position {
 	if p := w.holder.Load(); p != nil {
-		return map[string]httpapi.Position{"orders.postgres": *p}
+		return map[string]reads.Position{"orders.postgres": *p}
 	}
 	return nil
 }
@@ -310,7 +310,7 @@ func TestPositionClaimsNoMore(t *testing.T) {
 	if age := staleness("orders/search?filter=status:new"); age < time.Hour {
 		t.Errorf("without the holder's position, the staleness is %v", age)
 	}
-	w.holder.Store(&httpapi.Position{Generation: 1, Offset: 150, LSN: 150, Time: time.Now()})
+	w.holder.Store(&reads.Position{Generation: 1, Offset: 150, LSN: 150, Time: time.Now()})
 	devstack.Eventually(t, 30*time.Second, func() error {
 		if age := staleness("orders/1"); age >= time.Hour {
 			return fmt.Errorf("with the holder's position, the staleness is %v", age)

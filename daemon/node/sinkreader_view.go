@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -23,7 +23,7 @@ type view struct {
 	stop   context.CancelFunc
 
 	wanted atomic.Pointer[views.Definition] // of the stored target
-	served atomic.Pointer[httpapi.View]     // nil while no sink has documents
+	served atomic.Pointer[reads.View]       // nil while no sink has documents
 
 	mu         sync.Mutex
 	placements []*placement // in the order in which readers prefer the sinks
@@ -82,7 +82,7 @@ func (v *view) serve() {
 // serveLocked is serve for a caller that holds mu. As at the holder, a sink that the view was added to is read when it
 // has documents. No other sink takes the place of one that has lost them.
 func (v *view) serveLocked() {
-	var served *httpapi.View
+	var served *reads.View
 	for _, p := range v.placements {
 		g := p.live.Load()
 		if g == nil && p.added {
@@ -93,7 +93,7 @@ func (v *view) serveLocked() {
 			return
 		}
 		if served == nil {
-			served = &httpapi.View{Definition: g.View}
+			served = &reads.View{Definition: g.View}
 		}
 		p.sink.Serve(served, g.Definition, g, composeNothing)
 	}

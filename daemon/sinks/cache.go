@@ -6,7 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -46,10 +46,10 @@ func (s *cacheSink) Held(store sink.Store, v *views.View) func(context.Context, 
 	}
 }
 
-func (s *cacheSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, compose cache.Compose) {
+func (s *cacheSink) Serve(view *reads.View, def projectors.Definition, p Projector, compose cache.Compose) {
 	view.Definition = def.View
 	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Admit}
-	view.Cache = &httpapi.CacheSink{Documents: guardedDocuments{cache.NewReader(def.Store.(*cache.Store), compose), guard}, Projector: p}
+	view.Cache = &reads.CacheSink{Documents: guardedDocuments{cache.NewReader(def.Store.(*cache.Store), compose), guard}, Projector: p}
 }
 
 func (s *cacheSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {

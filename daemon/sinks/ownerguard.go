@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -85,9 +85,9 @@ func (g *ownerGuard) ask(ctx context.Context) error {
 	return nil
 }
 
-// guardedDocuments implements httpapi.Documents.
+// guardedDocuments implements reads.Documents.
 type guardedDocuments struct {
-	documents httpapi.Documents
+	documents reads.Documents
 	guard     *ownerGuard
 }
 
@@ -105,7 +105,7 @@ func (d guardedDocuments) Lookup(ctx context.Context, lookup, value, after strin
 	return d.documents.Lookup(ctx, lookup, value, after, limit)
 }
 
-// guardedSearcher implements httpapi.Searcher.
+// guardedSearcher implements reads.Searcher.
 type guardedSearcher struct {
 	*search.Store
 	guard *ownerGuard

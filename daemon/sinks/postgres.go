@@ -6,7 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -65,16 +65,16 @@ func (s *postgresSink) Held(store sink.Store, _ *views.View) func(context.Contex
 }
 
 // Serve makes the API read a view from Postgres where the view's own sinks are missing.
-func (s *postgresSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
+func (s *postgresSink) Serve(view *reads.View, def projectors.Definition, p Projector, _ cache.Compose) {
 	store := def.Store.(*postgres.Store)
 	store.Guard(p.Admit)
 	view.Postgres = p
 	if view.Cache == nil && def.View.Cache() != nil {
 		view.Definition = def.View
-		view.Cache = &httpapi.CacheSink{Documents: store.Documents(), Projector: p}
+		view.Cache = &reads.CacheSink{Documents: store.Documents(), Projector: p}
 	}
 	if view.Search == nil && (def.View.Search() != nil || def.View.Postgres() != nil) {
-		view.Search = &httpapi.SearchSink{Documents: store.Searcher(), Projector: p}
+		view.Search = &reads.SearchSink{Documents: store.Searcher(), Projector: p}
 	}
 }
 

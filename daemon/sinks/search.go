@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -45,9 +45,9 @@ func (s *searchSink) Held(store sink.Store, _ *views.View) func(context.Context,
 	}
 }
 
-func (s *searchSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
+func (s *searchSink) Serve(view *reads.View, def projectors.Definition, p Projector, _ cache.Compose) {
 	guard := &ownerGuard{store: def.Store, circuit: s.circuit, owned: p.Admit}
-	view.Search = &httpapi.SearchSink{Documents: guardedSearcher{def.Store.(*search.Store), guard}, Projector: p}
+	view.Search = &reads.SearchSink{Documents: guardedSearcher{def.Store.(*search.Store), guard}, Projector: p}
 }
 
 func (s *searchSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -29,7 +29,7 @@ var Titles = map[string]string{Search: "Elasticsearch", Cache: "Redis", Postgres
 
 // Projector is the projector of a view that the API reads.
 type Projector interface {
-	httpapi.Projector
+	reads.Projector
 	// Admit refuses a generation of another deployment, and one that this version cannot read.
 	Admit(sink.Info) error
 }
@@ -43,7 +43,7 @@ type Sink interface {
 	// Held returns a function that reads one document of a store.
 	Held(store sink.Store, v *views.View) func(ctx context.Context, id string) (verify.Held, error)
 	// Serve makes the API read a view here. compose composes missing documents.
-	Serve(view *httpapi.View, def projectors.Definition, p Projector, compose cache.Compose)
+	Serve(view *reads.View, def projectors.Definition, p Projector, compose cache.Compose)
 	// Generations returns the generations of a view by its name.
 	Generations(ctx context.Context, view string) ([]sink.Info, error)
 	// Drop removes a view by its name.

@@ -13,7 +13,7 @@ import (
 func TestNoOtherPackageBuildsClients(t *testing.T) {
 	creation := regexp.MustCompile(`(?m)[^*\w](http\.(Client|Transport)|tls\.Config)([{)]|$)`)
 	exempt := regexp.MustCompile(`^(\..+|clients?|examples|internal/(servers|outgoing))$|test(data|\.go)?$`)
-	const server = "httpapi/connections.go"
+	const server = "httpapi/route/connections.go"
 	root := os.DirFS("../..")
 	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
 		switch {

@@ -24,7 +24,7 @@ func otherLimits() []limitRow {
 		testedBy("Dead letters of a view that the other nodes", "1,000", "daemon/node.TestTooManyLettersLeaveListsToTheHolder"),
 		testedBy("Age of documents", "access.max_staleness, 1 minute", "test/e2e.TestStaleViewRefusesEndUsers"),
 		testedBy("Definitions of a view whose rules", "16", "httpapi/access/rules.TestRulesOfOldDefinitionsAreForgotten"),
-		testedBy("Repetitions of a read", "8", "httpapi.TestClaimsThatKeepChanging"),
+		testedBy("Repetitions of a read", "8", "httpapi/reads.TestClaimsThatKeepChanging"),
 		testedBy("For one row in a summary", "1,000 units, and 1 KiB",
 			"views.TestSummariesOfCostlyExpressionsAreNotRead", "store/mirror.TestSummaryWithFailedRowsIsNotRead"),
 		testedBy("Parents with a summary", "262,144", "store/mirror.TestSummarizedGroupsAreBounded"),
@@ -54,7 +54,7 @@ func otherLimits() []limitRow {
 		testedBy("Edges of events graph", "500", "cmd/lanternist.TestTooManyEdges"),
 		testedBy("How far back events graph", "About 500,000 events", "cmd/lanternist.TestOldCausesAreForgotten"),
 		testedBy("The wait of apply", "5 minutes", "cmd/lanternist.TestApplyWithADaemonThatIsSlowOrReopens"),
-		testedBy("An end user's wait for a switch", "Its wait, or else 5 seconds", "httpapi.TestSwitchThatOutlastsTheWait"),
+		testedBy("An end user's wait for a switch", "Its wait, or else 5 seconds", "httpapi/reads.TestSwitchThatOutlastsTheWait"),
 		testedBy("The wait of dev --pause", "1 minute", "cmd/lanternist/dev.TestPauseGivesUp"),
 		testedBy("The start of consumers and processes in dev", "15 seconds", "cmd/lanternist/dev.TestRemovalGivesUp"),
 	}

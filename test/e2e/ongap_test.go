@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
@@ -110,7 +110,7 @@ func (c gapCluster) keepReading() (stop func()) {
 func (c gapCluster) awaitOutage(reason, next string) {
 	c.t.Helper()
 	devstack.Eventually(c.t, reachWithin, func() error {
-		var s httpapi.Status
+		var s wire.Status
 		err := c.get("/v1/status", &s)
 		if o := s.Source.Outage; o == nil || !slices.Contains(o.Reasons, reason) || !strings.Contains(o.Next, next) || o.Heals != strings.HasPrefix(o.Next, "nothing") {
 			return errors.Join(err, fmt.Errorf("the outage is %+v", o))
@@ -405,7 +405,7 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 	}
 	check(t, former.Stop(t.Context()))
 	c.wantHealed()
-	var s httpapi.Status
+	var s wire.Status
 	if check(t, c.get("/v1/status", &s)); len(s.Recoveries) > 0 {
 		t.Errorf("the recoveries are %+v", s.Recoveries)
 	}

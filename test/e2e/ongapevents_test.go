@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors"
@@ -93,11 +93,11 @@ func (c trips) wantEnded(n int) {
 }
 
 // awaitRecovery returns the recovery with a number when it is done.
-func (c gapCluster) awaitRecovery(number int) httpapi.Recovery {
+func (c gapCluster) awaitRecovery(number int) wire.Recovery {
 	c.t.Helper()
-	var s httpapi.Status
+	var s wire.Status
 	devstack.Eventually(c.t, reachWithin, func() error {
-		if err := c.get("/v1/status", &s); err != nil || len(s.Recoveries) != number || s.Recoveries[0].State != httpapi.RecoveryDone {
+		if err := c.get("/v1/status", &s); err != nil || len(s.Recoveries) != number || s.Recoveries[0].State != wire.RecoveryDone {
 			return errors.Join(err, fmt.Errorf("the recoveries are %+v", s.Recoveries))
 		}
 		return nil
@@ -168,7 +168,7 @@ func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
 			c.database.Exec("INSERT INTO jobs VALUES (1)")
 			lose(c)
 			c.nodes[0].start()
-			if r := c.awaitRecovery(1); r.Compared || !slices.Contains(r.Tables, httpapi.RecoveredTable{Table: "public.letters", Changes: 3, Repeated: true}) {
+			if r := c.awaitRecovery(1); r.Compared || !slices.Contains(r.Tables, wire.RecoveredTable{Table: "public.letters", Changes: 3, Repeated: true}) {
 				t.Errorf("the recovery is %+v", r)
 			}
 			c.takeUntil("work", "posted", "stored")
@@ -188,9 +188,9 @@ func TestSagasOutlastTheSource(t *testing.T) {
 		n.start()
 		c.awaitOutage("source-unavailable", "nothing")
 		devstack.Eventually(t, reachWithin, func() error {
-			var s httpapi.Status
+			var s wire.Status
 			err := c.get("/v1/status", &s)
-			if !slices.ContainsFunc(s.Projectors, func(p httpapi.ProjectorStatus) bool {
+			if !slices.ContainsFunc(s.Projectors, func(p wire.ProjectorStatus) bool {
 				return p.Projector == "process.trip" && p.State == projectors.StateRetrying && p.Error != ""
 			}) {
 				return errors.Join(err, fmt.Errorf("the process is not retrying: %+v", s.Projectors))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 )
@@ -22,7 +22,7 @@ func TestLagGrowsWhileTheSourceIsDown(t *testing.T) {
 	in.awaitAnswer("/metrics", http.StatusOK, none)
 	check(t, proxy.Refuse())
 	in.awaitAnswer("/metrics", http.StatusOK, "lanternist_source_connected 0")
-	var s httpapi.Status
+	var s wire.Status
 	check(t, in.get("/v1/status", &s))
 	if lag, zero := s.Projectors[0].LagSeconds, strings.Contains(in.metrics(), none); lag == 0 || zero {
 		t.Errorf("the status has a lag of %v; the metric is 0: %t", lag, zero)

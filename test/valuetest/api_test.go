@@ -17,6 +17,8 @@ import (
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/httpapi/live"
+	"github.com/lanternist/lanternist/httpapi/reads"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -54,7 +56,7 @@ func newAPI(b *batch) *api {
 	t.Cleanup(func() { must(t, j.Close()) })
 	translator, err := envelopes.New(envelopes.Config{}, event.Source{SystemID: "7", Database: "values"}, j)
 	must(t, err)
-	a.server, err = httpapi.New(httpapi.Config{Epoch: epoch, Access: callers{}, Rules: func(string) *rules.Set { return a.rules }},
+	a.server, err = httpapi.New(route.Config{Epoch: epoch, Access: callers{}, Rules: func(string) *rules.Set { return a.rules }},
 		httpapi.Parts{Source: idleSource{}, Journal: j, Mirror: b.mirror, Letters: letters, Translator: translator, Metrics: prometheus.NewRegistry()}, discard)
 	must(t, err)
 	return a
@@ -105,7 +107,7 @@ func (idleSource) RequestKeepalive() {}
 func (idleSource) Stats() cdc.Stats  { return cdc.Stats{} }
 
 // idleProjector has written all documents. Reads call none of its other methods.
-type idleProjector struct{ httpapi.Projector }
+type idleProjector struct{ reads.Projector }
 
 func (idleProjector) Status() projectors.Status {
 	return projectors.Status{State: projectors.StateRunning, Generation: 1}
@@ -128,13 +130,13 @@ func (a *api) fill(store sink.Store, v *views.View, docs []views.Document) {
 	must(t, store.Promote(ctx, 1))
 }
 
-func (a *api) serve(v *views.View, documents httpapi.Documents, searcher httpapi.Searcher) {
-	served := &httpapi.View{Definition: v}
+func (a *api) serve(v *views.View, documents reads.Documents, searcher reads.Searcher) {
+	served := &reads.View{Definition: v}
 	if documents != nil {
-		served.Cache = &httpapi.CacheSink{Documents: documents, Projector: idleProjector{}}
+		served.Cache = &reads.CacheSink{Documents: documents, Projector: idleProjector{}}
 	}
 	if searcher != nil {
-		served.Search = &httpapi.SearchSink{Documents: searcher, Projector: idleProjector{}}
+		served.Search = &reads.SearchSink{Documents: searcher, Projector: idleProjector{}}
 	}
 	must(a.t, a.server.PutView(served))
 }
@@ -164,9 +166,9 @@ func (a *api) serveLive(v *views.View, docs []views.Document) {
 }
 
 type liveSearcher struct {
-	httpapi.Searcher // only Search is called
-	view             *views.View
-	docs             []views.Document
+	reads.Searcher // only Search is called
+	view           *views.View
+	docs           []views.Document
 }
 
 func (l liveSearcher) Search(_ context.Context, q query.Query) (*query.Result, error) {
@@ -185,8 +187,8 @@ func (l liveSearcher) Search(_ context.Context, q query.Query) (*query.Result, e
 
 // byID finds documents by the text of their ids, as every sink does. A sink for each subject would take too long.
 type byID struct {
-	httpapi.Documents // only Get is called
-	docs              []views.Document
+	reads.Documents // only Get is called
+	docs            []views.Document
 }
 
 func (d byID) Get(_ context.Context, id string) (query.Document, error) {

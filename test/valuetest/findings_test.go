@@ -32,7 +32,7 @@ func hasFinding(v *views.View, lines string, e engine, kind views.InexactKind, b
 
 // explain returns the error of a search whose things differ from those of Postgres. It wraps errFound if they differ only
 // in things whose values check names at the line of the field.
-func (r *reads) explain(s *subject, e engine, got, want []int, difference error) error {
+func (r *readChecks) explain(s *subject, e engine, got, want []int, difference error) error {
 	named := func(id int) bool {
 		return id > 1 && hasFinding(r.view, r.lines, e, inexactKind(s.values[id-2]), "  "+s.field()+":")
 	}

@@ -21,8 +21,8 @@ const (
 	inLive          engine = "live"
 )
 
-// reads has one view with the fields of all subjects of a batch, and with their lookups and rules that are accepted.
-type reads struct {
+// readChecks has one view with the fields of all subjects of a batch, and with their lookups and rules that are accepted.
+type readChecks struct {
 	*api
 	lookups, ruled []*subject
 	view           *views.View
@@ -32,7 +32,7 @@ type reads struct {
 
 // tryReads tries the uses whose results are answers of the API.
 func (b *batch) tryReads() {
-	r := &reads{api: newAPI(b)}
+	r := &readChecks{api: newAPI(b)}
 	subjects := slices.DeleteFunc(slices.Clone(b.subjects), func(s *subject) bool { return b.shown[s] == nil })
 	for _, s := range subjects {
 		r.tryIDs(s)
@@ -70,7 +70,7 @@ func readView(subjects, lookups, ruled []*subject) string {
 	return text
 }
 
-func (r *reads) compileAll(subjects []*subject) {
+func (r *readChecks) compileAll(subjects []*subject) {
 	for _, s := range subjects {
 		one := []*subject{s}
 		if _, err := r.compile("things", readView(one, one, nil)); err != nil {
@@ -97,7 +97,7 @@ func (r *reads) compileAll(subjects []*subject) {
 
 // tryIDs reads the documents of a table whose primary key has the subject's type, by the asked values and by the texts
 // that Postgres has for them.
-func (r *reads) tryIDs(s *subject) {
+func (r *readChecks) tryIDs(s *subject) {
 	if !slices.ContainsFunc(r.catalog, func(t *row.Schema) bool { return t.Name == s.keyedTable() }) {
 		return
 	}
@@ -134,7 +134,7 @@ func (r *reads) tryIDs(s *subject) {
 	}
 }
 
-func (r *reads) tryLookups(s *subject) {
+func (r *readChecks) tryLookups(s *subject) {
 	for i, value := range r.sought(s) {
 		got, err := r.list("things", url.Values{s.field(): {value}}, nil)
 		slices.Sort(got)
@@ -143,7 +143,7 @@ func (r *reads) tryLookups(s *subject) {
 }
 
 // sought returns the values that searches ask for.
-func (r *reads) sought(s *subject) []string {
+func (r *readChecks) sought(s *subject) []string {
 	if s.elements != nil {
 		return s.elements
 	}
@@ -151,7 +151,7 @@ func (r *reads) sought(s *subject) []string {
 }
 
 // printed returns the text that Postgres has for a value in the subject's column.
-func (r *reads) printed(s *subject, value string) string {
+func (r *readChecks) printed(s *subject, value string) string {
 	rows, err := r.query("SELECT " + s.sqlLiteral(value) + "::" + s.declared)
 	must(r.t, err)
 	return rows[0][0]
@@ -165,7 +165,7 @@ func selectThings(s *subject, operator, value string) string {
 	return "SELECT id FROM things a WHERE $a " + operator + " " + s.sqlLiteral(value) + " ORDER BY id"
 }
 
-func (r *reads) trySearches(e engine, subjects []*subject) {
+func (r *readChecks) trySearches(e engine, subjects []*subject) {
 	for _, s := range subjects {
 		r.tryFilters(e, s, "filter", ":", "=")
 		r.tryFilters(e, s, "range", "<", "<")
@@ -185,7 +185,7 @@ func (r *reads) trySearches(e engine, subjects []*subject) {
 
 // trySort sorts the things. In a search, nulls are last in both directions, and an array counts as its first element in
 // that order.
-func (r *reads) trySort(e engine, s *subject, key, direction string) {
+func (r *readChecks) trySort(e engine, s *subject, key, direction string) {
 	value, direction := "$a", " "+direction+" NULLS LAST"
 	if s.elements != nil {
 		value = "(SELECT e FROM " + s.elementsInSQL() + " e ORDER BY e" + direction + " LIMIT 1)"
@@ -194,7 +194,7 @@ func (r *reads) trySort(e engine, s *subject, key, direction string) {
 	r.record(s, string(e)+"-sort", false, r.judgeIDs(s, e, "sort="+key, got, err, "SELECT id FROM things a ORDER BY "+value+direction+", id"))
 }
 
-func (r *reads) tryFilters(e engine, s *subject, use, operator, sqlOperator string) {
+func (r *readChecks) tryFilters(e engine, s *subject, use, operator, sqlOperator string) {
 	for i, value := range r.sought(s) {
 		condition := s.field() + operator + filterString(value)
 		got, err := r.search(url.Values{"filter": {condition}}, nil)
@@ -205,7 +205,7 @@ func (r *reads) tryFilters(e engine, s *subject, use, operator, sqlOperator stri
 }
 
 // tryRules reads the things of callers whose claims have the asked values. A claim that is no value is refused.
-func (r *reads) tryRules(s *subject, use string, read func(claims map[string]any) ([]int, error)) {
+func (r *readChecks) tryRules(s *subject, use string, read func(claims map[string]any) ([]int, error)) {
 	for i, value := range r.sought(s) {
 		claims := map[string]any{s.field(): value}
 		grant, ok := r.rules.Grant(r.view, claims)
@@ -222,7 +222,7 @@ func (r *reads) tryRules(s *subject, use string, read func(claims map[string]any
 }
 
 // granted returns the things that a caller may read by id.
-func (r *reads) granted(claims map[string]any) (ids []int, _ error) {
+func (r *readChecks) granted(claims map[string]any) (ids []int, _ error) {
 	grant, _ := r.rules.Grant(r.view, claims)
 	for _, doc := range r.docs {
 		if grant.Matches(doc.Body) {
@@ -232,14 +232,14 @@ func (r *reads) granted(claims map[string]any) (ids []int, _ error) {
 	return ids, nil
 }
 
-func (r *reads) search(parameters url.Values, claims map[string]any) ([]int, error) {
+func (r *readChecks) search(parameters url.Values, claims map[string]any) ([]int, error) {
 	parameters.Set("size", "100")
 	parameters.Set("single_page", "true")
 	return r.list("things/search", parameters, claims)
 }
 
 // list returns the ids of the documents in an answer.
-func (r *reads) list(path string, parameters url.Values, claims map[string]any) (ids []int, err error) {
+func (r *readChecks) list(path string, parameters url.Values, claims map[string]any) (ids []int, err error) {
 	var answer struct{ Documents []struct{ ID string } }
 	err = r.get(path+"?"+parameters.Encode(), claims, &answer)
 	for _, doc := range answer.Documents {
@@ -251,7 +251,7 @@ func (r *reads) list(path string, parameters url.Values, claims map[string]any) 
 var errOtherThings = errors.New("other things than in Postgres")
 
 // judgeIDs compares the result of a request with that of a query. e is "" unless the request is a filter or a sort.
-func (r *reads) judgeIDs(s *subject, e engine, request string, got []int, failure error, sql string) error {
+func (r *readChecks) judgeIDs(s *subject, e engine, request string, got []int, failure error, sql string) error {
 	if failure != nil {
 		return fmt.Errorf("%s: %w", request, failure)
 	}

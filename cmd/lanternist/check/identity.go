@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 )
@@ -73,7 +73,7 @@ func withFindings(problems []kind.Problem, findings ...kind.Problem) []kind.Prob
 
 // outageProblems returns why a running daemon does not read the source. An outage that needs no person is a warning.
 func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
-	var status httpapi.Status
+	var status wire.Status
 	client, err := remote.NewClient(cfg)
 	if err == nil {
 		err = client.Get(ctx, "/v1/status", nil, &status)

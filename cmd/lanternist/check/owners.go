@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -19,19 +19,19 @@ import (
 func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	running := sync.OnceValue(func() []httpapi.ProjectorStatus { return runningProjectors(ctx, cfg) })
+	running := sync.OnceValue(func() []wire.ProjectorStatus { return runningProjectors(ctx, cfg) })
 	return takenNames(ctx, cfg, compiled, func(projector string) bool {
-		return slices.ContainsFunc(running(), func(s httpapi.ProjectorStatus) bool {
+		return slices.ContainsFunc(running(), func(s wire.ProjectorStatus) bool {
 			return s.Projector == projector && s.Generation != 0 && s.State != projectors.StateStopped
 		})
 	})
 }
 
 // runningProjectors returns the projectors of this configuration's daemon, or nil if it does not answer.
-func runningProjectors(ctx context.Context, cfg *config.Config) []httpapi.ProjectorStatus {
+func runningProjectors(ctx context.Context, cfg *config.Config) []wire.ProjectorStatus {
 	var status struct {
 		remote.DaemonIdentity
-		Projectors []httpapi.ProjectorStatus `json:"projectors"`
+		Projectors []wire.ProjectorStatus `json:"projectors"`
 	}
 	client, err := remote.NewClient(cfg)
 	if err != nil || client.Send(ctx, http.MethodGet, "/v1/status", &status) != nil || client.Compare(ctx, status.DaemonIdentity) != nil {

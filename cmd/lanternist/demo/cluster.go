@@ -18,7 +18,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -37,10 +37,10 @@ type cluster struct {
 
 	mu      sync.Mutex
 	leader  string
-	status  httpapi.Status // the last one of a leader
-	events  float64        // the sum of the leaders' rates
-	sampled time.Time      // of the last rate
-	written uint64         // documents of former leaders
+	status  wire.Status // the last one of a leader
+	events  float64     // the sum of the leaders' rates
+	sampled time.Time   // of the last rate
+	written uint64      // documents of former leaders
 }
 
 // leaderFile returns the file that has the process id of a cluster's leader.
@@ -93,21 +93,21 @@ func (c *cluster) client() (*remote.Client, error) {
 }
 
 // isSteady reports whether all views are built, and all their projectors have reached a position.
-func isSteady(s *httpapi.Status, lsn pglogrepl.LSN) bool {
-	return s.Ready && !slices.ContainsFunc(s.Projectors, func(p httpapi.ProjectorStatus) bool {
+func isSteady(s *wire.Status, lsn pglogrepl.LSN) bool {
+	return s.Ready && !slices.ContainsFunc(s.Projectors, func(p wire.ProjectorStatus) bool {
 		at, err := pglogrepl.ParseLSN(p.LSN)
 		return p.View != "" && (p.State != projectors.StateRunning || p.Build != nil || err != nil || at < lsn)
 	})
 }
 
 // await blocks until the leader's status fulfils a condition. It returns an error if a projector of a view has stopped.
-func (c *cluster) await(ctx context.Context, done func(*httpapi.Status) bool) (*httpapi.Status, error) {
+func (c *cluster) await(ctx context.Context, done func(*wire.Status) bool) (*wire.Status, error) {
 	client, err := c.client()
 	if err != nil {
 		return nil, err
 	}
 	for backoff.Sleep(ctx, askEvery) == nil {
-		s := &httpapi.Status{}
+		s := &wire.Status{}
 		if client.Send(ctx, http.MethodGet, "/v1/status", s) != nil {
 			continue // a node is starting, or was killed
 		}
@@ -126,10 +126,10 @@ func (c *cluster) await(ctx context.Context, done func(*httpapi.Status) bool) (*
 // awaitViews also waits until every node can take over.
 func (c *cluster) awaitViews(ctx context.Context) (rows int64, err error) {
 	c.say("Starting %d nodes, which load the tables …", len(c.nodes))
-	_, err = c.await(ctx, func(s *httpapi.Status) bool {
+	_, err = c.await(ctx, func(s *wire.Status) bool {
 		rows = max(rows, s.Load.Rows)
 		return isSteady(s, 0) && len(s.Cluster.Nodes) == len(c.nodes) &&
-			!slices.ContainsFunc(s.Cluster.Nodes, func(n httpapi.NodeStatus) bool { return !n.Ready })
+			!slices.ContainsFunc(s.Cluster.Nodes, func(n wire.NodeStatus) bool { return !n.Ready })
 	})
 	return rows, err
 }
@@ -146,13 +146,13 @@ func (c *cluster) apply(ctx context.Context) error {
 		if answer, ok := errors.AsType[*remote.AnswerError](err); ok && answer.Status == http.StatusUnprocessableEntity {
 			return err
 		}
-		for err == nil && change.State == string(httpapi.JobRunning) && backoff.Sleep(ctx, askEvery) == nil {
+		for err == nil && change.State == string(wire.JobRunning) && backoff.Sleep(ctx, askEvery) == nil {
 			err = client.Send(ctx, http.MethodGet, "/v1/apply", &change)
 		}
 		switch {
-		case err == nil && change.State == string(httpapi.JobDone):
+		case err == nil && change.State == string(wire.JobDone):
 			return nil
-		case err == nil && change.State == string(httpapi.JobFailed):
+		case err == nil && change.State == string(wire.JobFailed):
 			return errors.New(change.Error)
 		}
 	}
@@ -161,7 +161,7 @@ func (c *cluster) apply(ctx context.Context) error {
 
 // finish stops the nodes, and reads the sinks and the journal itself.
 func (c *cluster) finish(ctx context.Context, lsn pglogrepl.LSN, compare func([]daemon.Documents) (shop.Comparison, error)) (s *Summary, err error) {
-	if _, err := c.await(ctx, func(s *httpapi.Status) bool { return isSteady(s, lsn) }); err != nil {
+	if _, err := c.await(ctx, func(s *wire.Status) bool { return isSteady(s, lsn) }); err != nil {
 		return nil, err
 	}
 	_, all := c.progress()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -61,7 +61,7 @@ func (d singleDaemon) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return change.Run(ctx, func([]httpapi.Step) {})
+	return change.Run(ctx, func([]wire.Step) {})
 }
 
 func (d singleDaemon) finish(ctx context.Context, lsn pglogrepl.LSN, compare func([]daemon.Documents) (shop.Comparison, error)) (*Summary, error) {

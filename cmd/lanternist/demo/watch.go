@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors"
@@ -50,7 +50,7 @@ func (c *cluster) readStream(ctx context.Context, client *http.Client) error {
 	lines.Buffer(nil, maxFrameBytes)
 	for lines.Scan() {
 		var frame struct {
-			Status httpapi.Status
+			Status wire.Status
 			Rates  []rate
 		}
 		// The last line of a killed leader may be incomplete.
@@ -64,7 +64,7 @@ func (c *cluster) readStream(ctx context.Context, client *http.Client) error {
 }
 
 // note stores the status of a leader, and announces a new leader.
-func (c *cluster) note(s *httpapi.Status, rates []rate) error {
+func (c *cluster) note(s *wire.Status, rates []rate) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s.Cluster == nil || s.Cluster.Leader != s.Cluster.Node || termOf(s) < termOf(&c.status) {
@@ -91,7 +91,7 @@ func (c *cluster) note(s *httpapi.Status, rates []rate) error {
 }
 
 // termOf returns the leader's term, or 0.
-func termOf(s *httpapi.Status) uint64 {
+func termOf(s *wire.Status) uint64 {
 	if s.Cluster == nil {
 		return 0
 	}

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/outgoing"
 )
@@ -37,7 +37,7 @@ func (f *front) listen(ctx context.Context, a address, log *slog.Logger) error {
 	if err := f.close(); err != nil {
 		return err
 	}
-	listener, err := httpapi.Listen(ctx, httpapi.Config{Listen: a.listen, TLSCert: a.certFile, TLSKey: a.keyFile}, log)
+	listener, err := route.Listen(ctx, route.Config{Listen: a.listen, TLSCert: a.certFile, TLSKey: a.keyFile}, log)
 	if err != nil {
 		return err
 	}
@@ -112,5 +112,5 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // writeNotReady omits the reason, because the caller is not authenticated.
 func writeNotReady(w http.ResponseWriter) {
-	httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, "lanternist dev is not ready; its output has the reason")
+	route.Refuse(w, http.StatusServiceUnavailable, time.Second, "lanternist dev is not ready; its output has the reason")
 }

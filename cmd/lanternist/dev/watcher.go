@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
@@ -73,11 +73,11 @@ func (w *watcher) awaitObjects(ctx context.Context) error {
 	if err := change.Begin(ctx); err != nil {
 		return err
 	}
-	return change.Run(ctx, func([]httpapi.Step) {})
+	return change.Run(ctx, func([]wire.Step) {})
 }
 
 // failedViews returns an error for each view that does not become ready by itself.
-func failedViews(status httpapi.Status) error {
+func failedViews(status wire.Status) error {
 	var errs []error
 	for _, p := range status.Projectors {
 		switch {
@@ -94,7 +94,7 @@ func failedViews(status httpapi.Status) error {
 }
 
 // announce starts the command, or prints the URL. failed may be nil.
-func (w *watcher) announce(status httpapi.Status, failed error) {
+func (w *watcher) announce(status wire.Status, failed error) {
 	w.out.forget()
 	w.printWarnings()
 	switch {
@@ -131,7 +131,7 @@ func listed(heading string, items []string) string {
 }
 
 // poll reacts to a pause, to saved files and to migrations.
-func (w *watcher) poll(ctx context.Context, status httpapi.Status) error {
+func (w *watcher) poll(ctx context.Context, status wire.Status) error {
 	if err := w.folders.checkPause(); err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (w *watcher) poll(ctx context.Context, status httpapi.Status) error {
 	return w.checkCatalog(ctx, status)
 }
 
-func (w *watcher) checkCatalog(ctx context.Context, status httpapi.Status) error {
+func (w *watcher) checkCatalog(ctx context.Context, status wire.Status) error {
 	for _, t := range w.daemon.Deployed().Tables {
 		if i, found := slices.BinarySearch(w.captured, t.OID); !found {
 			w.captured = slices.Insert(w.captured, i, t.OID)
@@ -162,7 +162,7 @@ func (w *watcher) checkCatalog(ctx context.Context, status httpapi.Status) error
 		}
 		return w.apply(ctx, false)
 	}
-	paused := slices.ContainsFunc(status.Projectors, func(p httpapi.ProjectorStatus) bool { return len(p.Paused) > 0 })
+	paused := slices.ContainsFunc(status.Projectors, func(p wire.ProjectorStatus) bool { return len(p.Paused) > 0 })
 	if !paused || !w.migrated || w.refused {
 		w.pausedChecks = 0
 	} else if w.pausedChecks++; w.pausedChecks == pausedChecksMax {
@@ -218,12 +218,12 @@ func (w *watcher) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) 
 }
 
 // reportApply prints the result of an apply that has ended.
-func (w *watcher) reportApply(status httpapi.Status) {
+func (w *watcher) reportApply(status wire.Status) {
 	for _, job := range status.Jobs {
-		if w.applying == nil || job.Kind != "apply" || job.State == httpapi.JobRunning {
+		if w.applying == nil || job.Kind != "apply" || job.State == wire.JobRunning {
 			continue
 		}
-		if w.out.forget(); job.State == httpapi.JobFailed {
+		if w.out.forget(); job.State == wire.JobFailed {
 			w.out.problem("Not applied", errors.New(job.Error))
 		} else {
 			w.out.print(listed("Applied", changes(w.applying)))

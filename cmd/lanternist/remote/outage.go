@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 )
 
@@ -21,7 +21,7 @@ const (
 )
 
 // AcceptGap asks the daemon to accept a gap. If the daemon refuses a copy of its state, that copy is accepted first.
-func (c *Client) AcceptGap(ctx context.Context) (gap httpapi.AcceptedGap, err error) {
+func (c *Client) AcceptGap(ctx context.Context) (gap wire.AcceptedGap, err error) {
 	until := time.Now()
 	if slices.Contains(c.awaitSource(ctx), capture.StateCopied) {
 		if err := stores.AcceptStateCopy(ctx, c.cfg); err != nil {
@@ -43,7 +43,7 @@ func (c *Client) awaitSource(ctx context.Context) (reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, reconnectWithin)
 	defer cancel()
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; pause = outagePoll {
-		var status httpapi.Status
+		var status wire.Status
 		err := c.Send(ctx, http.MethodGet, "/v1/status", &status)
 		if o := status.Source.Outage; o != nil && !slices.Equal(o.Reasons, []string{"source-unavailable"}) {
 			return o.Reasons

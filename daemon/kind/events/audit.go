@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors/audit"
@@ -44,7 +45,7 @@ func OpenAudit(h *kind.Host, rules *Rules) (kind.Service, *audit.Index, error) {
 	}
 	expire := func(ctx context.Context) { _ = a.index.Run(ctx, h.Logger) } // it returns only the cause of the context
 	return kind.Service{
-		Projectors: []httpapi.Replayer{a.projector},
+		Projectors: []reads.Replayer{a.projector},
 		Tasks:      []func(context.Context){expire, a.run},
 		Expose: func(parts *httpapi.Parts) error {
 			parts.Audit = &httpapi.Audit{Index: a.index, Projector: a.projector}

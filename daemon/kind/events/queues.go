@@ -34,12 +34,12 @@ type queueProjector struct {
 	reader *viewReader // nil without a view
 }
 
-// Status implements httpapi.Replayer.
+// Status implements reads.Replayer.
 func (p queueProjector) Status() projectors.Status {
 	return p.reader.addTo(p.queue.Status(p.Projector.Status()))
 }
 
-// Redrive implements httpapi.Redriver.
+// Redrive implements reads.Redriver.
 func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter) error {
 	return p.queue.Redrive(ctx, letters)
 }

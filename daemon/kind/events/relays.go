@@ -28,7 +28,7 @@ type relaying struct {
 	reader *viewReader // nil without a view
 }
 
-// Status implements httpapi.Replayer. The messages that the target has stored count as writes.
+// Status implements reads.Replayer. The messages that the target has stored count as writes.
 func (r *relaying) Status() projectors.Status {
 	s := r.Projector.Status()
 	s.Documents = r.relay.Sent()

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/pgconnect"
@@ -82,7 +83,7 @@ func (p *Past) Service() kind.Service {
 func (p *Past) expose(parts *httpapi.Parts) error {
 	parts.AsOf, parts.History, parts.Checkpoints = p.Views, p.history, p.Keeper
 	for _, v := range p.Views.All() {
-		served, err := httpapi.NewFrozen(v)
+		served, err := reads.NewFrozen(v)
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,4 @@
+package route
+
+// RouteNeeds lets a test of the whole server change the table.
+var RouteNeeds = &routeNeeds
