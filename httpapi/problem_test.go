@@ -30,7 +30,7 @@ func TestProblemSchema(t *testing.T) {
 	described := api.Components.Schemas[strings.TrimPrefix(ref, "#/components/schemas/")].Properties
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[route.Problem]()) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if name != "" && described[name] == nil {
+		if name != "" && name != "-" && described[name] == nil {
 			t.Errorf("%s has no member %s", ref, name)
 		}
 	}
