@@ -25,11 +25,11 @@ type Views struct {
 	cfg    *route.Config
 	clock  *sourceClock    // nil in a reader of the sinks
 	mirror *mirror.Mirror  // nil in a reader of the sinks
-	ending context.Context // as in Server; nil in a reader of the sinks
+	ending context.Context // as in Parts; nil in a reader of the sinks
 	log    *slog.Logger
 	warned sync.Map // when each refusal of restricted reads was last logged
 
-	sourceLag func() float64 // see Server.SourceLag; nil without a source
+	sourceLag func() float64 // as in Parts
 
 	decisions decisions
 	claims    *rules.ClaimsStore // nil without Parts.Claims

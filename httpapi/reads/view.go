@@ -80,6 +80,7 @@ type Projector interface {
 	Retire(ctx context.Context, progress projectors.Progress) error
 }
 
+// Name returns the name of the view.
 func (v *View) Name() string { return v.Definition.Name() }
 
 // Projectors lists the projectors of the view, by sink.

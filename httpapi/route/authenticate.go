@@ -127,7 +127,7 @@ func (g *Gate) awaitChange(ctx context.Context, r *http.Request, n need) bool {
 // Admission records how a restricted caller was authenticated.
 type Admission struct {
 	Credential string
-	Changed    <-chan struct{} // from Config.accessChanged, before the authentication
+	Changed    <-chan struct{} // from Config.AccessChanged, before the authentication
 }
 
 // AdmissionKey is the context key of an Admission.

@@ -127,6 +127,7 @@ const (
 	MaxBodyBytes        = 64 << 10
 )
 
+// WithDefaults returns the configuration with the defaults in its zero fields.
 func (c Config) WithDefaults() Config {
 	c.Listen = cmp.Or(c.Listen, "127.0.0.1:8080")
 	c.Wait = cmp.Or(c.Wait, 2*time.Second)

@@ -267,6 +267,7 @@ const quotes = "\"'`“”„‟‘’‚‛«»"
 // lostPlus matches a time whose zone has a space instead of the plus sign: in a URL, an unescaped + means a space.
 var lostPlus = regexp.MustCompile(`(T\d\d:\d\d[\d:.]*) (\d\d(:?\d\d)?)$`)
 
+// WithPlus restores the plus sign in the zone of a time, which a URL has turned into a space.
 func WithPlus(text string) string { return lostPlus.ReplaceAllString(text, "$1+$2") }
 
 // parseValue reads a value by the type and the format of its schema.

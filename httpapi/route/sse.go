@@ -20,7 +20,7 @@ func SSEResponses(description string) map[string]*huma.Response {
 	}}
 }
 
-// SSEWriter sends server-sent events to one client. Its user appends blocks to buf, and calls flush.
+// SSEWriter sends server-sent events to one client. Its user appends blocks to Buf, and calls Flush.
 type SSEWriter struct {
 	Out     io.Writer
 	Control writeControl

@@ -25,7 +25,7 @@ type Status struct {
 	Mirror     MirrorStatus      `json:"mirror"`
 	Load       LoadStatus        `json:"load"`
 	Projectors []ProjectorStatus `json:"projectors" doc:"Ordered by name."`
-	// Sinks is empty without Parts.Sinks.
+	// Sinks is empty without httpapi.Parts.Sinks.
 	Sinks  []projectors.SinkStatus `json:"sinks" doc:"What the projectors of each sink share: circuit, memory, size of writes."`
 	Jobs   []Job                   `json:"jobs" doc:"Long work, in the order in which it began. See /v1/jobs."`
 	Frozen []FrozenStatus          `json:"frozen" doc:"Views as of moments."`
@@ -120,6 +120,7 @@ type ProjectorStatus struct {
 	LSN string `json:"lsn"`
 }
 
+// SortProjectors orders the states of projectors by name.
 func SortProjectors(all []ProjectorStatus) {
 	slices.SortFunc(all, func(a, b ProjectorStatus) int { return strings.Compare(a.Projector, b.Projector) })
 }

@@ -22,7 +22,7 @@ import (
 // find the documents that a change affects. A ClaimsDocument stays known while a caller refers to it, so the callers
 // bound the memory.
 //
-// It leaves the waits for tokens, the bound on staleness and the rules to package httpapi.
+// It leaves the waits for tokens, the bound on staleness and the rules to package reads.
 
 const (
 	// waitLimit bounds each wait: for a pending ClaimsSource, for a comparison, for a snapshot, and for a document.
