@@ -26,7 +26,7 @@ TESTRUN = TMPDIR=$(TEST_TMPDIR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_E
 
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
 RACE_WHOLE := ./store/journal ./store/cluster/... ./httpapi/access/... ./httpapi/live
-RACE_SHORT := ./store/mirror ./projectors ./httpapi ./daemon $(addprefix ./daemon/,callers capture follow kind node schedule sinks)
+RACE_SHORT := ./store/mirror ./projectors ./projectors/sink ./httpapi ./httpapi/reads ./httpapi/route ./daemon $(addprefix ./daemon/,callers capture follow kind node schedule sinks)
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 

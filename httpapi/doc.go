@@ -9,6 +9,15 @@
 // The API reads, starts work on the data that Lanternist keeps, and appends events to the source if it has an event
 // store.
 //
-// Package reads answers the requests for documents. Package route has the configuration, the problems and the gate.
-// Package wire has the JSON types that the daemon and the commands share.
+// The other packages of this folder:
+//
+//	reads    answers the requests for documents, and waits for tokens
+//	route    the configuration, the problems, the parameters, and the gate that every request passes
+//	wire     the JSON types that the daemon and the commands share
+//	access   callers, keys and scopes; below it, issuer verifies JWTs, and rules applies the rules of views
+//	live     keeps the results of live queries up to date
+//	typegen  the types of documents, for clients
+//	console  the files of the web console
+//
+// The folder may import eventstore and the folders below it in ARCHITECTURE.md.
 package httpapi

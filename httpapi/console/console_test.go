@@ -19,7 +19,7 @@ func TestLibrariesHaveTheirHashes(t *testing.T) {
 	if err != nil || len(libraries) == 0 {
 		t.Fatal(err, libraries)
 	}
-	for _, file := range append(libraries, "browsertest/testdata/axe.min.js.gz") {
+	for _, file := range append(libraries, "../../test/browsertest/testdata/axe.min.js.gz") {
 		data, err := os.ReadFile(file)
 		if row := fmt.Sprintf("| `%s` | `%x` |", file, sha256.Sum256(data)); err != nil || !strings.Contains(string(table), row) {
 			t.Errorf("DESIGN.md lacks %s (%v)", row, err)
