@@ -8,7 +8,7 @@ COPY . .
 # Empty: the version in internal/buildversion/VERSION.
 ARG VERSION=
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
-    CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /lanternist ./cmd/lanternist
+    CGO_ENABLED=0 go build -trimpath -tags=disable_grpc_modules -ldflags "-s -w -X main.version=${VERSION}" -o /lanternist ./cmd/lanternist
 RUN mkdir /state
 
 FROM gcr.io/distroless/static-debian13:nonroot

@@ -62,7 +62,7 @@ programs: ## install the programs that the tests need, or print the commands tha
 	@.ci/programs
 
 e2e-binary: ## build the daemon with fault points, for the end-to-end tests
-	$(GO) build -buildvcs=false -ldflags=-w -tags=faultpoint $(DAEMONFLAGS) -o $(E2E_BINARY) ./cmd/lanternist
+	$(GO) build -buildvcs=false -ldflags=-w -tags=faultpoint,disable_grpc_modules $(DAEMONFLAGS) -o $(E2E_BINARY) ./cmd/lanternist
 
 examples: e2e-binary ## run the examples of the manual; PAGE names pages, UPDATE=1 writes the real outputs into them
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_PAGES='$(PAGE)' \

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
 )
@@ -19,7 +18,7 @@ import (
 // attach connects the source's journal to the archive in a folder.
 func (s *source) attach(dir string) *archive.Archive {
 	s.t.Helper()
-	store, err := bloburl.Open(s.t.Context(), "file://"+dir, "")
+	store, err := blob.Open(s.t.Context(), "file://"+dir, "")
 	check(s.t, err)
 	s.closers = append(s.closers, store.Close)
 	id, err := journal.ParseID(s.journal.Identity())

@@ -17,7 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/internal/yamlfile"
@@ -419,7 +419,7 @@ func (p *parser) validate(c *Config) {
 func (p *parser) validateArchive(a *Archive) {
 	if a.URL.IsZero() {
 		p.missing("archive.url", "for example file://data/archive or s3://bucket")
-	} else if err := bloburl.Validate(a.URL.Reveal()); err != nil {
+	} else if err := blob.Validate(a.URL.Reveal()); err != nil {
 		p.add(p.line("archive.url"), "archive.url: %v", err)
 	}
 	if a.FileSize < 1<<20 {

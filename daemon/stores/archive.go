@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	_ "github.com/lanternist/lanternist/internal/blob/azure" // the stores that package bloburl opens
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
-	_ "github.com/lanternist/lanternist/internal/blob/gcs"
-	_ "github.com/lanternist/lanternist/internal/blob/s3"
+	"github.com/lanternist/lanternist/internal/blob"
+	_ "github.com/lanternist/lanternist/internal/blob/cloud" // the stores that package blob opens
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
@@ -18,7 +16,7 @@ import (
 // Archiving has the archive of the journal and the archiver that writes it. It is empty if the configuration has no
 // archive.
 type Archiving struct {
-	Store    *bloburl.Lazy
+	Store    *blob.Lazy
 	Archive  *archive.Archive
 	Archiver *archive.Archiver
 }
@@ -78,7 +76,7 @@ func attachArchive(ctx context.Context, s *Stores) error {
 var ErrNoArchive = diag.BadInput(errors.New("the configuration has no archive; see docs/reference/configuration.md"))
 
 // OpenArchive opens the archive of any journal, and lists its files. The caller closes the store.
-func OpenArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {
+func OpenArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *blob.Lazy, error) {
 	store := ArchiveStore(cfg, id.String(), quiet)
 	a := archive.New(store.Bucket, id, quiet)
 	if err := a.Load(ctx); err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
@@ -30,10 +29,10 @@ func ArchiveAtRoot(journalID string) (what, fix string) {
 }
 
 // ArchiveStore returns the blob store with the archive of a journal. It connects when it is first used.
-func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *bloburl.Lazy {
+func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *blob.Lazy {
 	address, dir := cfg.Archive.URL.Reveal(), cfg.Dir
-	return bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
-		b, atRoot, err := bloburl.Locate(ctx, address, dir, ArchiveFolders(journalID))
+	return blob.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
+		b, atRoot, err := blob.Locate(ctx, address, dir, ArchiveFolders(journalID))
 		if atRoot {
 			what, fix := ArchiveAtRoot(journalID)
 			log.Warn(what, "hint", fix)
@@ -67,8 +66,8 @@ func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journ
 // Deployments with different paths shared the root, so only the control store shows which journal is the right one.
 func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err error) {
 	var ids []journal.ID
-	if root, hasPath := bloburl.Root(cfg.Archive.URL.Reveal()); hasPath {
-		if ids, err = archivedJournals(ctx, root, cfg.Dir); err != nil && !bloburl.IsForbidden(err) {
+	if root, hasPath := blob.Root(cfg.Archive.URL.Reveal()); hasPath {
+		if ids, err = archivedJournals(ctx, root, cfg.Dir); err != nil && !errors.Is(err, blob.ErrForbidden) {
 			return id, err
 		}
 	}
@@ -87,7 +86,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 }
 
 func archivedJournals(ctx context.Context, address, dir string) ([]journal.ID, error) {
-	b, err := bloburl.Open(ctx, address, dir)
+	b, err := blob.Open(ctx, address, dir)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/s3test"
 )
@@ -42,7 +42,7 @@ func archiveConfig(t *testing.T, address string) *config.Config {
 // uploadReleased copies the release's archive to a store.
 func uploadReleased(t *testing.T, address string) {
 	t.Helper()
-	b, err := bloburl.Open(t.Context(), address, "")
+	b, err := blob.Open(t.Context(), address, "")
 	noError(t, err)
 	files := os.DirFS("testdata/rootarchive")
 	keys, err := fs.Glob(files, "journal/*/*.lnja")
@@ -63,7 +63,7 @@ func writesTo(t *testing.T, cfg *config.Config, journalID, address string) strin
 	noError(t, err)
 	key := ArchiveFolders(journalID)[1] + "object"
 	noError(t, errors.Join(b.WriteAll(t.Context(), key, []byte("text")), store.Close()))
-	b, err = bloburl.Open(t.Context(), address, "")
+	b, err = blob.Open(t.Context(), address, "")
 	noError(t, err)
 	noError(t, errors.Join(b.Copy(t.Context(), "copy", key), b.Delete(t.Context(), key), b.Close()))
 	return log.String()

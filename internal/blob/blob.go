@@ -1,8 +1,11 @@
 // Package blob reads and writes objects: whole files that are named by keys, such as "a/b/c".
 //
-// A Store is a place that has objects: a folder, this process's memory, or a bucket in a cloud. The stores for clouds
-// are in the packages s3, gcs and azure. They register themselves for the scheme of their URLs. So a program is linked
-// with the libraries that they need to authenticate only if it imports them.
+// A Store is a place that has objects: a folder, this process's memory, or a bucket in a cloud. Open takes its URL. A
+// folder is file:///absolute/path, or file://relative/path beside the configuration. s3://, gs:// and azblob:// name a
+// bucket, and with a path a folder in it. The query has the parameters of the store, but never its credentials.
+//
+// Package cloud registers the stores for buckets. So a program links their large libraries only if it imports that
+// package.
 package blob
 
 import (
@@ -21,10 +24,12 @@ var (
 	ErrExists = errors.New("exists already")
 	// ErrNotExclusive means that the store cannot refuse to replace an object.
 	ErrNotExclusive = errors.New("the store cannot refuse to overwrite")
+	// ErrForbidden means that the credentials do not permit the request.
+	ErrForbidden = errors.New("forbidden")
 )
 
-// Store is a place that has objects. It is safe for concurrent use. Errors wrap ErrNotFound, ErrExists and
-// ErrNotExclusive.
+// Store is a place that has objects. It is safe for concurrent use. Errors wrap ErrNotFound, ErrExists,
+// ErrNotExclusive and ErrForbidden.
 type Store interface {
 	// List returns one page of objects in the order of their keys, and the token of the next page, which is ""
 	// after the last one. The token of the first page is "".
@@ -37,8 +42,6 @@ type Store interface {
 	// Create begins an object. If exclusive is set, it does not replace an existing object: Create or Close returns
 	// ErrExists.
 	Create(ctx context.Context, key string, exclusive bool) (Writer, error)
-	// Copy writes an object again under another key.
-	Copy(ctx context.Context, to, from string) error
 	// Delete removes an object. It may return ErrNotFound if the object does not exist.
 	Delete(ctx context.Context, key string) error
 	// Close releases the resources of the store.
@@ -140,18 +143,29 @@ func (b *Bucket) NewWriter(ctx context.Context, key string, exclusive bool) (Wri
 
 // WriteAll writes a whole object, and replaces one with the same key.
 func (b *Bucket) WriteAll(ctx context.Context, key string, content []byte) error {
+	return b.write(ctx, key, bytes.NewReader(content))
+}
+
+// Copy reads an object, and writes it under another key.
+func (b *Bucket) Copy(ctx context.Context, to, from string) error {
+	r, err := b.NewReader(ctx, from)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return b.write(ctx, to, r)
+}
+
+func (b *Bucket) write(ctx context.Context, key string, content io.Reader) error {
 	w, err := b.NewWriter(ctx, key, false)
 	if err != nil {
 		return err
 	}
-	if _, err := io.Copy(w, bytes.NewReader(content)); err != nil {
+	if _, err := io.Copy(w, content); err != nil {
 		return errors.Join(err, w.Abort())
 	}
 	return w.Close()
 }
-
-// Copy writes an object again under another key.
-func (b *Bucket) Copy(ctx context.Context, to, from string) error { return b.store.Copy(ctx, to, from) }
 
 // Delete removes an object.
 func (b *Bucket) Delete(ctx context.Context, key string) error { return b.store.Delete(ctx, key) }

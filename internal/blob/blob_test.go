@@ -38,13 +38,13 @@ func TestFolder(t *testing.T) {
 
 func TestPrefix(t *testing.T) {
 	inner := blob.NewMemory()
-	blob.Register("test", func(_ context.Context, u *url.URL) (blob.Store, error) {
+	blob.Register("s3", func(_ context.Context, u *url.URL) (blob.Store, error) {
 		if u.RawQuery != "other=1" {
 			return nil, errors.New("the query is " + u.RawQuery)
 		}
 		return blob.Unwrap(inner), nil
 	}, func(*url.URL) error { return nil })
-	b, err := blob.Open(t.Context(), &url.URL{Scheme: "test", RawQuery: "other=1&prefix=some/folder/"})
+	b, err := blob.Open(t.Context(), "s3://bucket?other=1&prefix=some/folder/", "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -212,22 +212,6 @@ func syncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-func (f *folder) Copy(ctx context.Context, to, from string) error {
-	r, err := f.Read(ctx, from, 0, -1)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	w, err := f.Create(ctx, to, false)
-	if err != nil {
-		return err
-	}
-	if _, err := io.Copy(w, r); err != nil {
-		return errors.Join(err, w.Abort())
-	}
-	return w.Close()
-}
-
 func (f *folder) Delete(_ context.Context, key string) error {
 	path, _, err := f.stat(key)
 	if err != nil {

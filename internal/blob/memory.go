@@ -112,17 +112,6 @@ func (w *memoryWriter) Close() error {
 
 func (w *memoryWriter) Abort() error { return nil }
 
-func (m *memory) Copy(_ context.Context, to, from string) error {
-	o, err := m.get(from)
-	if err != nil {
-		return err
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.objects[to] = memoryObject{o.content, time.Now()}
-	return nil
-}
-
 func (m *memory) Delete(_ context.Context, key string) error {
 	if _, err := m.get(key); err != nil {
 		return err

@@ -33,10 +33,6 @@ func (p *prefixed) Create(ctx context.Context, key string, exclusive bool) (Writ
 	return p.Store.Create(ctx, p.prefix+key, exclusive)
 }
 
-func (p *prefixed) Copy(ctx context.Context, to, from string) error {
-	return p.Store.Copy(ctx, p.prefix+to, p.prefix+from)
-}
-
 func (p *prefixed) Delete(ctx context.Context, key string) error {
 	return p.Store.Delete(ctx, p.prefix+key)
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -115,8 +114,8 @@ func newWorld(t testing.TB, retention journal.Retention) *world {
 	check(t, m.SetJournalID(j.Identity()))
 	head := j.Head()
 	check(t, m.Begin().Commit(head.Offset, 0, true))
-	store := bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
-		return bloburl.Open(ctx, "file://"+filepath.Join(w.dir, "archive"), "")
+	store := blob.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
+		return blob.Open(ctx, "file://"+filepath.Join(w.dir, "archive"), "")
 	})
 	w.closers = append(w.closers, store.Close)
 	stored := copies.New(store.Bucket, j.Identity(), copies.Config{}, log)

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"net"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -22,8 +22,8 @@ func (t markingTarget) Send(ctx context.Context, messages []Message) ([]Rejected
 
 // summaryOf returns the part of a target's error that cannot have data. A target can provide its own with secret.HideFromLog.
 func summaryOf(err error) string {
-	if answer, ok := errors.AsType[*rest.Error](err); ok {
-		return (&rest.Error{Request: answer.Request, Status: answer.Status, Code: answer.Code, ID: answer.ID}).Error()
+	if answer, ok := errors.AsType[*outgoing.StatusError](err); ok {
+		return (&outgoing.StatusError{Request: answer.Request, Status: answer.Status, Code: answer.Code, ID: answer.ID}).Error()
 	}
 	if cause, ok := errors.AsType[*net.OpError](err); ok {
 		return cause.Error()

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -27,7 +27,7 @@ func (t refusingTarget) Send(context.Context, []Message) ([]Rejected, error) {
 func TestLogHasNoAnswerOfATarget(t *testing.T) {
 	const personal = "ann@example.com"
 	for want, cause := range map[string]error{
-		"hook: 422 Unprocessable Entity": sink.Permanentf("%w", &rest.Error{Request: "hook", Status: 422, Message: personal}),
+		"hook: 422 Unprocessable Entity": sink.Permanentf("%w", &outgoing.StatusError{Request: "hook", Status: 422, Message: personal}),
 		"dial: connection refused":       fmt.Errorf("stream %s: %w", personal, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}),
 		"redis: ERR":                     sink.Fatalf("hint", "%s: %w", personal, secret.HideFromLog(errors.New("ERR "+personal), "redis: ERR")),
 		"the target has failed":          errors.New("malformed response " + personal),

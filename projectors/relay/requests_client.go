@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/outgoing"
 )
 
@@ -14,18 +13,18 @@ const defaultTimeout = time.Minute
 
 // HTTPClient sends the requests of one target. It sends each once, because the relay repeats them.
 type HTTPClient struct {
-	rest.Client
-	Transport *http.Transport // of HTTPClient.HTTP
+	outgoing.API
+	Transport *http.Transport // of API.HTTP
 	Parallel  int             // requests at the same time
 	sockets   *outgoing.Sockets
 }
 
 // NewHTTPClient returns a client with the timeout and the concurrency of an address. parallel is the default of the
 // concurrency. The client keeps a connection for each of these requests.
-func NewHTTPClient(address Address, parallel int, decode func(*rest.Error, http.Header, []byte)) *HTTPClient {
-	c := &HTTPClient{Client: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}, Parallel: cmp.Or(address.Concurrency, parallel)}
+func NewHTTPClient(address Address, parallel int, decode func(*outgoing.StatusError, http.Header, []byte)) *HTTPClient {
+	c := &HTTPClient{Transport: outgoing.APITransport(), Parallel: cmp.Or(address.Concurrency, parallel)}
+	c.API = outgoing.API{HTTP: outgoing.WatchedClient(c.Transport), Decode: decode}
 	c.HTTP.Timeout = cmp.Or(address.Timeout, defaultTimeout)
-	c.Transport = c.HTTP.Transport.(*http.Transport)
 	c.Transport.MaxIdleConns, c.Transport.MaxIdleConnsPerHost = c.Parallel, c.Parallel
 	c.sockets = outgoing.NewSockets(c.Transport.DialContext)
 	c.Transport.DialContext = c.sockets.DialContext
@@ -36,6 +35,6 @@ func NewHTTPClient(address Address, parallel int, decode func(*rest.Error, http.
 // a canceled request is written, and a silent server can prevent that.
 func (c *HTTPClient) Close() error {
 	c.sockets.Close()
-	c.HTTP.CloseIdleConnections()
+	c.Transport.CloseIdleConnections()
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -32,7 +32,7 @@ func TestClientKeepsAConnectionForEachRequest(t *testing.T) {
 	defer server.Close()
 	client := relay.NewHTTPClient(relay.Address{Concurrency: concurrency}, 1, nil)
 	post := func(ctx context.Context, _ *relay.Message) error {
-		_, _, err := client.Read(ctx, rest.Request{Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: server.Listener.Addr().String()}})
+		_, err := client.Call(ctx, outgoing.Request{Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: server.Listener.Addr().String()}})
 		return err
 	}
 	for range 2 {

@@ -16,7 +16,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
@@ -29,7 +28,7 @@ import (
 func bordered(t *testing.T) (*world, string) {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
+	store, err := blob.Open(t.Context(), "file://"+dir, "")
 	must(t, err)
 	t.Cleanup(func() { must(t, store.Close()) })
 	w := newWorld(t, journal.Config{CacheBytes: 1, Retention: journal.Retention{Size: 1 << 20}})
@@ -156,7 +155,7 @@ func TestReplayMeetsADamagedFile(t *testing.T) {
 // reopen attaches the archive again, without anything that was already read of it.
 func reopen(t *testing.T, w *world, dir string) {
 	t.Helper()
-	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
+	store, err := blob.Open(t.Context(), "file://"+dir, "")
 	must(t, err)
 	t.Cleanup(func() { must(t, store.Close()) })
 	id, err := journal.ParseID(w.journal.Identity())

@@ -23,7 +23,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -111,8 +110,8 @@ func open(t *testing.T, dir string) *world {
 	w.must(err)
 	w.closers = append(w.closers, j.Close)
 	w.lsn = max(w.lsn, j.Head().EndLSN)
-	bucket := bloburl.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
-		return bloburl.Open(ctx, "file://"+filepath.Join(dir, "archive"), "")
+	bucket := blob.NewLazy(func(ctx context.Context) (*blob.Bucket, error) {
+		return blob.Open(ctx, "file://"+filepath.Join(dir, "archive"), "")
 	})
 	w.closers = append(w.closers, bucket.Close)
 	id, err := journal.ParseID(j.Identity())

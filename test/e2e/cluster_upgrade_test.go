@@ -17,7 +17,7 @@ import (
 // laterBinary builds the daemon with another version.
 func laterBinary(t *testing.T, flags ...string) string {
 	t.Helper()
-	return buildBinary(t, append(flags, "-tags=faultpoint", "-ldflags=-w -X main.version=v99.0.0")...)
+	return buildBinary(t, append(flags, "-tags=faultpoint,disable_grpc_modules", "-ldflags=-w -X main.version=v99.0.0")...)
 }
 
 // otherHashes returns the flag for a build that computes another hash for every view.

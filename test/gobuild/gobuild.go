@@ -12,6 +12,8 @@ import (
 
 // releaseFlags is GOFLAGS for releases, and for all targets of the Makefile. The flags make the compiler faster:
 //
+//   - The tag disable_grpc_modules leaves out parts of gRPC that Google's storage library needs only for that protocol.
+//     A -tags on the command line replaces this one, and so must repeat it.
 //   - -dwarf=false omits the information for debuggers, which the linker would drop. Stack traces and profiles stay whole.
 //   - -d=gcstart=512 lets the compiler use 512 MiB before it collects garbage.
 //   - -l turns off inlining in the two largest packages, which halves their time. They have a method for each request

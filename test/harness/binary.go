@@ -18,7 +18,7 @@ import (
 
 const (
 	mainPackage = "github.com/lanternist/lanternist/cmd/lanternist"
-	tags        = "-tags=faultpoint"
+	tags        = "-tags=faultpoint,disable_grpc_modules"
 )
 
 // Binary is BinaryPath for a test. It skips the test under -short.

@@ -9,23 +9,23 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/store/journal/archive"
 )
 
 // checkArchive tests that the archive can be listed, written and read. It leaves no file there.
 func checkArchive(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
-	if cfg.Archive == nil || bloburl.Validate(cfg.Archive.URL.Reveal()) != nil {
+	if cfg.Archive == nil || blob.Validate(cfg.Archive.URL.Reveal()) != nil {
 		return nil // the problems of the configuration name an invalid URL
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	isFolder, err := bloburl.ProbeFolder(cfg.Archive.URL.Reveal(), cfg.Dir)
+	isFolder, err := blob.ProbeFolder(cfg.Archive.URL.Reveal(), cfg.Dir)
 	if !isFolder {
 		problems, err = probeBucket(ctx, cfg)
 	}
 	switch {
-	case errors.Is(err, bloburl.ErrNotDeleted):
+	case errors.Is(err, blob.ErrNotDeleted):
 		problems = append(problems, kind.Problem{
 			Where: "archive", What: err.Error(), Fix: "allow deleting in the archive; otherwise old copies of the mirror stay", Warning: true,
 		})
@@ -43,7 +43,7 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []kind.Probl
 	address := cfg.Archive.URL.Reveal()
 	var id string
 	var folders []string
-	if _, hasPath := bloburl.Root(address); hasPath {
+	if _, hasPath := blob.Root(address); hasPath {
 		if id, err = ownJournal(ctx, cfg); err != nil {
 			warnings = append(warnings, kind.Problem{
 				Where: "archive", What: "the root of the bucket was not searched for an archive of an earlier release: " + err.Error(), Warning: true,
@@ -52,7 +52,7 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []kind.Probl
 			folders = stores.ArchiveFolders(id)
 		}
 	}
-	b, atRoot, err := bloburl.Locate(ctx, address, cfg.Dir, folders)
+	b, atRoot, err := blob.Locate(ctx, address, cfg.Dir, folders)
 	if err != nil {
 		return warnings, err
 	}
@@ -60,7 +60,7 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []kind.Probl
 		what, fix := stores.ArchiveAtRoot(id)
 		warnings = append(warnings, kind.Problem{Where: "archive", What: what, Fix: fix, Warning: true})
 	}
-	return warnings, errors.Join(bloburl.Probe(ctx, b, archive.Prefix), b.Close())
+	return warnings, errors.Join(blob.Probe(ctx, b, archive.Prefix), b.Close())
 }
 
 // ownJournal returns the identity of this deployment's journal, or "" if it has none yet.

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/test/s3test"
 )
 
@@ -50,7 +49,7 @@ func TestArchiveInABucket(t *testing.T) {
 	cfg := archiveConfig(t, "s3://bucket/prod"+query)
 	wantArchiveProblem(t, cfg, "", false)
 
-	root, err := bloburl.Open(t.Context(), "s3://bucket"+query, "")
+	root, err := blob.Open(t.Context(), "s3://bucket"+query, "")
 	if err != nil {
 		t.Fatal(err)
 	}

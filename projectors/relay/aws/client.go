@@ -15,8 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -114,6 +114,6 @@ func (c *client) form(ctx context.Context, action string, values url.Values, ans
 }
 
 func (c *client) post(ctx context.Context, header http.Header, body []byte) ([]byte, error) {
-	_, answer, err := c.rest.Read(ctx, rest.Request{Method: http.MethodPost, URL: c.endpoint, Header: header, Body: body})
+	answer, err := c.rest.Call(ctx, outgoing.Request{Method: http.MethodPost, URL: c.endpoint, Header: header, Body: body})
 	return answer, err
 }

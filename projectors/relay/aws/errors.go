@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // decode reads the body of an error: JSON, or XML from SNS.
-func decode(e *rest.Error, header http.Header, body []byte) {
+func decode(e *outgoing.StatusError, header http.Header, body []byte) {
 	var inJSON struct {
 		Type    string `json:"__type"`
 		Message string `json:"message"`
@@ -52,7 +52,7 @@ var (
 
 // failure returns the error of a request, with its class.
 func (c *client) failure(topic string, err error) error {
-	if e := new(rest.Error); errors.As(err, &e) {
+	if e := new(outgoing.StatusError); errors.As(err, &e) {
 		return c.classify(topic, e.Code, e.Status, err)
 	}
 	return fmt.Errorf("%s: %w", c.path(topic), err) // there was no answer

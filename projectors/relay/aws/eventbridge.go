@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
 
@@ -93,7 +93,7 @@ func (b eventBridge) find(ctx context.Context, topic string) error {
 		return nil
 	}
 	err := b.describe(ctx, topic)
-	if e := new(rest.Error); err != nil && !(errors.As(err, &e) && isOneOf(e.Code, deniedCodes)) {
+	if e := new(outgoing.StatusError); err != nil && !(errors.As(err, &e) && isOneOf(e.Code, deniedCodes)) {
 		return err
 	}
 	b.buses.seen[topic] = time.Now()

@@ -37,7 +37,7 @@ func openAt(t *testing.T, open openFunc, address, server string) *target {
 		t.Fatal(err)
 	}
 	result := opened.(*target)
-	transport := result.rest.HTTP.Transport.(*http.Transport)
+	transport := result.rest.Transport
 	transport.Proxy = nil
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address != only.Host {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // decode reads the body of an error.
-func decode(e *rest.Error, _ http.Header, body []byte) {
+func decode(e *outgoing.StatusError, _ http.Header, body []byte) {
 	var said struct {
 		Error struct{ Message, Status string }
 	}
@@ -25,7 +25,7 @@ func decode(e *rest.Error, _ http.Header, body []byte) {
 // failure returns the error of a request, with its class. topic is Message.Topic.
 func (t *target) failure(topic string, err error) error {
 	path := t.path(topic)
-	e := new(rest.Error)
+	e := new(outgoing.StatusError)
 	if !errors.As(err, &e) {
 		return fmt.Errorf("%s: %w", path, err) // there was no answer
 	}
@@ -50,6 +50,6 @@ func (t *target) failure(topic string, err error) error {
 
 // isUnauthenticated reports whether the service has refused the token of a request.
 func isUnauthenticated(err error) bool {
-	e, ok := errors.AsType[*rest.Error](err)
+	e, ok := errors.AsType[*outgoing.StatusError](err)
 	return ok && e.Status == http.StatusUnauthorized
 }

@@ -163,7 +163,7 @@ func openAt(t *testing.T, address relay.Address, server *httptest.Server) *targe
 		t.Fatal(err)
 	}
 	result := opened.(*target)
-	transport := result.rest.HTTP.Transport.(*http.Transport)
+	transport := result.rest.Transport
 	transport.Proxy = nil
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address != only.Host {

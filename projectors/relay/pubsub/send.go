@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -113,7 +113,7 @@ func (t *target) Check(ctx context.Context) error {
 
 // call sends a request: POST with a body in JSON, or else GET.
 func (t *target) call(ctx context.Context, path string, body, answer any) error {
-	r := rest.Request{Method: http.MethodGet, URL: t.url(path)}
+	r := outgoing.Request{Method: http.MethodGet, URL: t.url(path)}
 	if body != nil {
 		text, err := json.Marshal(body)
 		if err != nil {
@@ -135,18 +135,17 @@ func (t *target) call(ctx context.Context, path string, body, answer any) error 
 }
 
 // request sends a request with the current token. If that is refused, the next request gets a new one.
-func (t *target) request(ctx context.Context, r rest.Request) ([]byte, error) {
-	client := t.rest.Client
+func (t *target) request(ctx context.Context, r outgoing.Request) ([]byte, error) {
+	client := t.rest.API
 	if t.login == nil {
-		_, text, err := client.Read(ctx, r)
-		return text, err
+		return client.Call(ctx, r)
 	}
 	signer, err := t.login.find(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s: authenticate: %w", r, err)
 	}
 	client.Sign = signer.Sign
-	_, text, err := client.Read(ctx, r)
+	text, err := client.Call(ctx, r)
 	if isUnauthenticated(err) {
 		t.login.discard(signer)
 	}

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
@@ -20,7 +20,7 @@ var (
 )
 
 // decode reads the body of an error.
-func decode(e *rest.Error, _ http.Header, body []byte) {
+func decode(e *outgoing.StatusError, _ http.Header, body []byte) {
 	var said struct{ Detail string }
 	if xml.Unmarshal(body, &said) == nil {
 		e.Message = said.Detail
@@ -30,14 +30,14 @@ func decode(e *rest.Error, _ http.Header, body []byte) {
 }
 
 // isMissing reports whether the queue or topic does not exist.
-func isMissing(e *rest.Error) bool {
+func isMissing(e *outgoing.StatusError) bool {
 	return e.Status == http.StatusGone || e.Status == http.StatusNotFound
 }
 
 // failure returns the error of a request, with its class. topic is Message.Topic.
 func (t *target) failure(topic string, err error) error {
 	path := t.path(topic)
-	e := new(rest.Error)
+	e := new(outgoing.StatusError)
 	if !errors.As(err, &e) {
 		return fmt.Errorf("%s: %w", path, err) // there was no answer
 	}
@@ -71,7 +71,7 @@ func (t *target) failure(topic string, err error) error {
 // mayOnlySend reports whether an error means that the service has accepted the credentials, but does not allow them to
 // read settings.
 func mayOnlySend(err error) bool {
-	e := new(rest.Error)
+	e := new(outgoing.StatusError)
 	if !errors.As(err, &e) || e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
 		return false
 	}

@@ -187,7 +187,7 @@ func openAt(t *testing.T, address string, server *httptest.Server) *target {
 		t.Fatal(err)
 	}
 	result := opened.(*target)
-	transport := result.rest.HTTP.Transport.(*http.Transport)
+	transport := result.rest.Transport
 	transport.Proxy = nil
 	transport.TLSClientConfig = server.Client().Transport.(*http.Transport).TLSClientConfig
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {

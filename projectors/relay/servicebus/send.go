@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/cloudauth"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -78,9 +78,8 @@ func (t *target) post(ctx context.Context, m *relay.Message) error {
 		return sink.Permanentf("%s: %w", t.path(m.Topic), err)
 	}
 	header.Set("X-Ms-Retrypolicy", "NoRetry")
-	_, _, err = t.rest.Read(ctx, rest.Request{
-		Method: http.MethodPost, URL: t.url(m.Topic, "/messages"), Header: header, Body: body,
-		Accept: func(status int) bool { return status == http.StatusCreated },
+	_, err = t.rest.Call(ctx, outgoing.Request{
+		Method: http.MethodPost, URL: t.url(m.Topic, "/messages"), Header: header, Body: body, Success: http.StatusCreated,
 	})
 	if err != nil {
 		return t.failure(m.Topic, err)
@@ -102,7 +101,7 @@ func (t *target) url(entity, rest string) *url.URL {
 func (t *target) Check(ctx context.Context) error {
 	u := t.url("", "")
 	u.RawQuery = "api-version=2021-05"
-	_, settings, err := t.rest.Read(ctx, rest.Request{Method: http.MethodGet, URL: u})
+	settings, err := t.rest.Call(ctx, outgoing.Request{Method: http.MethodGet, URL: u})
 	switch {
 	case mayOnlySend(err):
 		return nil

@@ -168,9 +168,9 @@ func TestNamesKeepTheirCase(t *testing.T) {
 	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
 	server.StartTLS()
 	defer server.Close()
-	client := newClient(relay.Address{}).HTTP
-	defer client.CloseIdleConnections()
-	client.Transport.(*http.Transport).TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	client := newClient(relay.Address{})
+	defer client.Close()
+	client.Transport.TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
 	header, _, err := encode(&relay.Message{Headers: []relay.Header{{Name: "cloudEvents_id", Value: "1"}}})
 	if _, ok := header["cloudEvents_id"]; err != nil || !ok { //nolint:staticcheck // the name is not canonical on purpose
 		t.Errorf("header %v, %v", header, err)
@@ -179,7 +179,7 @@ func TestNamesKeepTheirCase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := client.Do(request)
+	answer, err := client.HTTP.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}

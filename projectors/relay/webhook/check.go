@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
@@ -16,7 +16,7 @@ func (t *target) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	answer := &rest.Error{Request: t.name, Status: status, Message: t.message(body)}
+	answer := &outgoing.StatusError{Request: t.name, Status: status, Message: t.message(body)}
 	switch {
 	case status >= 502 && status <= 504:
 		return answer

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -26,7 +26,7 @@ func (t *target) refusal(status int, header http.Header, body []byte) error {
 	if status/100 == 2 {
 		return nil
 	}
-	var answer error = &rest.Error{Request: t.name, Status: status, Message: t.message(body)}
+	var answer error = &outgoing.StatusError{Request: t.name, Status: status, Message: t.message(body)}
 	hint := advice(status, header)
 	if status == http.StatusGone {
 		return sink.Fatalf(hint, "%w", answer)

@@ -16,7 +16,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
 )
@@ -250,7 +249,7 @@ func TestHalfAnUploadIsNotSeen(t *testing.T) {
 	w := newWorld(t, store, journal.Retention{})
 	w.append(20, 2, 100)
 	for upTo := uint64(1); upTo <= 21; upTo += 4 {
-		out, err := bloburl.Create(t.Context(), store, nameOf(w.archive.id, 1, 21))
+		out, err := store.NewWriter(t.Context(), nameOf(w.archive.id, 1, 21), true)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
+	"github.com/lanternist/lanternist/internal/blob"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
 )
@@ -28,7 +28,7 @@ func TestArchiverChild(t *testing.T) {
 		return // this is not the child process of TestAKilledArchiver
 	}
 	ctx := context.Background()
-	store, err := bloburl.Open(ctx, "file://"+dirs[1], "")
+	store, err := blob.Open(ctx, "file://"+dirs[1], "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestAKilledArchiver(t *testing.T) {
 	}
 	w := newWorld(t, folderStore(t), journal.Retention{})
 	dir := t.TempDir()
-	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
+	store, err := blob.Open(t.Context(), "file://"+dir, "")
 	if err != nil {
 		t.Fatal(err)
 	}

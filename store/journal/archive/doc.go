@@ -11,6 +11,6 @@
 //     range of batches (journal.CorruptError). Readers never skip such a range.
 //   - Files do not overlap. One Archiver writes; another one that writes the same journal differently is noticed.
 //
-// Package internal/blob/bloburl opens the blob stores, and package journal defines what entries mean. DESIGN.md in this
+// Package blob opens the blob stores, and package journal defines what entries mean. DESIGN.md in this
 // folder describes the format of files and what the decisions cost.
 package archive

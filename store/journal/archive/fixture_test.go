@@ -19,7 +19,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
@@ -179,7 +178,7 @@ func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
 // folderStore returns a store in an empty folder.
 func folderStore(t testing.TB) *blob.Bucket {
 	t.Helper()
-	b, err := bloburl.Open(t.Context(), "file://"+t.TempDir(), "")
+	b, err := blob.Open(t.Context(), "file://"+t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

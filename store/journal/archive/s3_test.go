@@ -9,8 +9,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
-	_ "github.com/lanternist/lanternist/internal/blob/s3"
+	_ "github.com/lanternist/lanternist/internal/blob/cloud"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -26,7 +25,7 @@ func s3Store(t *testing.T) *blob.Bucket {
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	query := url.Values{"region": {"eu-west-1"}, "endpoint": {server.URL}, "use_path_style": {"true"}}
-	b, err := bloburl.Open(t.Context(), "s3://archive?"+query.Encode(), "")
+	b, err := blob.Open(t.Context(), "s3://archive?"+query.Encode(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/store/journal"
 )
 
@@ -26,11 +25,11 @@ func (r *Archiver) write(ctx context.Context, first, last uint64) error {
 	}
 	about := description{Program: r.cfg.Program, First: first, Last: last, Previous: l.previous(first)}
 	f := &file{name: nameOf(r.archive.id, first, last), id: r.archive.id, first: first, last: last}
-	f.size, err = r.upload(ctx, store, f, about, bloburl.Create)
-	if errors.Is(err, bloburl.ErrNotExclusive) {
-		f.size, err = r.upload(ctx, store, f, about, bloburl.CreateOver)
+	f.size, err = r.upload(ctx, store, f, about, true)
+	if errors.Is(err, blob.ErrNotExclusive) {
+		f.size, err = r.upload(ctx, store, f, about, false)
 	}
-	if errors.Is(err, bloburl.ErrExists) {
+	if errors.Is(err, blob.ErrExists) {
 		f.size, err = r.adopt(ctx, store, f)
 	}
 	if err != nil {
@@ -65,11 +64,10 @@ func (l *listing) previous(first uint64) string {
 	return ""
 }
 
-// upload writes the file. It reads the entries as the journal has them, with the memory of one block.
-func (r *Archiver) upload(ctx context.Context, store *blob.Bucket, f *file, about description,
-	create func(context.Context, *blob.Bucket, string) (*bloburl.Writer, error),
-) (size int64, err error) {
-	out, err := create(ctx, store, f.name)
+// upload writes the file. It reads the entries as the journal has them, with the memory of one block. If
+// exclusive is set, it does not replace an existing file.
+func (r *Archiver) upload(ctx context.Context, store *blob.Bucket, f *file, about description, exclusive bool) (size int64, err error) {
+	out, err := store.NewWriter(ctx, f.name, exclusive)
 	if err != nil {
 		return 0, err
 	}
@@ -80,7 +78,7 @@ func (r *Archiver) upload(ctx context.Context, store *blob.Bucket, f *file, abou
 }
 
 // fill writes the entries.
-func (r *Archiver) fill(ctx context.Context, out *bloburl.Writer, about description) (int64, error) {
+func (r *Archiver) fill(ctx context.Context, out blob.Writer, about description) (int64, error) {
 	w, err := newFileWriter(out, r.archive.id, about, r.cfg.BlockSize)
 	if err != nil {
 		return 0, err

@@ -12,7 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -30,7 +29,7 @@ func newWorld(t *testing.T, cfg Config) *world {
 	t.Helper()
 	w := &world{t: t, root: t.TempDir(), dir: t.TempDir()}
 	var err error
-	if w.bucket, err = bloburl.Open(t.Context(), "file://"+w.root, ""); err != nil {
+	if w.bucket, err = blob.Open(t.Context(), "file://"+w.root, ""); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/blob/bloburl"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 )
 
@@ -178,7 +177,7 @@ func (s *Store) store(ctx context.Context, path string, f *File, there map[strin
 
 // write writes an object, which appears whole or not at all.
 func (s *Store) write(ctx context.Context, key string, from io.Reader) error {
-	w, err := bloburl.CreateOver(ctx, s.bucket, key)
+	w, err := s.bucket.NewWriter(ctx, key, false)
 	if err != nil {
 		return err
 	}
