@@ -11,6 +11,5 @@
 // The id of the journal's span is a hash of the journal and the transaction. So a projector knows its parent span
 // without shared state, also after a restart.
 //
-// Spans are sent as OTLP/HTTP in JSON, with the standard library. The OpenTelemetry SDK and its exporters would add
-// gRPC to every build.
+// Spans are sent as OTLP/HTTP in JSON, with the standard library. DECISIONS.md has the reason.
 package tracing
