@@ -107,7 +107,7 @@ func erasureState(j *job) wire.Erasure {
 	for _, found := range d.report.Stores {
 		store := wire.ErasureStore{Store: found.Store, Left: found.Left}
 		for _, c := range found.Counts {
-			store.Counts = append(store.Counts, wire.ErasureCount{c.What, c.N})
+			store.Counts = append(store.Counts, wire.ErasureCount{What: c.What, Count: c.N})
 		}
 		e.Stores = append(e.Stores, store)
 	}

@@ -335,7 +335,7 @@ func (r reply) want(t *testing.T, status int) reply {
 	if status >= 400 && r.Header.Get("Content-Type") != "application/problem+json" {
 		t.Errorf("%s: a problem of type %q", r.Request.URL, r.Header.Get("Content-Type"))
 	}
-	if status >= 400 && len(r.body) > 0 && !slices.Contains(route.Codes, route.Code{r.problem(t).Code, status}) {
+	if status >= 400 && len(r.body) > 0 && !slices.Contains(route.Codes, route.Code{Name: r.problem(t).Code, Status: status}) {
 		t.Errorf("%s: the code does not belong to the status: %s", r.Request.URL, r.body)
 	}
 	return r

@@ -15,8 +15,6 @@ var (
 	orderItems = catalogtest.OrderItems
 	products   = catalogtest.Products
 	categories = catalogtest.Categories
-	payments   = catalogtest.Payments
-	auditLog   = catalogtest.AuditLog
 	shop       = catalogtest.Shop
 	catalog    = append(slices.Clone(shop), profiles, copies, marks)
 )

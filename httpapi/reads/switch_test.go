@@ -25,7 +25,7 @@ func newSwitching(t *testing.T) *switching {
 	s := &switching{Authority: access.NewAuthority()}
 	s.views = &Views{cfg: &route.Config{Access: s.Authority, MaxWait: time.Hour}}
 	first := s.give("old")
-	s.ctx = context.WithValue(access.NewContext(t.Context(), first), route.AdmissionKey{}, route.Admission{switchingKey, s.Changed()})
+	s.ctx = context.WithValue(access.NewContext(t.Context(), first), route.AdmissionKey{}, route.Admission{Credential: switchingKey, Changed: s.Changed()})
 	return s
 }
 

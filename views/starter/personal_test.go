@@ -18,7 +18,7 @@ func TestStarterLeavesVisitorsInputOutOfLists(t *testing.T) {
 	} {
 		child, column, _ := strings.Cut(name, ".")
 		tables := []*row.Schema{catalogtest.Table(1, 1, "pages", "*id int"), catalogtest.Table(2, 2, child, "*id int", "page_id int", column+" text")}
-		keys := []views.ForeignKey{{"public." + child, []string{"page_id"}, "public.pages", []string{"id"}}}
+		keys := []views.ForeignKey{{Table: "public." + child, Columns: []string{"page_id"}, RefTable: "public.pages", RefColumns: []string{"id"}}}
 		for _, roots := range [][]*row.Schema{nil, tables[:1]} {
 			list, _ := Views(tables, keys, Options{Roots: roots})
 			if text := string(list[0].Text); len(list) != 1 || strings.Contains(text, "\n    many:") != listed {

@@ -15,13 +15,13 @@ import (
 var update = flag.Bool("update", false, "write the guessed views into testdata")
 
 var shopKeys = []views.ForeignKey{
-	{"public.orders", []string{"customer_id"}, "public.customers", []string{"id"}},
-	{"public.order_items", []string{"order_id"}, "public.orders", []string{"id"}},
-	{"public.order_items", []string{"product_id"}, "public.products", []string{"id"}},
-	{"public.products", []string{"category_id"}, "public.categories", []string{"id"}},
-	{"public.categories", []string{"parent_id"}, "public.categories", []string{"id"}},
-	{"public.payments", []string{"order_id"}, "public.orders", []string{"id"}},
-	{"public.payments", []string{"account"}, "public.accounts", []string{"id"}},
+	{Table: "public.orders", Columns: []string{"customer_id"}, RefTable: "public.customers", RefColumns: []string{"id"}},
+	{Table: "public.order_items", Columns: []string{"order_id"}, RefTable: "public.orders", RefColumns: []string{"id"}},
+	{Table: "public.order_items", Columns: []string{"product_id"}, RefTable: "public.products", RefColumns: []string{"id"}},
+	{Table: "public.products", Columns: []string{"category_id"}, RefTable: "public.categories", RefColumns: []string{"id"}},
+	{Table: "public.categories", Columns: []string{"parent_id"}, RefTable: "public.categories", RefColumns: []string{"id"}},
+	{Table: "public.payments", Columns: []string{"order_id"}, RefTable: "public.orders", RefColumns: []string{"id"}},
+	{Table: "public.payments", Columns: []string{"account"}, RefTable: "public.accounts", RefColumns: []string{"id"}},
 }
 
 func TestStarter(t *testing.T) {
@@ -60,12 +60,12 @@ func TestStarterOddTables(t *testing.T) {
 	blobs := catalogtest.Table(7, 7, "blobs", "*other_id int", "data bytea")
 	tables := []*row.Schema{blobs, odd, other, binary, long, twin, keyless}
 	keys := []views.ForeignKey{
-		{"sales.other", []string{"odd_id"}, "public.Odd table", []string{"on"}},
-		{"sales.other", []string{"code"}, "public.Odd table", []string{"on"}},
-		{"sales.other", []string{"other_id"}, "sales.other", []string{"id"}},
-		{"public.keyless", []string{"id"}, "sales.other", []string{"id"}},
-		{"sales.other", []string{"id"}, "public.keyless", []string{"id"}},
-		{"public.blobs", []string{"other_id"}, "sales.other", []string{"id"}},
+		{Table: "sales.other", Columns: []string{"odd_id"}, RefTable: "public.Odd table", RefColumns: []string{"on"}},
+		{Table: "sales.other", Columns: []string{"code"}, RefTable: "public.Odd table", RefColumns: []string{"on"}},
+		{Table: "sales.other", Columns: []string{"other_id"}, RefTable: "sales.other", RefColumns: []string{"id"}},
+		{Table: "public.keyless", Columns: []string{"id"}, RefTable: "sales.other", RefColumns: []string{"id"}},
+		{Table: "sales.other", Columns: []string{"id"}, RefTable: "public.keyless", RefColumns: []string{"id"}},
+		{Table: "public.blobs", Columns: []string{"other_id"}, RefTable: "sales.other", RefColumns: []string{"id"}},
 	}
 	list := guessViews(tables, keys)
 	if len(list) != 5 {
@@ -96,7 +96,7 @@ func TestStarterAvoidsReservedNames(t *testing.T) {
 	docs := catalogtest.Table(1, 1, "docs", "*id int", "_id text", "_source text")
 	source := catalogtest.Table(2, 2, "_version", "*id int", "docs_id int", "_index text")
 	tables := []*row.Schema{docs, source}
-	list := guessViews(tables, []views.ForeignKey{{"public._version", []string{"docs_id"}, "public.docs", []string{"id"}}})
+	list := guessViews(tables, []views.ForeignKey{{Table: "public._version", Columns: []string{"docs_id"}, RefTable: "public.docs", RefColumns: []string{"id"}}})
 	if len(list) != 1 {
 		t.Fatalf("%d views, want 1", len(list))
 	}
@@ -117,10 +117,10 @@ func TestStarterLeavesSecretsOut(t *testing.T) {
 	comments := catalogtest.Table(4, 4, "comments", "*id int", "post_id int", "text text")
 	tables := []*row.Schema{users, posts, devices, comments}
 	keys := []views.ForeignKey{
-		{"public.posts", []string{"user_id"}, "public.users", []string{"id"}},
-		{"public.posts", []string{"api_key"}, "public.users", []string{"api_key"}},
-		{"public.devices", []string{"user_id"}, "public.users", []string{"id"}},
-		{"public.comments", []string{"post_id"}, "public.posts", []string{"id"}},
+		{Table: "public.posts", Columns: []string{"user_id"}, RefTable: "public.users", RefColumns: []string{"id"}},
+		{Table: "public.posts", Columns: []string{"api_key"}, RefTable: "public.users", RefColumns: []string{"api_key"}},
+		{Table: "public.devices", Columns: []string{"user_id"}, RefTable: "public.users", RefColumns: []string{"id"}},
+		{Table: "public.comments", Columns: []string{"post_id"}, RefTable: "public.posts", RefColumns: []string{"id"}},
 	}
 	var fields func(list []views.Field) []string
 	fields = func(list []views.Field) (paths []string) {
@@ -229,7 +229,7 @@ func TestStarterListsRowsOfTheSameOwner(t *testing.T) {
 	}
 	var keys []views.ForeignKey
 	for _, k := range [][2]string{{"shops", "user"}, {"rooms", "shop"}, {"tools", "shop"}, {"places", "tool"}, {"places", "room"}} {
-		keys = append(keys, views.ForeignKey{"public." + k[0], []string{k[1] + "_id"}, "public." + k[1] + "s", []string{"id"}})
+		keys = append(keys, views.ForeignKey{Table: "public." + k[0], Columns: []string{k[1] + "_id"}, RefTable: "public." + k[1] + "s", RefColumns: []string{"id"}})
 	}
 	list := guessViews(tables, keys)
 	tools := list[slices.IndexFunc(list, func(v View) bool { return v.Name == "tools" })]
