@@ -83,7 +83,7 @@ func releaseBinary(t *testing.T, commit string) string {
 		return file
 	}
 	dir := t.TempDir()
-	build := exec.Command("sh", "-ec", `git -C .. archive -o "$1/source.tar" "$2"; cd "$1"; tar -xf source.tar
+	build := exec.Command("sh", "-ec", `git -C ../.. archive -o "$1/source.tar" "$2"; cd "$1"; tar -xf source.tar
 		CGO_ENABLED=0 go build -trimpath -buildvcs=false -o lanternist ./cmd/lanternist`, "sh", dir, commit)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build release %s: %v\n%s", commit, err, out)
