@@ -271,7 +271,7 @@ const widgetParts = `(() => {
 	const item = (e) => e.previousSibling.textContent + "=" + e.textContent;
 	return {
 		hits: all(".ais-Hits .ais-Highlight", name), infinite: all(".ais-InfiniteHits .ais-Highlight", name),
-		total: all(".ais-Stats", (e) => e.textContent), pages: all(".ais-Pagination-item--lastPage > *", (e) => e.ariaLabel),
+		total: all(".ais-Stats-text", (e) => e.textContent), pages: all(".ais-Pagination-item--lastPage > *", (e) => e.ariaLabel),
 		brands: all("#brands .ais-RefinementList-count", item), tags: all("#tags .ais-RefinementList-count", item),
 		colors: all(".ais-Menu-count", item), tree: all(".ais-HierarchicalMenu-count", item),
 		range: all(".ais-RangeInput-input", (e) => e.placeholder),
