@@ -16,6 +16,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	_ "github.com/lanternist/lanternist/internal/blob/cloud" // for archives in clouds
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/output"
 )

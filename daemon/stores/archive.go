@@ -7,7 +7,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/blob"
-	_ "github.com/lanternist/lanternist/internal/blob/cloud" // the stores that package blob opens
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"

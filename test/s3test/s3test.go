@@ -10,6 +10,8 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	_ "github.com/lanternist/lanternist/internal/blob/cloud" // so that the test can open the bucket
 )
 
 // Start serves an empty bucket named "bucket" until the test ends, and returns the query of its URLs. It hides the
