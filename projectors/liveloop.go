@@ -78,7 +78,7 @@ func (l *liveLoop) awaitTask(pauses <-chan struct{}) error {
 	select {
 	case work := <-gs.mailbox.tasks:
 		return work(l)
-	case <-gs.journal.Pressed(gs.generationName(u.info.Number)):
+	case <-gs.journal.Pressed(u.name):
 		return u.leaveJournal(l.at)
 	case <-l.at.Done():
 		return context.Cause(l.at)

@@ -115,7 +115,7 @@ func (s *observers) remove(entry *Observer) {
 
 // open accepts observers of an updater's generation. It ends those of another generation.
 func (s *observers) open(u *updater) {
-	generation := fmt.Sprintf("%s %s %s %d", u.set.journalID, u.set.generationName(u.info.Number), u.info.Hash, u.info.Created.Unix())
+	generation := fmt.Sprintf("%s %s %s %d", u.set.journalID, u.name, u.info.Hash, u.info.Created.Unix())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if generation != s.generation {

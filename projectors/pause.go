@@ -126,7 +126,7 @@ func (p *pauses) get() ([]string, <-chan struct{}) {
 // comparison, and these need room in the journal. The next round then fails with errCannotFollow.
 func (u *updater) leaveJournal(ctx context.Context) error {
 	u.set.log.Warn("journal is full: the paused view gives up its place, and is repaired or built again when it continues")
-	u.set.claims.release(u.set.generationName(u.info.Number))
+	u.set.claims.release(u.name)
 	return backoff.Sleep(ctx, time.Second) // Journal.Pressed keeps firing until the journal has trimmed
 }
 

@@ -28,6 +28,7 @@ type updater struct {
 	stale      staleTenants
 	generation sink.Generation
 	info       sink.Info
+	name       string // of the generation in the journal; the saver reads it, while continueWith may replace info
 	letters    letterbox
 	live       bool            // readers see the generation
 	served     bool            // readers have seen it
@@ -58,7 +59,7 @@ func (gs *generationSet) newUpdater(def *definition, g sink.Generation, info sin
 	u := &updater{
 		set: gs, def: def, view: def.View, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
 		position: cp.Offset, round: cp.Round, mark: promiseOf(cp), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
-		repaired: cp.Repaired,
+		repaired: cp.Repaired, name: gs.generationName(info.Number),
 	}
 	if u.next == 0 { // at the journal's beginning
 		u.next = gs.journal.First()
@@ -93,7 +94,7 @@ func promiseOf(cp sink.Checkpoint) mirror.Progress {
 
 // claim makes the journal keep what this updater would need after a restart.
 func (u *updater) claim(from event.Offset) {
-	u.set.claims.retain(u.set.generationName(u.info.Number), from)
+	u.set.claims.retain(u.name, from)
 }
 
 // start begins to save checkpoints. Work with the updater uses the returned context. It ends with an error as its
@@ -102,7 +103,7 @@ func (u *updater) start(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := u.saver.run(ctx, u.set.generationName(u.info.Number)); err != nil {
+		if err := u.saver.run(ctx, u.name); err != nil {
 			cancel(err)
 		}
 	})
@@ -137,7 +138,7 @@ func (u *updater) stop(ctx context.Context, save bool) {
 			u.set.log.Warn("last checkpoint not saved; what came after it will be applied again", "generation", u.info.Number, "error", err)
 		}
 	}
-	u.set.claims.release(u.set.generationName(u.info.Number))
+	u.set.claims.release(u.name)
 }
 
 // behind reports whether the mirror has events that the updater has not applied. If only the mirror's LSN has changed,
