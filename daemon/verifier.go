@@ -78,7 +78,7 @@ func (n verifier) verify(ctx context.Context, view string, o verify.Options, pro
 func comparedSink(open *sinks.Set, r *runner) verify.Sink {
 	return verify.Sink{
 		Name: r.sink, Projector: comparedRunner{r.Runner, r.owner.pauses}, Documents: documentsOf(open, r),
-		SharedGet: r.sink == sinks.Search, // see search.Store.Get
+		Congestion: r.Congestion(), SharedGet: r.sink != sinks.Cache, // see sink.SharedReads
 	}
 }
 

@@ -22,7 +22,7 @@ type verifyInput struct {
 	Sample  int    `query:"sample" minimum:"0" maximum:"1000000" doc:"How many rows of the root table are compared, chosen at random. Default: all rows, and also documents that should not exist."`
 	Seed    uint64 `query:"seed" doc:"Chooses the sample. Default: at random."`
 	Repair  bool   `query:"repair" doc:"Correct wrong documents: write them again, or delete them."`
-	Rate    int    `query:"rate" minimum:"0" maximum:"10000000" doc:"Documents per second, at most. Default 5,000."`
+	Rate    int    `query:"rate" minimum:"0" maximum:"10000000" doc:"Documents per second, at most. 0 or none: as many as live changes allow."`
 }
 
 type verifyOutput struct {

@@ -26,7 +26,7 @@ type verifyCmd struct {
 	Repair  bool   `help:"Correct or delete the wrong documents."`
 	Against string `enum:"mirror,source" default:"mirror" help:"Compare with documents made from the mirror, or from a copy of the source's tables: mirror, source."`
 	Query   string `help:"Compare with the rows of the SELECT in this file. Its columns are the fields, and the key or _id." placeholder:"FILE"`
-	Rate    int    `help:"Check at most this many documents per second (default 5,000)." placeholder:"N"`
+	Rate    int    `help:"Check at most this many documents per second. By default only --query has a limit, of 5,000." placeholder:"N"`
 	JSON    bool   `help:"Print the outcome as JSON."`
 }
 

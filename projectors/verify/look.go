@@ -69,12 +69,13 @@ var unseen = fingerprint{hash: [sha256.Size]byte{1}}
 // look compares the documents that feed hands over, several at once. It calls saw for each document and sink, from
 // several goroutines.
 func (r *run) look(ctx context.Context, p *Point, feed func(hand func(task) error) error, saw observer) error {
-	tasks := make(chan task, workers)
+	tasks, throttle := make(chan task, workers), r.throttle()
+	defer throttle.End()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		defer close(tasks)
 		return feed(func(t task) error {
-			if err := r.pace.wait(ctx); err != nil {
+			if err := throttle.Wait(ctx); err != nil {
 				return err
 			}
 			select {

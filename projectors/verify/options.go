@@ -27,16 +27,12 @@ type Options struct {
 	Seed uint64
 	// Repair writes wrong documents again, or deletes them.
 	Repair bool
-	// Rate bounds how many documents are looked at per second, in each sink. Default 5,000.
+	// Rate bounds how many documents are looked at per second, in each sink. Default 0: as many as live changes allow.
 	Rate int
 }
 
-// DefaultRate is the default of Options.Rate.
-const DefaultRate = 5000
-
 func (o Options) withDefaults() (Options, error) {
 	o.Against = cmp.Or(o.Against, AgainstMirror)
-	o.Rate = cmp.Or(o.Rate, DefaultRate)
 	var errs []error
 	if o.Against != AgainstMirror && o.Against != AgainstSource {
 		errs = append(errs, fmt.Errorf("against is %q, not mirror or source", o.Against))

@@ -22,6 +22,8 @@ type expectation struct {
 func (r *queryRun) merge(ctx context.Context, sink int, rows, ids *spool, onlyIDs bool, saw observer) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(batchesAtOnce)
+	throttle := r.throttle()
+	defer throttle.End()
 	var batch []expectation
 	idBytes, rowBytes := 0, 0
 	flush := func() {
@@ -37,13 +39,13 @@ func (r *queryRun) merge(ctx context.Context, sink int, rows, ids *spool, onlyID
 			flush()
 		}
 		batch, idBytes, rowBytes = append(batch, e), idBytes+len(e.id), rowBytes+len(e.want)
-		return r.pace.wait(ctx)
+		return throttle.Wait(ctx)
 	})
 	if err == nil {
 		flush()
 	}
 	if failed := g.Wait(); failed != nil {
-		return failed // it has also ended the wait for the pace
+		return failed // it has also ended the wait for the throttle
 	}
 	return err
 }

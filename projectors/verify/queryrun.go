@@ -2,6 +2,7 @@ package verify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,11 +18,14 @@ import (
 // spoolLimits bound the rows of a query, and the ids of a sink.
 var spoolLimits = spoolBounds{Memory: 32 << 20, File: 64 << 30}
 
+// queryRate is the default rate of RunQuery, which cannot see whether live changes are late.
+const queryRate = 5000
+
 // RunQuery compares the documents in each sink with the rows of a query. The query runs in this process, so the
 // daemon never runs a caller's SQL. It runs again, up to four times, for the documents that differ. rate and progress
 // are as for Run. A mistake in the query is marked as bad input.
 func RunQuery(ctx context.Context, stored Stored, q Query, rate int, progress func(Progress)) (*Result, error) {
-	o, err := Options{Rate: rate}.withDefaults()
+	o, err := Options{Rate: cmp.Or(rate, queryRate)}.withDefaults()
 	if err != nil {
 		return nil, err
 	}

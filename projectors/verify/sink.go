@@ -15,6 +15,8 @@ type Sink struct {
 	Name      string // "search", "cache"
 	Documents Documents
 	Projector Projector
+	// Congestion slows the comparison down while live changes are late. It may be nil.
+	Congestion *projectors.Congestion
 	// SharedGet reports that Documents.Get joins simultaneous calls into one request. Other sinks need a connection for
 	// each call, so fewer calls run at once.
 	SharedGet bool

@@ -74,7 +74,6 @@ type run struct {
 	options Options
 	view    *views.View
 	sinks   []Sink
-	pace    *pace
 	reading []chan struct{} // by sink: has an element for each Get under way; nil without a limit
 	report  func(Progress)
 
@@ -86,7 +85,7 @@ type run struct {
 }
 
 func newRun(c Comparison, o Options, report func(Progress)) *run {
-	r := &run{Comparison: c, options: o, view: c.View, sinks: c.Sinks, pace: newPace(o.Rate), report: report}
+	r := &run{Comparison: c, options: o, view: c.View, sinks: c.Sinks, report: report}
 	if m, ok := c.Truth.(Mirror); ok && c.Mirror == nil {
 		r.Mirror = m.Mirror
 	}
@@ -104,6 +103,15 @@ func newRun(c Comparison, o Options, report func(Progress)) *run {
 		r.reading = append(r.reading, limit)
 	}
 	return r
+}
+
+// throttle returns a throttle for the reads of all sinks.
+func (r *run) throttle() *projectors.Throttle {
+	congestions := make([]*projectors.Congestion, len(r.sinks))
+	for i, s := range r.sinks {
+		congestions[i] = s.Congestion
+	}
+	return projectors.NewThrottle(r.options.Rate, congestions...)
 }
 
 // at returns a new point that every projector has reached.
