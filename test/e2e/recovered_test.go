@@ -29,7 +29,7 @@ func pullUntilCreated(t *testing.T, q *lanternist.Queue) (got []string) {
 				Before, After json.RawMessage
 			}
 			check(t, json.Unmarshal(m.Event.Data, &data))
-			got = append(got, fmt.Sprintf("%s %t %s%s%s", m.Event.Type, m.Event.Recovered, data.Table, data.Before, data.After))
+			got = append(got, fmt.Sprintf("%s %t %s%s%s", m.Event.Type, m.Event.Recovered, data.Table, string(data.Before), string(data.After)))
 		}
 		return fmt.Errorf("got only %q", got)
 	})
