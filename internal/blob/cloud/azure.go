@@ -40,7 +40,7 @@ var findAzureCredential = func(transport policy.Transporter) (azcore.TokenCreden
 
 func connectAzure(ctx context.Context, u *url.URL, transport *http.Transport) (*gocloud.Bucket, error) {
 	client, err := azureClient(u, &container.ClientOptions{
-		Transport:       outgoing.WatchedClient(transport),
+		Transport:       clientOver(transport),
 		PerCallPolicies: []policy.Policy{azureKeys{}},
 		Retry:           policy.RetryOptions{MaxRetries: attempts - 1, RetryDelay: retryDelayMin, MaxRetryDelay: retryDelayMax, ShouldRetry: azureRetryable},
 	})
@@ -58,7 +58,7 @@ func connectAzure(ctx context.Context, u *url.URL, transport *http.Transport) (*
 func azureClient(u *url.URL, options *container.ClientOptions) (*container.Client, error) {
 	account, service := azureService(u.Query())
 	address := service.JoinPath(u.Host).String()
-	key, signature := os.Getenv("AZURE_STORAGE_KEY"), strings.TrimPrefix(os.Getenv("AZURE_STORAGE_SAS_TOKEN"), "?")
+	key, signature := os.Getenv("AZURE_STORAGE_KEY"), strings.Trim(os.Getenv("AZURE_STORAGE_SAS_TOKEN"), "? \r\n")
 	connection := cmp.Or(os.Getenv("AZURE_STORAGE_CONNECTION_STRING"), os.Getenv("AZURE_STORAGEBLOB_CONNECTIONSTRING"))
 	hasKey := key != "" && os.Getenv("AZURE_STORAGE_ACCOUNT") != ""
 	switch {

@@ -150,13 +150,44 @@ func TestSilenceWithinAnObjectEndsTheRead(t *testing.T) {
 	inEachCloud(t, func(t *testing.T, scheme string) {
 		var requests atomic.Int32
 		err := reading("a")(openHandled(t, clouds[scheme], func(w http.ResponseWriter, r *http.Request) {
-			if requests.Add(1) == 1 {
-				serveObject(&interrupted{w, func() { <-t.Context().Done() }}, r, "1")
-			}
-			<-t.Context().Done()
+			requests.Add(1)
+			serveObject(&interrupted{w, func() { <-t.Context().Done() }}, r, "1")
 		}))
-		if !errors.Is(err, outgoing.ErrSilent) {
-			t.Error(err)
+		if !errors.Is(err, outgoing.ErrSilent) || requests.Load() != 1 {
+			t.Errorf("%v after %d requests", err, requests.Load())
+		}
+	})
+}
+
+func TestDownloadWithoutProgressEnds(t *testing.T) {
+	inEachCloud(t, func(t *testing.T, scheme string) {
+		var requests atomic.Int32
+		err := reading("a")(openHandled(t, clouds[scheme], func(w http.ResponseWriter, _ *http.Request) {
+			if requests.Add(1) > attempts {
+				w.WriteHeader(http.StatusNotFound)
+				return
+			}
+			w.Header().Set("Content-Length", "10")
+			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
+			http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		}))
+		if err == nil || errors.Unwrap(err) != nil || !strings.Contains(err.Error(), "unexpected EOF") {
+			t.Errorf("%v after %d requests", err, requests.Load())
+		}
+	})
+}
+
+func TestPageOfAProxyIsNoList(t *testing.T) {
+	inEachCloud(t, func(t *testing.T, scheme string) {
+		for _, page := range []string{"", "<html><body>Sign in</body></html>", "<EnumerationResults/>"} {
+			b := openHandled(t, clouds[scheme], func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) })
+			if err := listing("a")(b); err == nil || errors.Is(err, io.EOF) {
+				t.Errorf("%q is a list: %v", page, err)
+			}
+			if err := reading("a")(b); scheme == "azblob" && err == nil { // in other clouds, a file's checksum refuses it
+				t.Errorf("%q is an object", page)
+			}
 		}
 	})
 }

@@ -52,7 +52,7 @@ func connectGoogle(ctx context.Context, u *url.URL, transport *http.Transport) (
 		signing.signer = cloudauth.NewGoogleSigner(found.TokenSource)
 	}
 	// WithoutAuthentication keeps the library from looking for credentials again.
-	options := []option.ClientOption{option.WithHTTPClient(outgoing.WatchedClient(signing)), option.WithoutAuthentication(), storage.WithJSONReads()}
+	options := []option.ClientOption{option.WithHTTPClient(clientOver(signing)), option.WithoutAuthentication(), storage.WithJSONReads()}
 	if !emulated {
 		options = append(options, option.WithEndpoint("https://storage."+cmp.Or(universe, "googleapis.com")+"/storage/v1/"))
 	}

@@ -92,7 +92,7 @@ func connectS3(ctx context.Context, u *url.URL, transport *http.Transport) (*goc
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
 		setS3Address(o, query)
-		o.HTTPClient, o.Logger, o.Retryer = outgoing.WatchedClient(transport), logging.Nop{}, s3Retryer(cfg.Credentials)
+		o.HTTPClient, o.Logger, o.Retryer = clientOver(transport), logging.Nop{}, s3Retryer(cfg.Credentials)
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired // the files have their own checksums
 		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
 			return stack.Build.Add(middleware.BuildMiddlewareFunc("lanternist", adjustS3Request), middleware.After)

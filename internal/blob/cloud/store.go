@@ -1,13 +1,16 @@
 package cloud
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
+	"cloud.google.com/go/storage"
 	azblob "github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	gocloud "gocloud.dev/blob"
@@ -37,7 +40,11 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 		from = gocloud.FirstPageToken
 	}
 	options := &gocloud.ListOptions{Prefix: opts.Prefix, Delimiter: opts.Delimiter, BeforeList: listAzureMetadata}
-	listed, next, err := s.bucket.ListPage(ctx, from, pageSize, options)
+	var next []byte
+	listed, err := withoutPanic(func() (listed []*gocloud.ListObject, err error) {
+		listed, next, err = s.bucket.ListPage(ctx, from, pageSize, options)
+		return listed, err
+	})
 	var page []*blob.ListObject
 	for _, o := range listed {
 		if !isAzureFolder(o) {
@@ -49,7 +56,7 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 }
 
 func (s *store) Attributes(ctx context.Context, key string) (*blob.Attributes, error) {
-	a, err := s.bucket.Attributes(ctx, key)
+	a, err := withoutPanic(func() (*gocloud.Attributes, error) { return s.bucket.Attributes(ctx, key) })
 	if err != nil {
 		return nil, s.failure("describe", key, err)
 	}
@@ -103,62 +110,92 @@ func (w *writer) Abort() error {
 
 // Read continues with another request after a broken connection, unless the object has been replaced.
 func (s *store) Read(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
-	download, err := s.bucket.NewRangeReader(ctx, key, offset, length, nil)
-	if err != nil {
+	r := &reader{ctx: ctx, store: s, key: key, at: offset}
+	var err error
+	if r.download, err = r.request(length); err != nil {
 		return nil, s.failure("read", key, err)
 	}
-	end := download.Size()
-	if length >= 0 {
-		end = min(end, offset+length)
+	if r.end = r.download.Size(); length >= 0 {
+		r.end = min(r.end, offset+length)
 	}
-	return &reader{ctx: ctx, store: s, key: key, download: download, start: offset, at: offset, end: end}, nil
+	return r, nil
 }
 
 type reader struct {
 	ctx      context.Context
 	store    *store
 	key      string
-	download *gocloud.Reader
-	start    int64 // of download
+	download *download
 	at, end  int64
+}
+
+// download is one request for a part of an object.
+type download struct {
+	*gocloud.Reader
+	start  int64
+	ctx    context.Context // its cause is the error that has broken the answer; see cancellingBody
+	cancel context.CancelCauseFunc
+}
+
+func (r *reader) request(length int64) (d *download, err error) {
+	d = &download{start: r.at}
+	d.ctx, d.cancel = context.WithCancelCause(r.ctx)
+	d.Reader, err = withoutPanic(func() (*gocloud.Reader, error) {
+		return r.store.bucket.NewRangeReader(context.WithValue(d.ctx, downloadKey{}, d.cancel), r.key, r.at, length, nil)
+	})
+	if err != nil {
+		d.cancel(nil)
+		return nil, err
+	}
+	return d, nil
 }
 
 func (r *reader) Read(p []byte) (int, error) {
 	n, err := r.download.Read(p)
-	r.at += int64(n)
+	if r.at += int64(n); err != nil && r.ctx.Err() == nil {
+		err = cmp.Or(context.Cause(r.download.ctx), err)
+	}
 	switch {
 	case errors.Is(err, io.EOF) && r.at >= r.end:
 		return n, io.EOF
-	case err != nil && r.start < r.at && r.at < r.end && etag(r.download) != "" && !errors.Is(err, outgoing.ErrSilent):
+	case err != nil && r.download.start < r.at && r.at < r.end && r.download.version() != "" && !errors.Is(err, outgoing.ErrSilent):
 		err = r.resume()
 	}
 	return n, r.store.failure("read", r.key, err)
 }
 
 func (r *reader) resume() error {
-	next, err := r.store.bucket.NewRangeReader(r.ctx, r.key, r.at, r.end-r.at, nil)
+	next, err := r.request(r.end - r.at)
 	if err != nil {
 		return err
 	}
-	if etag(next) != etag(r.download) {
+	if next.version() != r.download.version() {
 		return errors.Join(errors.New("the object was replaced while it was read"), next.Close())
 	}
 	_ = r.download.Close() // its connection is broken
-	r.download, r.start = next, r.at
+	r.download = next
 	return nil
 }
 
 func (r *reader) Close() error { return r.store.failure("read", r.key, r.download.Close()) }
 
-// etag returns the version of the object that is read. It returns "" for Google, whose library resumes downloads itself.
-func etag(download *gocloud.Reader) string {
+func (d *download) Close() error {
+	defer d.cancel(nil)
+	return d.Reader.Close()
+}
+
+// version identifies the contents of the object. It is "" if the service does not tell.
+func (d *download) version() string {
 	var amazon s3.GetObjectOutput
 	var azure azblob.DownloadStreamResponse
+	var google *storage.Reader
 	switch {
-	case download.As(&amazon) && amazon.ETag != nil:
+	case d.As(&amazon) && amazon.ETag != nil:
 		return *amazon.ETag
-	case download.As(&azure) && azure.ETag != nil:
+	case d.As(&azure) && azure.ETag != nil:
 		return string(*azure.ETag)
+	case d.As(&google) && google.Attrs.Generation != 0:
+		return strconv.FormatInt(google.Attrs.Generation, 10)
 	}
 	return ""
 }
