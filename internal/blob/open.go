@@ -45,6 +45,8 @@ func parse(address string) (*url.URL, error) {
 	switch {
 	case err != nil:
 		return nil, errors.New("not a URL")
+	case u.Scheme == "":
+		return nil, errors.New("not a URL; write file:// before the path of a folder")
 	case !slices.Contains(schemes, u.Scheme):
 		return nil, fmt.Errorf("%q is no blob store; want one of %s", u.Scheme+"://", strings.Join(schemes, "://, ")+"://")
 	case u.Host == "" && u.Scheme != "file":
@@ -59,7 +61,10 @@ func parse(address string) (*url.URL, error) {
 	if _, err := url.ParseQuery(u.RawQuery); err != nil {
 		return nil, errors.New("the parameters are not a list of name=value, separated by &; write ; as %3B and % as %25")
 	}
-	plain, _ := cutPrefix(u)
+	plain, prefix := cutPrefix(u)
+	if u.Scheme == "azblob" && strings.Contains(prefix, `\`) {
+		return nil, errors.New("the path has a backslash, which Azure stores as a slash; write a slash")
+	}
 	return u, k.validate(plain)
 }
 

@@ -10,7 +10,7 @@ import (
 func TestValidate(t *testing.T) {
 	for address, want := range map[string]string{
 		"file:///var/archive": "", "file://data/archive": "", "s3://bucket?region=eu-west-1": "", "gs://bucket": "", "azblob://container": "",
-		"http://x": "no blob store", "s3://": "names no bucket", "file://": "names no folder", "file:///": "names no folder", "data/archive": "no blob store",
+		"http://x": "no blob store", "s3://": "names no bucket", "file://": "names no folder", "file:///": "names no folder", "data/archive": "write file://",
 		"s3://%zz": "not a URL",
 	} {
 		err := Validate(address)

@@ -203,8 +203,8 @@ func maskOne(text string) string {
 // secretParameter matches the names of parameters that contain a secret.
 var secretParameter = regexp.MustCompile(`(?i)pass|secret|token|key`)
 
-// publicParameter matches the exceptions: parameters that name a file, or a URL without a user and a query.
-var publicParameter = regexp.MustCompile(`(?i)^(sslkey=|key_file=|token_file=|token_url=[^@?%]*$)`)
+// publicParameter matches the exceptions: parameters that name a file or a key of KMS, or a URL without a user and a query.
+var publicParameter = regexp.MustCompile(`(?i)^(sslkey=|kmskeyid=|key_file=|token_file=|token_url=[^@?%]*$)`)
 
 func maskQuery(query string) string {
 	parameters := strings.Split(query, "&")

@@ -55,6 +55,7 @@ func TestValidURLs(t *testing.T) {
 		"postgres://u:a:b@h1:5432,h2,h3:5433/db":                          "postgres://u:****@h1:5432,h2,h3:5433/db",
 		"postgres://h/db?user=me@corp&password=a@b/c":                     "postgres://h/db?user=me@corp&password=****",
 		"postgres://h:5432/?user=me@corp":                                 "postgres://h:5432/?user=me@corp",
+		"s3://bucket?kmskeyid=alias/archive":                              "s3://bucket?kmskeyid=alias/archive",
 		"postgres:///db?host=/var/run/postgresql&sslkey=/k":               "postgres:///db?host=/var/run/postgresql&sslkey=/k",
 		"redis://[::1]:6379/1":                                            "redis://[::1]:6379/1",
 		"unix:///run/redis.sock":                                          "unix:///run/redis.sock",

@@ -29,6 +29,10 @@ func checkArchive(ctx context.Context, cfg *config.Config) (problems []kind.Prob
 		problems = append(problems, kind.Problem{
 			Where: "archive", What: err.Error(), Fix: "allow deleting in the archive; otherwise old copies of the mirror stay", Warning: true,
 		})
+	case errors.Is(err, blob.ErrNotExclusive):
+		problems = append(problems, kind.Problem{
+			Where: "archive", What: err.Error(), Fix: "if the service refuses checksums, add request_checksum_calculation=when_required to archive.url",
+		})
 	case err != nil:
 		problems = append(problems, kind.Problem{
 			Where: "archive", What: err.Error(),

@@ -25,6 +25,7 @@ func TestParameters(t *testing.T) {
 		"gs://b?anonymous=perhaps":     "want true or false",
 		"gs://b?region=eu":             `unknown parameter "region"`,
 		"azblob://c?protocol=ftp":      "want http or https",
+		"azblob://c/a%5Cb":             "write a slash",
 		"azblob://c?region=eu":         `unknown parameter "region"`,
 		"azblob://c?domain=a&domain=b": "several times",
 	} {
