@@ -151,7 +151,7 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 	}
 	// Remove can delete an empty folder, but not one that contains a journal.
 	if err := os.Remove(dir); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return r, fmt.Errorf("restore journal: %w; what was restored is in %s", err, half)
+		return r, fmt.Errorf("restore journal: %w; move that folder away, and run the command again", err)
 	}
 	if err := os.Rename(half, dir); err != nil {
 		return r, fmt.Errorf("restore journal: %w", err)

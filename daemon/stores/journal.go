@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/disk"
 	"github.com/lanternist/lanternist/store/cluster/pgstate"
 	"github.com/lanternist/lanternist/store/journal"
@@ -122,7 +121,7 @@ func openExistingJournal(ctx context.Context, s *Stores) error {
 		return fmt.Errorf("open journal: %w", err)
 	}
 	if last == 0 {
-		return diag.BadInput(errors.New("there is no journal yet"))
+		return errNoJournalYet
 	}
 	return openJournalWith(ctx, s, journal.Config{})
 }

@@ -65,6 +65,8 @@ type Options struct {
 // ErrNothingStored means that no daemon has run with a configuration yet.
 var ErrNothingStored = errors.New("nothing has run")
 
+var errNoJournalYet = diag.BadInput(errors.New("there is no journal yet"))
+
 func nothingStored(cfg *config.Config, evidence string) error {
 	return diag.BadInput(fmt.Errorf("%s: %w with %s yet; start with: lanternist run --config %s", evidence, ErrNothingStored, cfg.File, cfg.File))
 }
@@ -74,6 +76,9 @@ func nothingStored(cfg *config.Config, evidence string) error {
 func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
 	if !o.Create && cfg.Journal.URL.IsZero() && !Exist(cfg) {
 		return nil, nothingStored(cfg, cfg.Path(cfg.Control.Dir)+" does not exist")
+	}
+	if !o.Create && cfg.Journal.URL.IsZero() && o.Parts&journalLog != 0 && !folderExists(cfg, cfg.Journal.Dir) {
+		return nil, errNoJournalYet // an empty one would be in the way of journal restore
 	}
 	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks, lockWait: o.LockWait}
 	if err := attachBackend(ctx, s, o); err != nil {

@@ -153,6 +153,10 @@ func (in *installation) restoreElsewhere(last uint64) {
 	if err := os.Rename(filepath.Join(in.dir, "data", "journal"), filepath.Join(in.dir, "data", "lost")); err != nil {
 		in.t.Fatal(err)
 	}
+	// A command that only reads must not leave an empty journal in the way.
+	if code, _, stderr = in.run("events", "export"); code != 2 || !strings.Contains(stderr, "no journal yet") {
+		in.t.Errorf("export without a journal: %d\n%s", code, stderr)
+	}
 	control := filepath.Join(in.dir, "data", "control")
 	if err := os.Rename(control, control+".kept"); err != nil {
 		in.t.Fatal(err)
