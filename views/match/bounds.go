@@ -42,7 +42,13 @@ func (b *bounder) above(choices []Choice, points float64, narrow bool) *Node {
 		return both(Join(Or, ways...), enough)
 	}
 	for _, bonus := range choices[0] {
-		ways = append(ways, both(bonus.If, b.above(choices[1:], points-bonus.Points, true)))
+		// A prefix in any place of the name may have more entries than the words, and an index reads them all.
+		isWide := !bonus.If.visit(func(leaf *Node) bool { return leaf.Kind != Prefix })
+		way := b.above(choices[1:], points-bonus.Points, narrow || !isWide)
+		if !narrow || !isWide {
+			way = both(bonus.If, way)
+		}
+		ways = append(ways, way)
 	}
 	if ways = append(ways, b.above(choices[1:], points, narrow)); slices.ContainsFunc(ways, b.isAny) {
 		return enough
