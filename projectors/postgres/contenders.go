@@ -55,15 +55,19 @@ func (q *request) canSample() bool {
 		len(q.sorts) > 0 && q.sorts[0].column == nil && q.sorts[0].descending
 }
 
-// takeSample sets q.sample, unless all matches are to be ranked.
-func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
+// takeSample sets q.indexed, and q.sample unless all matches are to be ranked.
+func (q *request) takeSample(ctx context.Context, c *Client, r *record) (err error) {
 	if !q.canSample() {
 		return nil
 	}
-	documents, most, err := q.estimateMatches(ctx, c, r)
-	if err != nil || most < sampledMin {
+	counts := q.text.ranking.documents
+	if counts == nil {
+		counts, err = c.frequenciesOf(ctx, r, q.text.match)
+	}
+	if q.indexed = counts.forIndex(q.text.match); err != nil || counts.mostMatches(q.text.match) < sampledMin {
 		return err
 	}
+	documents := counts.documents()
 	size := math.Ceil(math.Sqrt(float64(q.wanted()) * documents)) // about as many other documents then contend
 	var st statement
 	sql, err := q.sampleSQL(&st, c, r, int(size))

@@ -2,64 +2,99 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/words"
 )
 
-// estimateMatches returns the number of documents in the dictionary, and about how many of them match the words at most.
-func (q *request) estimateMatches(ctx context.Context, c *Client, r *record) (documents, most float64, err error) {
-	counts := q.text.ranking.documents
-	if counts == nil {
-		entries := []string{entryDocuments}
-		for leaf := range q.text.match.Leaves() {
-			entries = append(entries, leaf.Words[0])
-		}
-		if counts, err = c.lookUp(ctx, r, entries); err != nil {
-			return 0, 0, err
-		}
-	}
-	documents = float64(counts[entryDocuments])
-	most = min(documents, mostMatches(q.text.match, counts, documents))
-	if most < sampledMin || mostMatches(q.text.match, counts, 0) >= sampledMin {
-		return documents, most, nil
-	}
+// frequencies has entries of a dictionary. They may be outdated, so estimates only choose among ways to the same result.
+type frequencies map[string]int64
+
+// frequenciesOf returns the numbers of documents and words, and the entries for a node and some further terms.
+func (c *Client) frequenciesOf(ctx context.Context, r *record, n *match.Node, terms ...string) (frequencies, error) {
+	entries := append([]string{entryDocuments, entryLength}, terms...)
 	var prefixes []string
-	for leaf := range q.text.match.Leaves() {
-		if leaf.Kind != match.Prefix {
-			continue
+	for leaf := range n.Leaves() {
+		switch {
+		case leaf.Kind == match.Terms:
+			entries = append(entries, leaf.Words[0])
+		case leaf.Kind == match.Prefix && len(leaf.Words[0]) > 1: // one letter has too many entries to add them up
+			prefixes = append(prefixes, storable(words.SpellingMark+leaf.Words[0]))
 		}
-		if word := leaf.Words[0]; len(word) <= 2 || strings.ContainsAny(word, "0123456789") {
-			return documents, most, nil // the dictionary lacks such spellings
-		}
-		prefixes = append(prefixes, storable(words.SpellingMark+leaf.Words[0]))
 	}
-	var begun float64
-	err = c.pool.QueryRow(ctx, fmt.Sprintf(`SELECT coalesce(max((SELECT sum(documents) FROM %s WHERE word >= p AND word < p || $2)), 0)::float8
-FROM unnest($1::text[]) AS p`, c.dictionary(r)), prefixes, "\U0010FFFF").Scan(&begun)
-	return documents, mostMatches(q.text.match, counts, begun), err
+	return c.lookUp(ctx, r, entries, prefixes...)
 }
 
-// mostMatches returns how many documents can match a node of a typed text. begun is that number for each prefix.
-func mostMatches(n *match.Node, counts map[string]int64, begun float64) float64 {
+// hasSpellings reports whether the dictionary has all spellings that begin with a prefix.
+func hasSpellings(prefix string) bool {
+	return len(prefix) > 2 && !strings.ContainsAny(prefix, "0123456789")
+}
+
+func (f frequencies) documents() float64 { return float64(f[entryDocuments]) }
+
+// mostMatches returns about how many documents can match a node of a typed text.
+func (f frequencies) mostMatches(n *match.Node) float64 {
 	switch {
-	case n == nil, n.Kind == match.Part: // a sample only helps to find names, which parts are not
+	case n == nil, n.Kind == match.Part: // the dictionary has no parts
 		return 0
 	case n.Kind == match.Terms:
-		return float64(counts[n.Words[0]])
-	case n.Kind == match.Prefix:
-		return begun
+		return float64(f[n.Words[0]])
+	case n.Kind == match.Prefix && hasSpellings(n.Words[0]):
+		return min(f.documents(), f.expanded(n))
 	}
-	least, sum := math.Inf(1), 0.0
+	least, sum := f.documents(), 0.0
 	for _, operand := range n.Operands {
-		one := mostMatches(operand, counts, begun)
+		one := f.mostMatches(operand)
 		least, sum = min(least, one), sum+one
 	}
 	if n.Kind == match.Or {
-		return sum
+		return min(f.documents(), sum)
 	}
 	return least
+}
+
+// expanded returns about how many entries of the index of words the prefixes of a node have. The index collects them all,
+// while it can skip those of a term.
+func (f frequencies) expanded(n *match.Node) (entries float64) {
+	for leaf := range n.Leaves() {
+		if leaf.Kind == match.Prefix {
+			entries += float64(f[words.SpellingMark+leaf.Words[0]+prefixSum])
+		}
+	}
+	return entries
+}
+
+// About so many entries of that index are collected in the time of reading the next row, or one that the index has found.
+const (
+	entriesPerRow      = 2
+	entriesPerFoundRow = 5
+)
+
+// forIndex returns a node without the frequent prefixes that are faster to check in the matches of its other words. It
+// returns nil if there are none.
+func (f frequencies) forIndex(n *match.Node) *match.Node {
+	if n == nil || n.Kind != match.And {
+		return nil
+	}
+	rows := f.mostMatches(n)
+	kept := slices.DeleteFunc(slices.Clone(n.Operands), func(operand *match.Node) bool {
+		return f.mostMatches(operand) > rows && f.expanded(operand) > rows*entriesPerFoundRow
+	})
+	if len(kept) == len(n.Operands) {
+		return nil
+	}
+	return match.Join(match.And, kept...)
+}
+
+// rowsToFind returns among how many rows a number of matches is probably found. It returns 0 if the index is faster,
+// although that always collects all matches.
+func (f frequencies) rowsToFind(n *match.Node, wanted int64) int64 {
+	most := f.mostMatches(n)
+	if rows := math.Ceil(2 * float64(wanted) * f.documents() / max(1, most)); rows*entriesPerRow < most {
+		return int64(rows)
+	}
+	return 0
 }

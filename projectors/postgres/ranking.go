@@ -28,7 +28,7 @@ type ranking struct {
 	bonuses [][]bonus
 
 	statistics statistics
-	documents  map[string]int64 // by term; nil if the statistics are those of a cursor
+	documents  frequencies // nil if the statistics are those of a cursor
 }
 
 // rankedName is a name with the translations of its condition and its choices.
@@ -68,7 +68,7 @@ func (q *request) loadStatistics(ctx context.Context, c *Client, r *record) erro
 	if !needed {
 		return nil
 	}
-	counts, err := c.lookUp(ctx, r, append([]string{entryDocuments, entryLength}, rank.terms...))
+	counts, err := c.frequenciesOf(ctx, r, q.text.match, rank.terms...)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -20,14 +21,15 @@ type request struct {
 	facets     []*column
 	stats      []*column
 	ranges     []*column
-	grouping   *grouping // may be nil
-	place      *column   // of query.Near
-	boost      *column   // may be nil
-	sample     *sample   // nil if all matches are ranked
-	scans      bool      // see scanning
-	marked     []column  // texts whose matches are highlighted
-	from       *cursor   // nil on the first page
-	notes      []string  // see query.Result.Notes
+	grouping   *grouping   // may be nil
+	place      *column     // of query.Near
+	boost      *column     // may be nil
+	sample     *sample     // nil if all matches are ranked
+	indexed    *match.Node // the part of the text that the index is asked for; nil stands for all
+	scans      bool        // see scanning
+	marked     []column    // texts whose matches are highlighted
+	from       *cursor     // nil on the first page
+	notes      []string    // see query.Result.Notes
 	now        time.Time
 }
 
@@ -128,6 +130,8 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 		list = append(list, q.listCondition(st))
 	case q.scans:
 		list = append(list, "("+q.matchesText(st)+") IS TRUE")
+	case q.indexed != nil:
+		list = append(list, "t."+q.text.vector+" @@ "+once(st.typed(q.text.tsquery(q.indexed), "tsquery")), "("+q.matchesText(st)+") IS TRUE")
 	case q.text != nil && byIndex:
 		list = append(list, q.matchesText(st))
 	case q.text != nil:

@@ -22,20 +22,26 @@ type visibleWords struct {
 	*request
 }
 
-// Count uses MATERIALIZED, or Postgres would expect early matches, and read the whole table for a word that no document
-// has.
+// Count looks for a frequent word in the first rows of the table, and asks the index only if they have too few matches.
+// It uses MATERIALIZED, or Postgres would expect early matches, and read the whole table for a word that no document has.
 func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {
-	queries := make([]string, len(nodes))
+	known, err := v.client.frequenciesOf(ctx, v.record, match.Join(match.Or, nodes...))
+	if err != nil {
+		return nil, err
+	}
+	queries, first := make([]string, len(nodes)), make([]string, len(nodes))
 	for i, n := range nodes {
-		queries[i] = v.text.tsquery(n)
+		queries[i], first[i] = v.text.tsquery(n), fmt.Sprint(known.rowsToFind(n, limit))
 	}
 	var st statement
 	visible, err := v.visible(&st, v.client, v.record)
 	if err != nil {
 		return nil, err
 	}
-	sql := fmt.Sprintf(`SELECT (WITH m AS MATERIALIZED (SELECT FROM %s AND t.%s @@ w.query) SELECT count(*) FROM (SELECT FROM m LIMIT %d) AS counted)
-FROM pg_catalog.unnest(%s) WITH ORDINALITY AS w (query, n) ORDER BY w.n`, visible.sql(), v.text.vector, limit, st.list(queries, "tsquery"))
+	sql := fmt.Sprintf(`SELECT CASE WHEN EXISTS (SELECT FROM (SELECT * FROM %[1]s LIMIT w.rows) AS t WHERE %[2]s OFFSET %[3]d - 1) THEN %[3]d
+  ELSE (WITH m AS MATERIALIZED (SELECT FROM %[1]s WHERE %[2]s) SELECT count(*) FROM (SELECT FROM m LIMIT %[3]d) AS counted) END
+FROM ROWS FROM (pg_catalog.unnest(%[4]s), pg_catalog.unnest(%[5]s)) WITH ORDINALITY AS w (query, rows, n) ORDER BY w.n`,
+		visible.from, visible.and("t."+v.text.vector+" @@ w.query").where, limit, st.list(queries, "tsquery"), st.list(first, sqlBigint))
 	rows, err := v.client.pool.Query(ctx, sql, st.args...)
 	if err != nil {
 		return nil, err
