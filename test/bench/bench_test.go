@@ -25,7 +25,7 @@ func TestBenchmark(t *testing.T) {
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
 	others := slices.DeleteFunc(workloadNames(), func(name string) bool {
-		return slices.Contains([]string{lineRelays, lineAccess, lineLive, "vectors"}, name) || slices.Contains(clusterWorkloads, name)
+		return slices.Contains([]string{lineRelays, lineAccess, lineLive, "text", "vectors"}, name) || slices.Contains(clusterWorkloads, name)
 	})
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")
 	args = append(args, "-daemon", harness.Binary(t))
@@ -88,6 +88,21 @@ func TestBenchmarkOfVectors(t *testing.T) {
 	const lines = "words load @, vectors load @ of words, words prices @, vectors prices @ of words, " +
 		"words texts @, vectors texts @ of words, vectors token @, vectors token @, stopped of running"
 	wantOnRedis(t, "-only vectors -rows 1000", strings.ReplaceAll(lines, "@", "postgres")+", "+strings.ReplaceAll(lines, "@", "elasticsearch"))
+}
+
+// TestBenchmarkOfKeystrokes types two names into each engine. The workload checks that they are found.
+func TestBenchmarkOfKeystrokes(t *testing.T) {
+	testplan.Subject(t, "bench")
+	devstack.NeedMicromamba(t, "Meilisearch")
+	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
+	lines := func(engine, kinds string) string {
+		return "text " + strings.ReplaceAll(kinds, " ", " "+engine+", text ") + " " + engine
+	}
+	const ofPeers, ofDaemons = "hits facets popular filter browse typo user commit", "hits facets popular filter browse typo commit user"
+	wantOnRedis(t, "-only text -load-rows 1000 -users 20", strings.Join([]string{
+		lines("meilisearch of plain", ofPeers), lines("plain of meilisearch", ofPeers),
+		lines("postgres of meilisearch of plain", ofDaemons), lines("elasticsearch of meilisearch of plain", ofDaemons),
+	}, ", "))
 }
 
 // wantOnRedis runs workloads with the shared Redis, and checks their lines.
@@ -162,13 +177,6 @@ var wantLines = []string{
 	"raw postgres new", "raw postgres replace", "sink search postgres", "search postgres, of sink",
 	"rows-plain-postgres", "rows-text-postgres, of plain", "load-plain-postgres", "load-text-postgres, of plain",
 	"rows-plain-elasticsearch", "rows-text-elasticsearch, of plain", "load-plain-elasticsearch", "load-text-elasticsearch, of plain",
-	"text frequent elasticsearch", "text frequent postgres, of elasticsearch",
-	"text rare elasticsearch", "text rare postgres, of elasticsearch",
-	"text two elasticsearch", "text two postgres, of elasticsearch",
-	"text prefix elasticsearch", "text prefix postgres, of elasticsearch",
-	"text typo elasticsearch", "text typo postgres, of elasticsearch",
-	"text some elasticsearch", "text some postgres, of elasticsearch",
-	"text facets elasticsearch", "text facets postgres, of elasticsearch",
 	"receive transaction", "transaction, of receive",
 	"raw elasticsearch 500/s relay", "live elasticsearch 500/s, of relay",
 	"raw postgres 500/s relay", "live postgres 500/s, of relay",

@@ -9,6 +9,7 @@ import (
 // latency summarizes the durations of many operations, in milliseconds.
 type latency struct {
 	P50 float64 `json:"p50"`
+	P95 float64 `json:"p95"`
 	P99 float64 `json:"p99"`
 	Max float64 `json:"max"`
 	// P50Min and P50Max are the lowest and the highest P50 of all runs.
@@ -22,7 +23,7 @@ func latencyOf(all []time.Duration) *latency {
 	at := func(share float64) float64 {
 		return max(0, all[int(share*float64(len(all)-1))].Seconds()*1000)
 	}
-	return &latency{P50: at(.5), P99: at(.99), Max: at(1), P50Min: at(.5), P50Max: at(.5)}
+	return &latency{P50: at(.5), P95: at(.95), P99: at(.99), Max: at(1), P50Min: at(.5), P50Max: at(.5)}
 }
 
 // text returns the latency as a cell of the table.
@@ -30,7 +31,7 @@ func (l *latency) text() string {
 	if l == nil {
 		return ""
 	}
-	return fmt.Sprintf("%.2f / %.2f / %.1f", l.P50, l.P99, l.Max)
+	return fmt.Sprintf("%.2f / %.2f / %.2f / %.1f", l.P50, l.P95, l.P99, l.Max)
 }
 
 // medians returns the median of each value over the runs, or nil if there is no latency.
@@ -45,6 +46,7 @@ func medians(runs [][]sample, i int) *latency {
 	return &latency{
 		P50Min: slices.Min(middles), P50Max: slices.Max(middles),
 		P50: of(func(l *latency) float64 { return l.P50 }),
+		P95: of(func(l *latency) float64 { return l.P95 }),
 		P99: of(func(l *latency) float64 { return l.P99 }),
 		Max: of(func(l *latency) float64 { return l.Max }),
 	}

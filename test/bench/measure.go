@@ -102,7 +102,9 @@ func (s *session) start(ctx context.Context, progress io.Writer) (err error) {
 	if s.options.needs(sinkRedis) {
 		options.Redis = &servers.RedisOptions{}
 	}
-	options.Others = map[string]servers.Starter{serviceKafka: devstack.StartKafka, serviceRabbitMQ: devstack.StartRabbitMQ}
+	options.Others = map[string]servers.Starter{
+		serviceKafka: devstack.StartKafka, serviceRabbitMQ: devstack.StartRabbitMQ, serviceMeilisearch: devstack.StartMeilisearch,
+	}
 	maps.DeleteFunc(options.Others, func(service string, _ servers.Starter) bool { return !s.options.needs(service) })
 	if s.stack, err = servers.Start(ctx, options); err != nil {
 		return fmt.Errorf("start services: %w", err)

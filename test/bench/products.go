@@ -30,8 +30,12 @@ fields:
   name: {as: text}
   description: {as: text}
   brand: {as: keyword}
+  category: {as: keyword}
+  seller: {as: keyword}
   price:
+  sold:
 %s`, name, table, sections),
+		Truth:  "SELECT id::text, row_to_json(p)::text FROM " + table + " p ORDER BY p.id",
 		Change: "UPDATE " + table + " SET name = $2 WHERE id = $1",
 	}
 }
@@ -58,20 +62,25 @@ func (d *database) createProducts(ctx context.Context, table string, count int) 
 		return err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	if _, err := conn.Exec(ctx, "CREATE TABLE "+table+" (id bigint, name text, description text, brand text, price integer)"); err != nil {
+	if _, err := conn.Exec(ctx, "CREATE TABLE "+table+" (id bigint, name text, description text, "+
+		"brand text, category text, seller text, price integer, sold integer)"); err != nil {
 		return fmt.Errorf("create products: %w", err)
 	}
 	random := rand.New(rand.NewPCG(1, 1))
-	words := func(n int) string {
-		list := make([]string, n)
+	zipf := func(ranks float64) int { return int(math.Pow(ranks, random.Float64())) }
+	words := func(least, most int) string {
+		list := make([]string, least+random.IntN(most-least+1))
 		for i := range list {
-			list[i] = word(int(math.Pow(commonWords, random.Float64())))
+			list[i] = word(zipf(commonWords))
 		}
 		return strings.Join(list, " ")
 	}
-	_, err = conn.CopyFrom(ctx, pgx.Identifier{table}, []string{"id", "name", "description", "brand", "price"},
+	_, err = conn.CopyFrom(ctx, pgx.Identifier{table}, []string{"id", "name", "description", "brand", "category", "seller", "price", "sold"},
 		pgx.CopyFromSlice(count, func(i int) ([]any, error) {
-			return []any{i + 1, words(3), words(12) + " " + rareWord(i+1), fmt.Sprint("Brand ", random.IntN(100)), random.IntN(1000)}, nil
+			return []any{
+				i + 1, words(2, 5), words(7, 19) + " " + rareWord(i+1), fmt.Sprint("Brand ", zipf(200)),
+				fmt.Sprint("Category ", random.IntN(30)), fmt.Sprint("user-", i%2), random.IntN(1000), 100_000 / zipf(100_000),
+			}, nil
 		}))
 	if err != nil {
 		return fmt.Errorf("fill products: %w", err)

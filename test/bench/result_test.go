@@ -54,10 +54,10 @@ func TestTable(t *testing.T) {
 2 CPUs Abacus, linux/amd64
 go1, Postgres 17.1 (fsync on), Redis 7
 
-               changes/s  of receive  of raw writes  written  CPU s/100k  peak MiB  disk B/change  p50 / p99 / max ms
-receive            1,000        1.00                               50.00         1                                     nothing
-raw redis SET      2,000                               1,000       25.00         1                                     2 writers
-redis                250        0.25  0.12 SET           900      200.00         4                                     one view
+               changes/s  of receive  of raw writes  written  CPU s/100k  peak MiB  disk B/change  p50 / p95 / p99 / max ms
+receive            1,000        1.00                               50.00         1                                           nothing
+raw redis SET      2,000                               1,000       25.00         1                                           2 writers
+redis                250        0.25  0.12 SET           900      200.00         4                                           one view
 `
 	var got bytes.Buffer
 	r := newResult(m, options{changes: 200_000, rows: 1000}, runsOf([3]float64{1, .5, 4}))

@@ -31,7 +31,7 @@ func (s sample) rate() float64 { return float64(s.Operations) / s.Seconds }
 
 func (s sample) String() string {
 	if s.Latency != nil {
-		return fmt.Sprintf("%-25s %9s/s  p50 / p99 / max %s ms", s.Name, thousands(s.rate()), s.Latency.text()) + s.details()
+		return fmt.Sprintf("%-25s %9s/s  p50 / p95 / p99 / max %s ms", s.Name, thousands(s.rate()), s.Latency.text()) + s.details()
 	}
 	return fmt.Sprintf("%-25s %9s/s in %5.2f s", s.Name, thousands(s.rate()), s.Seconds) + s.details()
 }

@@ -18,7 +18,7 @@ func (r *result) printJSON(w io.Writer) error {
 
 // print prints the lines as a table, and describes the machine.
 func (r *result) print(w io.Writer) error {
-	rows := [][]string{{"", "changes/s", "of receive", "of raw writes", "written", "CPU s/100k", "peak MiB", "disk B/change", "p50 / p99 / max ms", ""}}
+	rows := [][]string{{"", "changes/s", "of receive", "of raw writes", "written", "CPU s/100k", "peak MiB", "disk B/change", "p50 / p95 / p99 / max ms", ""}}
 	if r.Runs > 1 {
 		rows[0] = append(rows[0], "least – most")
 	}

@@ -98,14 +98,7 @@ func (r *round) startNotes(ctx context.Context, name, jwks string, edits ...func
 		return nil, err
 	}
 	if jwks != "" {
-		d.key = access.NewKey()
-		// The rate limit is checked, but never reached.
-		section := fmt.Sprintf(`access:
-  keys: {bench: {sha256: [%q], scopes: [monitor]}}
-  issuers: {bench: {issuer: %q, audience: bench, jwks: %q, claims: {id: jwt.sub}}}
-  limits: {rate: 100000, burst: 100000}
-`, access.HashOf(d.key).String(), userIssuer, jwks)
-		if err := d.editConfig(section, "http: {", fmt.Sprintf("http: {max_live: %d, ", r.options.users)); err != nil {
+		if err := d.acceptUsers(jwks); err != nil {
 			return nil, err
 		}
 	}
@@ -118,6 +111,16 @@ func (r *round) startNotes(ctx context.Context, name, jwks string, edits ...func
 		return nil, err
 	}
 	return d, d.startReady(ctx)
+}
+
+// acceptUsers adds an access section that accepts the JWTs of a key set. Its rate limit is checked, but never reached.
+func (d *daemon) acceptUsers(jwks string) error {
+	d.key = access.NewKey()
+	return d.editConfig(fmt.Sprintf(`access:
+  keys: {bench: {sha256: [%q], scopes: [monitor]}}
+  issuers: {bench: {issuer: %q, audience: bench, jwks: %q, claims: {id: jwt.sub}}}
+  limits: {rate: 100000, burst: 100000}
+`, access.HashOf(d.key).String(), userIssuer, jwks), "http: {", fmt.Sprintf("http: {max_live: %d, ", d.options.users))
 }
 
 // connection is an HTTP/1.1 connection to a daemon. It needs less CPU time and memory than an http.Client, which would

@@ -47,7 +47,7 @@ var workloads = []workload{
 	{name: "raw-postgres", fill: fillLoad, measure: measureRawPostgres},
 	{name: "search-postgres", fill: fillLoad, measure: measureSearchPostgres},
 	{name: "load-text", needs: []string{sinkElasticsearch}, fill: fillRowsAndCatalog, measure: measureLoadText},
-	{name: "text", needs: []string{sinkElasticsearch}, fill: fillCatalog, measure: measureText},
+	{name: "text", needs: []string{sinkElasticsearch, serviceMeilisearch}, fill: fillShop, measure: measureKeystrokes, timeout: time.Hour},
 	// Workloads that make their own changes are last, because a later reader of the backlog would have to read
 	// these changes.
 	{name: "state", needs: []string{sinkRedis}, prepare: prepareState, measure: measureState},

@@ -1,12 +1,19 @@
 package devstack
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/servers"
 )
 
@@ -41,4 +48,53 @@ func StartMeilisearch(ctx context.Context, h *servers.Host, c *servers.Cache) (*
 		ReadyWithin: time.Minute,
 		StopWithin:  10 * time.Second,
 	})
+}
+
+// Meilisearch is the URL of a server.
+type Meilisearch string
+
+// Change sends a request that creates a task, and waits until the task has ended.
+func (m Meilisearch) Change(ctx context.Context, method, path string, request any) error {
+	var task struct {
+		TaskUID int
+		Status  string
+		Error   struct{ Message string }
+	}
+	if err := m.Call(ctx, method, path, request, &task); err != nil {
+		return err
+	}
+	for task.Status == "enqueued" || task.Status == "processing" {
+		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return err
+		}
+		if err := m.Call(ctx, http.MethodGet, fmt.Sprint("/tasks/", task.TaskUID), nil, &task); err != nil {
+			return err
+		}
+	}
+	if task.Status != "succeeded" {
+		return fmt.Errorf("%s %s: %s: %s", method, path, task.Status, task.Error.Message)
+	}
+	return nil
+}
+
+// Call sends a request as JSON, and decodes the answer.
+func (m Meilisearch) Call(ctx context.Context, method, path string, request, into any) error {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, string(m)+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if body, err = io.ReadAll(resp.Body); err != nil || resp.StatusCode >= http.StatusMultipleChoices {
+		return errors.Join(fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, body), err)
+	}
+	return json.Unmarshal(body, into)
 }
