@@ -93,16 +93,13 @@ func (r catalogRelation) capturable() bool {
 type catalogRelations []catalogRelation
 
 func listRelations(ctx context.Context, conn *pgx.Conn) (catalogRelations, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, n.nspname, c.relname, c.relkind::text, c.relpersistence::text, c.relispartition,
 		       c.relrowsecurity, c.relreplident::text, pg_get_userbyid(c.relowner)::text
 		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f')
 		   AND n.nspname NOT IN ('pg_catalog', 'information_schema') AND n.nspname NOT LIKE 'pg\_toast%' AND n.nspname NOT LIKE 'pg\_temp%'
-		 ORDER BY n.nspname COLLATE "C", c.relname COLLATE "C"`)
-	if err != nil {
-		return nil, fmt.Errorf("list tables: %w", err)
-	}
+		 ORDER BY n.nspname COLLATE "C", c.relname COLLATE "C"`) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (c catalogRelation, err error) {
 		err = r.Scan(&c.oid, &c.name.Namespace, &c.name.Name, &c.kind, &c.persistence, &c.isPartition, &c.rowSecurity, &c.identity, &c.owner)
 		return c, err
@@ -214,10 +211,7 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 	if err != nil {
 		return nil, err
 	}
-	rows, err := conn.Query(ctx, columnsQuery(version), oids, publication)
-	if err != nil {
-		return nil, fmt.Errorf("read columns: %w", err)
-	}
+	rows, _ := conn.Query(ctx, columnsQuery(version), oids, publication) // ForEachRow returns the error
 	schemas := map[uint32]*row.Schema{}
 	keys := map[uint32][]int16{}
 	var types []uint32

@@ -48,16 +48,13 @@ const defaultCollation = 100
 
 // loadCollations reads some collations and that of the database. The OID 0 stands for none.
 func loadCollations(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogCollations, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, to_jsonb(c) || to_jsonb(d) FROM pg_collation c, pg_database d
-		 WHERE c.oid = ANY($1::oid[]) AND d.datname = current_database()`, append([]uint32{defaultCollation}, oids...))
-	if err != nil {
-		return catalogCollations{}, fmt.Errorf("read collations: %w", err)
-	}
+		 WHERE c.oid = ANY($1::oid[]) AND d.datname = current_database()`, append([]uint32{defaultCollation}, oids...)) // ForEachRow returns the error
 	collations := catalogCollations{byOID: map[uint32]row.Collation{}}
 	var oid uint32
 	var c collationRow
-	_, err = pgx.ForEachRow(rows, []any{&oid, &c}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&oid, &c}, func() error {
 		collations.byOID[oid], collations.casing = c.collation(), c.databaseCasing()
 		c = collationRow{}
 		return nil

@@ -69,7 +69,7 @@ func loadColumnLists(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uin
 			remembered, names = append(remembered, oid), append(names, list.Table)
 		}
 	})
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, n.nspname || '.' || c.relname,
 		       c.oid IN (SELECT t.relid FROM pg_publication x, pg_get_publication_tables(x.pubname::text) t WHERE x.pubname = $2),
 		       (SELECT array_agg(k) FROM unnest(pr.prattrs::int2[]) k), a.numbers, a.names, a.generated
@@ -80,10 +80,7 @@ func loadColumnLists(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uin
 		                  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a(numbers, names, generated)
 		 WHERE c.oid = ANY($1::oid[])
 		   AND (pr.prattrs IS NOT NULL OR c.oid = ANY($3::oid[]) OR n.nspname || '.' || c.relname = ANY($4::text[]))`,
-		oids, cfg.Publication, remembered, names)
-	if err != nil {
-		return nil, fmt.Errorf("read column lists: %w", err)
-	}
+		oids, cfg.Publication, remembered, names) // CollectRows returns the error
 	tables, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (t publishedTable, err error) {
 		err = r.Scan(&t.oid, &t.name, &t.published, &t.listed, &t.numbers, &t.names, &t.generated)
 		return t, err

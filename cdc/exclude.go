@@ -89,10 +89,7 @@ func (m match) column() tablename.Column {
 }
 
 func queryMatches(ctx context.Context, conn *pgx.Conn, query string, args ...any) ([]match, error) {
-	rows, err := conn.Query(ctx, query, args...)
-	if err != nil {
-		return nil, fmt.Errorf("find excluded columns: %w", err)
-	}
+	rows, _ := conn.Query(ctx, query, args...) // CollectRows returns the error
 	matches, err := pgx.CollectRows(rows, pgx.RowToStructByPos[match])
 	if err != nil {
 		return nil, fmt.Errorf("find excluded columns: %w", err)

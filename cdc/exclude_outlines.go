@@ -62,16 +62,13 @@ const isUserTable = `c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relp
 
 // loadOutlines returns the tables that meet a condition on the row c of pg_class, ordered by OID.
 func loadOutlines(ctx context.Context, conn *pgx.Conn, condition string, args ...any) ([]outlinedTable, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, n.nspname::text, c.relname::text, o.* FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, LATERAL (
 		       SELECT json_agg(json_build_object('number', a.attnum, 'name', a.attname,
 		                       'type', (SELECT typname FROM pg_type WHERE oid = a.atttypid)) ORDER BY a.attnum),
 		              array_agg(a.xmin::text::oid ORDER BY a.attnum)
 		         FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped) o
-		 WHERE `+isUserTable+` AND (`+condition+`) ORDER BY 1`, args...)
-	if err != nil {
-		return nil, fmt.Errorf("find copies of excluded columns: %w", err)
-	}
+		 WHERE `+isUserTable+` AND (`+condition+`) ORDER BY 1`, args...) // CollectRows returns the error
 	tables, err := pgx.CollectRows(rows, pgx.RowToStructByPos[outlinedTable])
 	if err != nil {
 		return nil, fmt.Errorf("find copies of excluded columns: %w", err)

@@ -37,7 +37,7 @@ func ForeignKeys(ctx context.Context, conn *pgx.Conn, tables []string) ([]Foreig
 
 // ForeignKeysOf is ForeignKeys for tables that are given by their OIDs.
 func ForeignKeysOf(ctx context.Context, conn *pgx.Conn, oids []uint32) ([]ForeignKey, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT k.conname, n.nspname || '.' || c.relname, rn.nspname || '.' || rc.relname,
 		       (SELECT array_agg(a.attname::text ORDER BY x.place) FROM unnest(k.conkey) WITH ORDINALITY AS x(number, place)
 		          JOIN pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = x.number),
@@ -49,10 +49,7 @@ func ForeignKeysOf(ctx context.Context, conn *pgx.Conn, oids []uint32) ([]Foreig
 		  JOIN pg_class c ON c.oid = k.conrelid JOIN pg_namespace n ON n.oid = c.relnamespace
 		  JOIN pg_class rc ON rc.oid = k.confrelid JOIN pg_namespace rn ON rn.oid = rc.relnamespace
 		 WHERE k.contype = 'f' AND k.conrelid = ANY($1::oid[]) AND NOT rc.relispartition
-		 ORDER BY n.nspname COLLATE "C", c.relname COLLATE "C", k.conname COLLATE "C"`, oids)
-	if err != nil {
-		return nil, fmt.Errorf("read foreign keys: %w", err)
-	}
+		 ORDER BY n.nspname COLLATE "C", c.relname COLLATE "C", k.conname COLLATE "C"`, oids) // CollectRows returns the error
 	keys, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (k ForeignKey, err error) {
 		err = r.Scan(&k.Name, &k.Table, &k.References, &k.Columns, &k.ReferencedColumns, &k.Unique)
 		return k, err

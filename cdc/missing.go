@@ -24,18 +24,15 @@ func loadMissing(ctx context.Context, conn *pgx.Conn, definitions map[uint32]*ro
 		return nil
 	}
 	// The LIMIT keeps the planner from joining the columns of all tables by name first.
-	rows, err := conn.Query(ctx, withPartitions+`
+	rows, _ := conn.Query(ctx, withPartitions+`
 		SELECT t.root, ra.attnum, min(array_to_string(a.attmissingval, ''))
 		  FROM partitions t JOIN pg_attribute a ON a.attrelid = t.relid AND a.atthasmissing,
 		       LATERAL (SELECT attnum FROM pg_attribute WHERE attrelid = t.root AND attname = a.attname AND xmin = a.xmin LIMIT 1) ra
-		 GROUP BY t.root, ra.attnum HAVING count(DISTINCT array_to_string(a.attmissingval, '')) = 1`, roots)
-	if err != nil {
-		return fmt.Errorf("read defaults of partitions: %w", err)
-	}
+		 GROUP BY t.root, ra.attnum HAVING count(DISTINCT array_to_string(a.attmissingval, '')) = 1`, roots) // ForEachRow returns the error
 	var oid uint32
 	var number int16
 	var value string
-	_, err = pgx.ForEachRow(rows, []any{&oid, &number, &value}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&oid, &number, &value}, func() error {
 		columns := definitions[oid].Columns
 		for i := range columns {
 			if columns[i].Number == number {

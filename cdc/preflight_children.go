@@ -42,21 +42,19 @@ func (p *preflight) inheritingTables() {
 
 // loadHeirs sets row.Schema.Heirs. It leaves out temporary tables, because only one session sees their rows.
 func loadHeirs(ctx context.Context, conn *pgx.Conn, definitions map[uint32]*row.Schema) error {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		WITH RECURSIVE family (root, heir) AS (
 		     SELECT inhparent, inhrelid FROM pg_inherits JOIN pg_class c ON c.oid = inhparent WHERE inhparent = ANY($1::oid[]) AND c.relkind <> 'p'
 		     UNION SELECT root, inhrelid FROM family JOIN pg_inherits ON inhparent = heir)
 		SELECT root, json_object_agg(heir, nspname || '.' || relname)
 		  FROM family JOIN pg_class c ON c.oid = heir JOIN pg_namespace n ON n.oid = relnamespace
-		 WHERE relpersistence <> 't' GROUP BY 1`, slices.Collect(maps.Keys(definitions)))
-	if err == nil {
-		var oid uint32
-		var heirs map[uint32]string
-		_, err = pgx.ForEachRow(rows, []any{&oid, &heirs}, func() error {
-			definitions[oid].Heirs, heirs = heirs, nil
-			return nil
-		})
-	}
+		 WHERE relpersistence <> 't' GROUP BY 1`, slices.Collect(maps.Keys(definitions))) // ForEachRow returns the error
+	var oid uint32
+	var heirs map[uint32]string
+	_, err := pgx.ForEachRow(rows, []any{&oid, &heirs}, func() error {
+		definitions[oid].Heirs, heirs = heirs, nil
+		return nil
+	})
 	if err != nil {
 		return fmt.Errorf("read inheriting tables: %w", err)
 	}

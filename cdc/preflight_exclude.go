@@ -92,16 +92,13 @@ func (c catalogColumn) fullName() tablename.Column {
 }
 
 func (c *exclusionCheck) columns(ctx context.Context, tables ...uint32) ([]catalogColumn, error) {
-	rows, err := c.conn.Query(ctx, `
+	rows, _ := c.conn.Query(ctx, `
 		SELECT c.oid, n.nspname::text, c.relname::text, a.attname::text, a.attnum,
 		       coalesce(a.attnum = ANY((i.indkey::int2[])[0:i.indnkeyatts - 1]), false)
 		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid LEFT JOIN LATERAL (
 		       SELECT indkey, indnkeyatts FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR indisreplident)
 		        ORDER BY indisprimary DESC LIMIT 1) i ON true
-		 WHERE c.oid = ANY($1::oid[]) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY n.nspname, a.attnum`, tables)
-	if err != nil {
-		return nil, err
-	}
+		 WHERE c.oid = ANY($1::oid[]) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY n.nspname, a.attnum`, tables) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[catalogColumn])
 }
 

@@ -90,13 +90,10 @@ func (p *preflight) awaitedStandbys(ctx context.Context) error {
 
 // standbys adds a note about the standbys that may be behind the journal when they are promoted.
 func (p *preflight) standbys(ctx context.Context) error {
-	rows, err := p.conn.Query(ctx, `
+	rows, _ := p.conn.Query(ctx, `
 		SELECT s.slot_name::text FROM pg_replication_slots s
 		 WHERE s.slot_type = 'physical' AND s.active
-		   AND s.slot_name::text NOT IN (SELECT name FROM `+awaitedSlots+` a)`)
-	if err != nil {
-		return fmt.Errorf("read standbys: %w", err)
-	}
+		   AND s.slot_name::text NOT IN (SELECT name FROM `+awaitedSlots+` a)`) // CollectRows returns the error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("read standbys: %w", err)

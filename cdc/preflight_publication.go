@@ -103,11 +103,8 @@ func (p *preflight) extraTables(ctx context.Context, found *publication) error {
 	if len(extra) == 0 {
 		return nil
 	}
-	rows, err := p.conn.Query(ctx, `SELECT n.nspname || '.' || c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-		WHERE c.oid = ANY($1::oid[]) ORDER BY 1`, extra)
-	if err != nil {
-		return fmt.Errorf("read publication: %w", err)
-	}
+	rows, _ := p.conn.Query(ctx, `SELECT n.nspname || '.' || c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+		WHERE c.oid = ANY($1::oid[]) ORDER BY 1`, extra) // CollectRows returns the error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("read publication: %w", err)

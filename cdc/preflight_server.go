@@ -120,10 +120,7 @@ func otherDatabases(ctx context.Context, cfg Config) []string {
 		return nil
 	}
 	defer closeConn(conn.PgConn())
-	rows, err := conn.Query(ctx, `SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1`)
-	if err != nil {
-		return nil
-	}
+	rows, _ := conn.Query(ctx, `SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1`) // CollectRows returns the error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return nil

@@ -154,10 +154,7 @@ func (all catalogRelations) present(names []tableName) (found catalogRelations) 
 
 // namedTables returns the tables of remove, but not of keep, that the publication lists by name.
 func namedTables(ctx context.Context, conn *pgx.Conn, p *publication, remove, keep catalogRelations) (named catalogRelations, err error) {
-	rows, err := conn.Query(ctx, `SELECT prrelid FROM pg_publication_rel WHERE prpubid = $1`, p.oid)
-	if err != nil {
-		return nil, fmt.Errorf("read publication: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT prrelid FROM pg_publication_rel WHERE prpubid = $1`, p.oid) // CollectRows returns the error
 	listed, err := pgx.CollectRows(rows, pgx.RowTo[uint32])
 	if err != nil {
 		return nil, fmt.Errorf("read publication: %w", err)
@@ -179,11 +176,8 @@ func refusal(ctx context.Context, conn *pgx.Conn, cfg Config, p *publication, ad
 	if p != nil && !p.ownedByUs {
 		return fmt.Sprintf("it belongs to role %q", p.owner), nil
 	}
-	rows, err := conn.Query(ctx, `SELECT c.oid::regclass::text || ' belongs to role "' || pg_get_userbyid(c.relowner) || '"'
-		FROM pg_class c WHERE c.oid = ANY($1::oid[]) AND NOT pg_has_role(c.relowner, 'USAGE') ORDER BY 1`, adding)
-	if err != nil {
-		return "", fmt.Errorf("read rights: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT c.oid::regclass::text || ' belongs to role "' || pg_get_userbyid(c.relowner) || '"'
+		FROM pg_class c WHERE c.oid = ANY($1::oid[]) AND NOT pg_has_role(c.relowner, 'USAGE') ORDER BY 1`, adding) // CollectRows returns the error
 	others, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return "", fmt.Errorf("read rights: %w", err)

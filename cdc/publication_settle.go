@@ -108,10 +108,7 @@ func publicationEntries(ctx context.Context, conn *pgx.Conn, p *publication, tab
 		columns = `coalesce((SELECT ' (' || string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum) || ')' FROM pg_attribute a
 		                      WHERE a.attrelid = r.prrelid AND a.attnum = ANY(r.prattrs::int2[])), '')`
 	}
-	rows, err := conn.Query(ctx, `SELECT r.prrelid, `+columns+` FROM pg_publication_rel r WHERE r.prpubid = $1 AND r.prrelid = ANY($2::oid[])`, p.oid, oidsOf(tables))
-	if err != nil {
-		return nil, fmt.Errorf("read publication: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT r.prrelid, `+columns+` FROM pg_publication_rel r WHERE r.prpubid = $1 AND r.prrelid = ANY($2::oid[])`, p.oid, oidsOf(tables)) // ForEachRow returns the error
 	var oid uint32
 	var list string
 	_, err = pgx.ForEachRow(rows, []any{&oid, &list}, func() error {

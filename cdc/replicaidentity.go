@@ -44,10 +44,7 @@ func identityProblems(ctx context.Context, conn *pgx.Conn, publication string, t
 	if err != nil {
 		return nil, err
 	}
-	rows, err := conn.Query(ctx, identityQuery(version), tables, publication)
-	if err != nil {
-		return nil, fmt.Errorf("read replica identities: %w", err)
-	}
+	rows, _ := conn.Query(ctx, identityQuery(version), tables, publication) // ForEachRow returns the error
 	problems := map[uint32]*identityProblem{}
 	var t tableIdentity
 	_, err = pgx.ForEachRow(rows, []any{

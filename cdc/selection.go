@@ -163,17 +163,14 @@ func (t tableRights) problem(r catalogRelation) (what, fix string) {
 }
 
 func readRights(ctx context.Context, conn *pgx.Conn, tables catalogRelations) (map[uint32]tableRights, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, current_user::text, has_schema_privilege(c.relnamespace, 'USAGE'), has_table_privilege(c.oid, 'SELECT'),
 		       pg_has_role(c.relowner, 'USAGE'), row_security_active(c.oid)
-		  FROM pg_class c WHERE c.oid = ANY($1::oid[])`, oidsOf(tables))
-	if err != nil {
-		return nil, fmt.Errorf("read rights: %w", err)
-	}
+		  FROM pg_class c WHERE c.oid = ANY($1::oid[])`, oidsOf(tables)) // ForEachRow returns the error
 	rights := map[uint32]tableRights{}
 	var oid uint32
 	var t tableRights
-	_, err = pgx.ForEachRow(rows, []any{&oid, &t.role, &t.usage, &t.selects, &t.owner, &t.filtered}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&oid, &t.role, &t.usage, &t.selects, &t.owner, &t.filtered}, func() error {
 		rights[oid] = t
 		return nil
 	})

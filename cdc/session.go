@@ -238,10 +238,7 @@ func allColumns(schema *row.Schema) string {
 
 // defined returns ErrRedefined if the table does not have the schema's columns in the snapshot.
 func defined(ctx context.Context, conn *pgx.Conn, schema *row.Schema) error {
-	rows, err := conn.Query(ctx, `SELECT attname::text, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped`, schema.OID)
-	if err != nil {
-		return fmt.Errorf("read columns of %s: %w", schema.QualifiedName(), err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT attname::text, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped`, schema.OID) // ForEachRow returns the error
 	types := map[string]uint32{}
 	var name string
 	var oid uint32

@@ -189,14 +189,11 @@ func blockingTransactions(ctx context.Context, cfg Config, pid uint32) ([]string
 	}
 	defer closeConn(conn.PgConn())
 	// The text has the start of a transaction instead of its age, which would differ at each call.
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT coalesce('pid ' || a.pid || ' (' || concat_ws(', ', a.usename, nullif(a.application_name, ''), a.state,
 		                'transaction open since ' || to_char(a.xact_start, 'YYYY-MM-DD HH24:MI:SS "UTC"')) || ')',
 		                'a prepared transaction (see pg_prepared_xacts)')
-		  FROM unnest(pg_blocking_pids($1)) AS b(pid) LEFT JOIN pg_stat_activity a ON a.pid = b.pid`, int32(pid))
-	if err != nil {
-		return nil, err
-	}
+		  FROM unnest(pg_blocking_pids($1)) AS b(pid) LEFT JOIN pg_stat_activity a ON a.pid = b.pid`, int32(pid)) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
@@ -226,10 +223,8 @@ func readPublication(ctx context.Context, conn *pgx.Conn, name string) (*publica
 	if err != nil {
 		return nil, fmt.Errorf("read publication %s: %w", name, err)
 	}
-	rows, err := conn.Query(ctx, `SELECT relid FROM pg_get_publication_tables($1::text)`, name)
-	if err == nil {
-		p.tables, err = pgx.CollectRows(rows, pgx.RowTo[uint32])
-	}
+	rows, _ := conn.Query(ctx, `SELECT relid FROM pg_get_publication_tables($1::text)`, name) // CollectRows returns the error
+	p.tables, err = pgx.CollectRows(rows, pgx.RowTo[uint32])
 	if err != nil {
 		return nil, fmt.Errorf("read tables of publication %s: %w", name, err)
 	}
@@ -238,10 +233,8 @@ func readPublication(ctx context.Context, conn *pgx.Conn, name string) (*publica
 		return nil, err
 	}
 	if version >= 150000 {
-		rows, err := conn.Query(ctx, `SELECT prrelid FROM pg_publication_rel WHERE prpubid = $1 AND prqual IS NOT NULL`, p.oid)
-		if err == nil {
-			p.filters, err = pgx.CollectRows(rows, pgx.RowTo[uint32])
-		}
+		rows, _ := conn.Query(ctx, `SELECT prrelid FROM pg_publication_rel WHERE prpubid = $1 AND prqual IS NOT NULL`, p.oid) // CollectRows returns the error
+		p.filters, err = pgx.CollectRows(rows, pgx.RowTo[uint32])
 		if err != nil {
 			return nil, fmt.Errorf("read row filters of publication %s: %w", name, err)
 		}

@@ -94,7 +94,7 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 	if err != nil {
 		return nil, err
 	}
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, c.relkind::text, c.relfilenode, pg_snapshot_xmin(pg_current_snapshot())::text::bigint,
 		       coalesce((SELECT md5(string_agg(a.attnum || ':' || a.xmin, ',' ORDER BY a.attnum)) FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0), ''),
 		       coalesce((SELECT pr.oid FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), p.oid, 0::oid),
@@ -110,10 +110,7 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 		                 AND (SELECT opcdefault FROM pg_opclass WHERE oid = t.partclass[0])
 		                 AND (SELECT collisdeterministic FROM pg_collation WHERE oid = t.partcollation[0]) IS NOT FALSE), 0)
 		  FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2
-		 WHERE c.oid = ANY($1::oid[])`, oids, cfg.Publication)
-	if err != nil {
-		return nil, fmt.Errorf("read shapes of tables: %w", err)
-	}
+		 WHERE c.oid = ANY($1::oid[])`, oids, cfg.Publication) // ForEachRow returns the error
 	shapes := map[uint32]*Shape{}
 	var oid uint32
 	var s Shape
@@ -145,11 +142,9 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 // publishedOIDs returns the tables that a publication has. One that does not exist has none.
 func publishedOIDs(ctx context.Context, conn *pgx.Conn, publication string) (map[uint32]bool, error) {
 	published := map[uint32]bool{}
-	rows, err := conn.Query(ctx, `SELECT t.relid FROM pg_publication p, pg_get_publication_tables(p.pubname::text) t WHERE p.pubname = $1`, publication)
-	if err == nil {
-		var oid uint32
-		_, err = pgx.ForEachRow(rows, []any{&oid}, func() error { published[oid] = true; return nil })
-	}
+	rows, _ := conn.Query(ctx, `SELECT t.relid FROM pg_publication p, pg_get_publication_tables(p.pubname::text) t WHERE p.pubname = $1`, publication) // ForEachRow returns the error
+	var oid uint32
+	_, err := pgx.ForEachRow(rows, []any{&oid}, func() error { published[oid] = true; return nil })
 	if err != nil {
 		return nil, fmt.Errorf("read tables of publication %s: %w", publication, err)
 	}
@@ -169,22 +164,19 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	if len(roots) == 0 {
 		return nil
 	}
-	rows, err := conn.Query(ctx, withPartitions+`
+	rows, _ := conn.Query(ctx, withPartitions+`
 		SELECT r.root, c.oid, c.relfilenode, c.relkind <> 'p', i.xmin, i.inhparent, coalesce(pg_get_expr(c.relpartbound, 0), ''),
 		       CASE c.relpersistence WHEN 'u' THEN format('%s.%I', c.relnamespace::regnamespace, c.relname) ELSE '' END,
 		       coalesce((SELECT array_agg(ra.attnum) FROM pg_attribute a JOIN pg_attribute ra ON ra.attrelid = r.root AND ra.attname = a.attname
 		                  WHERE a.attrelid = c.oid AND a.atthasmissing AND NOT ra.attisdropped), '{}')
 		  FROM partitions r JOIN pg_class c ON c.oid = r.relid JOIN pg_inherits i ON i.inhrelid = c.oid
-		 WHERE c.oid <> r.root ORDER BY c.oid`, roots)
-	if err != nil {
-		return fmt.Errorf("read partitions: %w", err)
-	}
+		 WHERE c.oid <> r.root ORDER BY c.oid`, roots) // ForEachRow returns the error
 	var root, partition, file, attachment, parent uint32
 	parents := map[uint32]uint32{}
 	var leaf bool
 	var unlogged, bound string
 	var owed []int16
-	_, err = pgx.ForEachRow(rows, []any{&root, &partition, &file, &leaf, &attachment, &parent, &bound, &unlogged, &owed}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&root, &partition, &file, &leaf, &attachment, &parent, &bound, &unlogged, &owed}, func() error {
 		s := shapes[root]
 		s.Attachments[partition], s.Bounds[partition], parents[partition] = attachment, bound, parent
 		if !leaf {

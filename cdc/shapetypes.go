@@ -21,14 +21,11 @@ const withUsedTypes = `
 
 // loadLabels reads the labels of the enums that columns use.
 func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) error {
-	rows, err := conn.Query(ctx, withUsedTypes+`
-		SELECT relid, e.oid, e.enumlabel::text, e.xmin FROM used JOIN pg_enum e ON e.enumtypid = typid`, slices.Collect(maps.Keys(shapes)))
-	if err != nil {
-		return fmt.Errorf("read enums: %w", err)
-	}
+	rows, _ := conn.Query(ctx, withUsedTypes+`
+		SELECT relid, e.oid, e.enumlabel::text, e.xmin FROM used JOIN pg_enum e ON e.enumtypid = typid`, slices.Collect(maps.Keys(shapes))) // ForEachRow returns the error
 	var oid, label, written uint32
 	var text string
-	_, err = pgx.ForEachRow(rows, []any{&oid, &label, &text, &written}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&oid, &label, &text, &written}, func() error {
 		s := shapes[oid]
 		if s.Labels == nil {
 			s.Labels, s.LabelsWritten = map[uint32]string{}, map[uint32]uint32{}
@@ -44,21 +41,19 @@ func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) e
 
 // loadComposites reads the attributes of the composite types that columns use.
 func loadComposites(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) error {
-	rows, err := conn.Query(ctx, withUsedTypes+`
+	rows, _ := conn.Query(ctx, withUsedTypes+`
 		SELECT relid, typrelid, ARRAY(SELECT CASE WHEN attisdropped THEN -attnum ELSE attnum END
 		                                FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0 ORDER BY attnum)::text
-		  FROM used JOIN pg_type t ON t.oid = typid WHERE typrelid <> 0`, slices.Collect(maps.Keys(shapes)))
-	if err == nil {
-		var oid, composite uint32
-		var numbers string
-		_, err = pgx.ForEachRow(rows, []any{&oid, &composite, &numbers}, func() error {
-			if shapes[oid].Composites == nil {
-				shapes[oid].Composites = map[uint32]string{}
-			}
-			shapes[oid].Composites[composite] = numbers
-			return nil
-		})
-	}
+		  FROM used JOIN pg_type t ON t.oid = typid WHERE typrelid <> 0`, slices.Collect(maps.Keys(shapes))) // ForEachRow returns the error
+	var oid, composite uint32
+	var numbers string
+	_, err := pgx.ForEachRow(rows, []any{&oid, &composite, &numbers}, func() error {
+		if shapes[oid].Composites == nil {
+			shapes[oid].Composites = map[uint32]string{}
+		}
+		shapes[oid].Composites[composite] = numbers
+		return nil
+	})
 	if err != nil {
 		return fmt.Errorf("read composite types: %w", err)
 	}

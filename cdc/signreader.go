@@ -47,15 +47,13 @@ func (r *SignReader) Read(ctx context.Context, signs []*Sign) (*Signs, error) {
 
 // Named returns the permanent tables of all schemas that have one of the names, with OID and name only.
 func (r *SignReader) Named(ctx context.Context, names []string) (found []*row.Schema, err error) {
-	rows, err := r.conn.Query(ctx, `
+	rows, _ := r.conn.Query(ctx, `
 		SELECT c.oid, (SELECT n.nspname::text FROM pg_namespace n WHERE n.oid = c.relnamespace), c.relname::text
-		  FROM pg_class c WHERE c.relname = ANY($1::name[]) AND c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`, names)
-	if err == nil {
-		found, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (*row.Schema, error) {
-			s := &row.Schema{}
-			return s, r.Scan(&s.OID, &s.Namespace, &s.Name)
-		})
-	}
+		  FROM pg_class c WHERE c.relname = ANY($1::name[]) AND c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`, names) // CollectRows returns the error
+	found, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (*row.Schema, error) {
+		s := &row.Schema{}
+		return s, r.Scan(&s.OID, &s.Namespace, &s.Name)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("look for tables by their names: %w", err)
 	}

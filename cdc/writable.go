@@ -62,12 +62,9 @@ func unwritable(ctx context.Context, conn *pgx.Conn, cfg Config, p *publication)
 	if len(refused) == 0 {
 		return nil, nil
 	}
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, n.nspname, c.relname, c.relkind::text, EXISTS (SELECT FROM pg_publication_rel r WHERE r.prpubid = $2 AND r.prrelid = c.oid)
-		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = ANY($1::oid[]) ORDER BY 2, 3`, refused, p.oid)
-	if err != nil {
-		return nil, fmt.Errorf("read publication: %w", err)
-	}
+		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = ANY($1::oid[]) ORDER BY 2, 3`, refused, p.oid) // ForEachRow returns the error
 	var r catalogRelation
 	var listed bool
 	_, err = pgx.ForEachRow(rows, []any{&r.oid, &r.name.Namespace, &r.name.Name, &r.kind, &listed}, func() error {

@@ -52,10 +52,7 @@ func (s *Store) ReadType(ctx context.Context, eventType string, since time.Time,
 }
 
 func (s *Store) read(ctx context.Context, what, where string, args ...any) ([]Recorded, error) {
-	rows, err := s.pool.Query(ctx, columns+where, args...)
-	if err != nil {
-		return nil, fmt.Errorf("read events of %s: %w", what, translate(err))
-	}
+	rows, _ := s.pool.Query(ctx, columns+where, args...) // CollectRows returns the error
 	events, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e Recorded, err error) {
 		err = row.Scan(&e.Stream, &e.Version, &e.Position, &e.ID, &e.Type, &e.TypeVersion, &e.Data, &e.Metadata, &e.CorrelationID, &e.CausationID, &e.RecordedAt)
 		return e, err

@@ -31,10 +31,7 @@ func SetEventTypes(ctx context.Context, conn *pgx.Conn, types []string) (changed
 
 // EventTypes returns the event types that may be written, in order. None means that every type may.
 func EventTypes(ctx context.Context, conn *pgx.Conn) ([]string, error) {
-	rows, err := conn.Query(ctx, "SELECT type FROM lanternist.event_types ORDER BY type")
-	if err != nil {
-		return nil, fmt.Errorf("read the event types that may be written: %w", err)
-	}
+	rows, _ := conn.Query(ctx, "SELECT type FROM lanternist.event_types ORDER BY type") // CollectRows returns the error
 	types, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return nil, fmt.Errorf("read the event types that may be written: %w", err)

@@ -41,14 +41,11 @@ type adoption struct {
 // ListTables returns the tables of the database that a pattern can include, with OID and name only. Identity is 'n' for
 // those without a key.
 func ListTables(ctx context.Context, conn *pgx.Conn) ([]*row.Schema, error) {
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT c.oid, n.nspname::text, c.relname::text, c.oid IN (SELECT indrelid FROM pg_index WHERE indisprimary OR indisreplident)
 		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		 WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND NOT c.relispartition
-		   AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY c.oid`)
-	if err != nil {
-		return nil, fmt.Errorf("list tables: %w", err)
-	}
+		   AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY c.oid`) // CollectRows returns the error
 	tables, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (*row.Schema, error) {
 		s, hasKey := &row.Schema{}, false
 		err := r.Scan(&s.OID, &s.Namespace, &s.Name, &hasKey)

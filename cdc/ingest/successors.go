@@ -46,15 +46,12 @@ func namedLike(ctx context.Context, conn *pgx.Conn, tables []*row.Schema) (found
 	for _, s := range tables {
 		namespaces, names = append(namespaces, s.Namespace), append(names, s.Name)
 	}
-	rows, err := conn.Query(ctx, `
+	rows, _ := conn.Query(ctx, `
 		SELECT DISTINCT c.oid, n.nspname::text, c.relname::text
 		  FROM unnest($1::text[], $2::text[]) AS wanted(namespace, name)
 		  JOIN pg_namespace n ON n.nspname = wanted.namespace
 		  JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = wanted.name
-		 WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`, namespaces, names)
-	if err != nil {
-		return nil, fmt.Errorf("look for tables by their names: %w", err)
-	}
+		 WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`, namespaces, names) // ForEachRow returns the error
 	var s row.Schema
 	_, err = pgx.ForEachRow(rows, []any{&s.OID, &s.Namespace, &s.Name}, func() error {
 		found = append(found, &row.Schema{OID: s.OID, Namespace: s.Namespace, Name: s.Name})

@@ -84,12 +84,9 @@ const listRowsMax = 1000
 
 // crowdedColumns returns the qualified columns in which over listRowsMax rows share a value, by the last ANALYZE.
 func crowdedColumns(ctx context.Context, conn *pgx.Conn) ([]string, error) {
-	rows, err := conn.Query(ctx, `SELECT concat_ws('.', schemaname, tablename, attname)
+	rows, _ := conn.Query(ctx, `SELECT concat_ws('.', schemaname, tablename, attname)
 		FROM pg_stats JOIN pg_namespace n ON nspname = schemaname JOIN pg_class ON relnamespace = n.oid AND relname = tablename
-		WHERE reltuples * coalesce(most_common_freqs[1], (1 - null_frac) / nullif(n_distinct, 0)) > $1`, listRowsMax)
-	if err != nil {
-		return nil, err
-	}
+		WHERE reltuples * coalesce(most_common_freqs[1], (1 - null_frac) / nullif(n_distinct, 0)) > $1`, listRowsMax) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
@@ -171,11 +168,8 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 
 // extensionTables returns the extension that each table belongs to, by the table's OID.
 func extensionTables(ctx context.Context, conn *pgx.Conn) (map[uint32]string, error) {
-	rows, err := conn.Query(ctx, `SELECT d.objid, e.extname::text FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid
-		WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_extension'::regclass AND d.deptype = 'e'`)
-	if err != nil {
-		return nil, fmt.Errorf("read tables of extensions: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT d.objid, e.extname::text FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid
+		WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_extension'::regclass AND d.deptype = 'e'`) // ForEachRow returns the error
 	owners := map[uint32]string{}
 	var oid uint32
 	var name string

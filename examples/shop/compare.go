@@ -74,14 +74,11 @@ func CompareWith(ctx context.Context, tx pgx.Tx, truthOf func(view string) strin
 }
 
 func evaluate(ctx context.Context, tx pgx.Tx, view, query string) (map[string][]byte, error) {
-	rows, err := tx.Query(ctx, query)
-	if err != nil {
-		return nil, fmt.Errorf("evaluate %s on the source: %w", view, err)
-	}
+	rows, _ := tx.Query(ctx, query) // ForEachRow returns the error
 	truth := map[string][]byte{}
 	var id string
 	var doc []byte
-	_, err = pgx.ForEachRow(rows, []any{&id, &doc}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&id, &doc}, func() error {
 		truth[id] = bytes.Clone(doc)
 		return nil
 	})

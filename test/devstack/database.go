@@ -225,10 +225,7 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, database string) (left int, 
 		WHERE datname = $1 AND backend_type = 'walsender'`, database); err != nil {
 		return 0, err
 	}
-	rows, err := conn.Query(ctx, `SELECT slot_name FROM pg_replication_slots WHERE database = $1`, database)
-	if err != nil {
-		return 0, err
-	}
+	rows, _ := conn.Query(ctx, `SELECT slot_name FROM pg_replication_slots WHERE database = $1`, database) // CollectRows returns the error
 	slots, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return 0, err

@@ -69,10 +69,7 @@ func (e *estimator) readCatalog(ctx context.Context) (since time.Time, err error
 			indexes[ix.OID] = append(indexes[ix.OID], ix)
 		}
 	}
-	rows, err := conn.Query(ctx, catalogSQL, slices.Collect(maps.Keys(schemas)))
-	if err != nil {
-		return since, err
-	}
+	rows, _ := conn.Query(ctx, catalogSQL, slices.Collect(maps.Keys(schemas))) // ForEachRow returns the error
 	var oid uint32
 	var next table
 	_, err = pgx.ForEachRow(rows, []any{&oid, &next.Pages, &next.Bytes, &next.Count, &next.live, &next.updates, &next.changes}, func() error {

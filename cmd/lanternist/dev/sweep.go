@@ -60,10 +60,7 @@ func cleanAfterKill(ctx context.Context, file string) (cancel func() error, err 
 
 // sweep removes the leftovers of runs that have ended, and returns the number of these runs.
 func sweep(ctx context.Context, conn *pgx.Conn, user *config.Config, f folders, out *printer) (removed int, err error) {
-	rows, err := conn.Query(ctx, `SELECT pubname::text FROM pg_publication WHERE pubname ~ $1 AND pg_has_role(pubowner, 'USAGE')`, namePattern.String())
-	if err != nil {
-		return 0, fmt.Errorf("list publications: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT pubname::text FROM pg_publication WHERE pubname ~ $1 AND pg_has_role(pubowner, 'USAGE')`, namePattern.String()) // CollectRows returns the error
 	published, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return 0, fmt.Errorf("list publications: %w", err)

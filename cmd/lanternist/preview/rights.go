@@ -19,19 +19,16 @@ func (s *snapshot) checkRights(ctx context.Context, tables map[uint32]*table) er
 			oids, columns = append(oids, oid), append(columns, name)
 		}
 	}
-	rows, err := s.conn.Query(ctx, `
+	rows, _ := s.conn.Query(ctx, `
 		SELECT quote_ident(current_user), c.oid::regclass::text, c.relnamespace::regnamespace::text,
 		       has_schema_privilege(c.relnamespace, 'USAGE'), row_security_active(c.oid),
 		       coalesce(string_agg(quote_ident(u.name), ', ' ORDER BY u.place) FILTER (WHERE NOT has_column_privilege(c.oid, u.name, 'SELECT')), '')
 		  FROM unnest($1::oid[], $2::text[]) WITH ORDINALITY u(relid, name, place) JOIN pg_class c ON c.oid = u.relid
-		 GROUP BY c.oid, c.relnamespace ORDER BY 2`, oids, columns)
-	if err != nil {
-		return fmt.Errorf("read rights: %w", err)
-	}
+		 GROUP BY c.oid, c.relnamespace ORDER BY 2`, oids, columns) // ForEachRow returns the error
 	var problems []error
 	var role, name, schema, denied, lastSchema string
 	var usage, filtered bool
-	_, err = pgx.ForEachRow(rows, []any{&role, &name, &schema, &usage, &filtered, &denied}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&role, &name, &schema, &usage, &filtered, &denied}, func() error {
 		if !usage && schema != lastSchema {
 			problems = append(problems, fmt.Errorf("role %s may not use schema %s; run: GRANT USAGE ON SCHEMA %[2]s TO %[1]s", role, schema))
 		}

@@ -57,17 +57,15 @@ func (x *Executor) useStoredKeys(ctx context.Context, prefix string, numbers []*
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	rows, err := x.pool.Query(ctx, `SELECT coalesce(substr(coalesce(
+	rows, _ := x.pool.Query(ctx, `SELECT coalesce(substr(coalesce(
 			(SELECT stream FROM `+knownStreams+` WHERE stream = $1 || n.written LIMIT 1),
 			(SELECT stream FROM `+knownStreams+` WHERE stream = $1 || n.key LIMIT 1),
 			(SELECT stream FROM `+knownStreams+` WHERE stream >= f.start || '0' AND stream < f.start || '1' AND rtrim(stream, '0') = f.start
 				ORDER BY stream LIMIT 1)), length($1) + 1), n.key)
 		FROM unnest($2::text[], $3::text[]) WITH ORDINALITY n(key, written, place),
 			LATERAL (SELECT $1::text || n.key || CASE WHEN strpos(n.key, '.') = 0 THEN '.' ELSE '' END) f(start)
-		ORDER BY n.place`, prefix, keys, written)
-	if err == nil {
-		keys, err = pgx.CollectRows(rows, pgx.RowTo[string])
-	}
+		ORDER BY n.place`, prefix, keys, written) // CollectRows returns the error
+	keys, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("find instances whose key is a number: %w", err)
 	}

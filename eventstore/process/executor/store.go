@@ -120,10 +120,7 @@ func (c *change) hasVersions() bool {
 func (x *Executor) querySkipped(ctx context.Context, query string, args ...any) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	rows, err := x.pool.Query(ctx, query, args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := x.pool.Query(ctx, query, args...) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 

@@ -162,11 +162,9 @@ func (s *controlStore) list(ctx context.Context, sql, prefix, after string, visi
 	from, to := []byte(max(prefix, after+"\x00")), prefixEnd(prefix)
 	for {
 		var page []listed
-		err := s.repeat(ctx, s.reads, timeoutFor(pageBytes+control.MaxValue), func(ctx context.Context, conn *connection) error {
-			rows, err := conn.Query(ctx, sql, from, to, pageKeys)
-			if err == nil {
-				page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listed])
-			}
+		err := s.repeat(ctx, s.reads, timeoutFor(pageBytes+control.MaxValue), func(ctx context.Context, conn *connection) (err error) {
+			rows, _ := conn.Query(ctx, sql, from, to, pageKeys) // CollectRows returns the error
+			page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listed])
 			return err
 		})
 		if err != nil {

@@ -151,12 +151,9 @@ func (s *State) unblock(ctx context.Context, pid int32) (stop func() error) {
 func (s *State) terminateBlockers(ctx context.Context, pid int32) error {
 	err := s.once(ctx, s.reads, requestTimeout, func(ctx context.Context, conn *connection) error {
 		return pgconnect.AsLogin(ctx, conn.Conn, func() error {
-			rows, err := conn.Query(ctx, terminateStopped, pid)
-			if err != nil {
-				return err
-			}
+			rows, _ := conn.Query(ctx, terminateStopped, pid) // ForEachRow returns the error
 			var name string
-			_, err = pgx.ForEachRow(rows, []any{&name, nil}, func() error {
+			_, err := pgx.ForEachRow(rows, []any{&name, nil}, func() error {
 				s.log.Warn("session of a stopped writer terminated", "application", name)
 				return nil
 			})

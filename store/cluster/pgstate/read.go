@@ -73,16 +73,14 @@ func (l *Log) readPiece(ctx context.Context, conn *connection, sequence uint64, 
 // ReadMany returns the entry of a sequence and some that follow it, for a caller that reads the whole log.
 func (l *Log) ReadMany(ctx context.Context, from uint64) (entries [][]byte, err error) {
 	if table := l.known.Load().find(from); table != 0 {
-		err = l.repeat(ctx, l.reads, timeoutFor(pageBytes+pieceBytes), func(ctx context.Context, conn *connection) error {
-			rows, err := conn.Query(ctx, l.sql.on(table, `SELECT entry FROM
+		err = l.repeat(ctx, l.reads, timeoutFor(pageBytes+pieceBytes), func(ctx context.Context, conn *connection) (err error) {
+			rows, _ := conn.Query(ctx, l.sql.on(table, `SELECT entry FROM
 				(SELECT sequence, entry, row_number() OVER w AS number, sum(octet_length(entry)) OVER w - octet_length(entry) AS before FROM
 					(SELECT sequence, entry FROM @.journal_# WHERE sequence >= $1 AND pieces = 1 ORDER BY sequence LIMIT $2) AS page
 					WINDOW w AS (ORDER BY sequence)) AS sized
 				WHERE before < $3 AND sequence = $1 + number - 1 AND $1 >= (SELECT kept FROM @.segments WHERE first = #) ORDER BY sequence`),
-				from, pageKeys, pageBytes)
-			if err == nil {
-				entries, err = pgx.CollectRows(rows, pgx.RowTo[[]byte])
-			}
+				from, pageKeys, pageBytes) // CollectRows returns the error
+			entries, err = pgx.CollectRows(rows, pgx.RowTo[[]byte])
 			return err
 		})
 	}

@@ -155,10 +155,7 @@ func (s *State) publications(ctx context.Context, conn *connection) ([]string, e
 	if ofSchemas {
 		sql += ` OR EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = n.oid)`
 	}
-	rows, err := conn.Query(ctx, sql+` ORDER BY 1`, s.schema)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := conn.Query(ctx, sql+` ORDER BY 1`, s.schema) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
