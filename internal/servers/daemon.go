@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,17 +19,32 @@ import (
 // Spec describes how to run one kind of server.
 type Spec struct {
 	Name  string
-	Ports int // how many
-	// Command builds the command for the chosen ports, without output and credentials.
+	Dir   string // the server's working folder and home; default: a new folder Name in the stack's folder
+	Ports int    // how many; default 1
+	// Command builds the command for the chosen ports, without folder, output and credentials. Its Env is added to
+	// ServiceEnv.
 	Command func(ports []int) *exec.Cmd
 	// Ready returns nil when this process answers, and not another program on the same port.
 	Ready       func(ctx context.Context, ports []int, pid int) error
-	URL         func(ports []int) string
-	StopSignal  syscall.Signal // shuts the server down in order
-	EndSignal   syscall.Signal // sent when its stack closes: a quick end that leaves nothing outside the folder
-	DeathSignal syscall.Signal // sent by the kernel when this process has ended
-	ReadyWithin time.Duration
-	StopWithin  time.Duration
+	URL         func(ports []int) string // default: HTTP on the first port
+	StopSignal  syscall.Signal           // shuts the server down in order; default SIGTERM
+	EndSignal   syscall.Signal           // sent when its stack closes: a quick end that leaves nothing outside the folder; default SIGKILL
+	DeathSignal syscall.Signal           // sent by the kernel when this process has ended; default SIGKILL
+	ReadyWithin time.Duration            // default 1m
+	StopWithin  time.Duration            // default 10s
+}
+
+func (s *Spec) setDefaults(h *Host) (err error) {
+	s.Ports, s.StopSignal = cmp.Or(s.Ports, 1), cmp.Or(s.StopSignal, syscall.SIGTERM)
+	s.EndSignal, s.DeathSignal = cmp.Or(s.EndSignal, syscall.SIGKILL), cmp.Or(s.DeathSignal, syscall.SIGKILL)
+	s.ReadyWithin, s.StopWithin = cmp.Or(s.ReadyWithin, time.Minute), cmp.Or(s.StopWithin, 10*time.Second)
+	if s.URL == nil {
+		s.URL = func(ports []int) string { return "http://" + Loopback(ports[0]) }
+	}
+	if s.Dir == "" {
+		s.Dir, err = h.Subdir(s.Name)
+	}
+	return err
 }
 
 // Daemon is a server that runs as a child process. Once it has answered, its ports never change.
@@ -58,6 +74,9 @@ const (
 
 // StartDaemon starts a server for the first time, and registers with the host how to end it.
 func StartDaemon(ctx context.Context, h *Host, spec Spec) (*Daemon, error) {
+	if err := spec.setDefaults(h); err != nil {
+		return nil, err
+	}
 	d := &Daemon{Spec: spec, host: h, LogPath: filepath.Join(h.dir.path, spec.Name+".log")}
 	startErr := d.Start(ctx)
 	if err := h.AtClose(d.end); err != nil {
@@ -124,6 +143,7 @@ func (d *Daemon) startOn(ctx context.Context, ports []int) error {
 		return fmt.Errorf("find end of log: %w", err)
 	}
 	cmd := d.Command(ports)
+	cmd.Dir, cmd.Env = d.Dir, append(ServiceEnv(d.Dir), cmd.Env...)
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := d.host.spawn(cmd, d.DeathSignal); err != nil {
 		return err

@@ -63,11 +63,10 @@ func StartElasticsearch(ctx context.Context, h *Host, opts ElasticsearchOptions)
 	}
 	return StartDaemon(ctx, h, Spec{
 		Name:        "elasticsearch",
+		Dir:         dir,
 		Ports:       2,
 		Command:     n.command,
 		Ready:       n.ready,
-		URL:         func(ports []int) string { return "http://" + Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
 		EndSignal:   syscall.SIGTERM, // the JVM removes its attach socket from /tmp
 		DeathSignal: syscall.SIGKILL, // of the launcher; see command
 		ReadyWithin: 10 * time.Minute,
@@ -133,13 +132,12 @@ func (n node) command(ports []int) *exec.Cmd {
 		args = append(args, "-E"+setting)
 	}
 	cmd := exec.Command(n.program(), args...)
-	cmd.Dir = n.dir
-	cmd.Env = append(ServiceEnv(n.dir),
-		n.variable("PATH_CONF")+"="+n.path("config"),
-		n.variable("TMPDIR")+"="+n.path("tmp"),
-		n.variable("JAVA_OPTS")+"="+n.javaOptions(),
-		"CLI_JAVA_OPTS=-XX:-UsePerfData -Djava.io.tmpdir="+n.path("tmp")+" "+quickCompiler,
-	)
+	cmd.Env = []string{
+		n.variable("PATH_CONF") + "=" + n.path("config"),
+		n.variable("TMPDIR") + "=" + n.path("tmp"),
+		n.variable("JAVA_OPTS") + "=" + n.javaOptions(),
+		"CLI_JAVA_OPTS=-XX:-UsePerfData -Djava.io.tmpdir=" + n.path("tmp") + " " + quickCompiler,
+	}
 	if n.java != "" {
 		cmd.Env = append(cmd.Env, n.variable("JAVA_HOME")+"="+n.java)
 	}

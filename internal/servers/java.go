@@ -73,26 +73,32 @@ func javaMajor(ctx context.Context, home string) (int, error) {
 	return strconv.Atoi(string(match[1]))
 }
 
-// Java returns the home of a Java, and a folder with the jar files of Maven artifacts and of everything that they need.
-// Artifacts are given as GROUP:ARTIFACT:VERSION. The first call copies them into the cache, under the name of the first.
+// Java is JavaProgram with the stack's host and the user's cache.
 func (s *Stack) Java(ctx context.Context, artifacts ...string) (home, libraries string, err error) {
-	if home, err = JavaHome(ctx, s.host.Account); err != nil {
-		return "", "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
 	c, err := OpenCache(s.host.Progress)
 	if err != nil {
 		return "", "", err
 	}
-	libraries, err = MavenLibraries(ctx, s.host, c, artifacts...)
-	return home, libraries, err
+	return JavaProgram(ctx, s.host, c, artifacts...)
 }
 
-// MavenLibraries returns a folder with the jar files of Maven artifacts, GROUP:ARTIFACT:VERSION, and of everything that
-// they need. The first one gives the folder its name.
-func MavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts ...string) (string, error) {
+// JavaProgram returns the home of a Java, and a folder with the jar files of Maven artifacts and of everything that
+// they need. Artifacts are given as GROUP:ARTIFACT:VERSION. The first call copies them into the cache, under the name
+// of the first.
+func JavaProgram(ctx context.Context, h *Host, c *Cache, artifacts ...string) (home, libraries string, err error) {
+	if home, err = JavaHome(ctx, h.Account); err == nil {
+		libraries, err = mavenLibraries(ctx, h, c, artifacts)
+	}
+	if err != nil {
+		return "", "", fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return home, libraries, nil
+}
+
+func mavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts []string) (string, error) {
 	maven, err := exec.LookPath("mvn")
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return "", err
 	}
 	var dependencies strings.Builder
 	for _, artifact := range artifacts {
@@ -100,7 +106,7 @@ func MavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts ...string)
 		fmt.Fprintf(&dependencies, "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>", p[0], p[1], p[2])
 	}
 	first := strings.Split(artifacts[0], ":")
-	dir, err := c.Folder(first[1]+"-"+first[2], func(dir string) error {
+	return c.Folder(first[1]+"-"+first[2], func(dir string) error {
 		pom := `<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>
 <groupId>lanternist</groupId><artifactId>libraries</artifactId><version>1</version><packaging>pom</packaging>
 <dependencies>` + dependencies.String() + `</dependencies></project>`
@@ -112,8 +118,4 @@ func MavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts ...string)
 		cmd.Dir = dir
 		return h.Run(ctx, cmd)
 	})
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	return dir, nil
 }

@@ -123,7 +123,7 @@ func StartPostgres(ctx context.Context, h *Host, opts PostgresOptions) (Server, 
 func (c Cluster) Start(ctx context.Context, h *Host, name string, settings map[string]string) (Server, error) {
 	d, err := StartDaemon(ctx, h, Spec{
 		Name:        name,
-		Ports:       1,
+		Dir:         c.Dir,
 		Command:     func(ports []int) *exec.Cmd { return c.Command(ports[0], settings) },
 		Ready:       c.ready,
 		URL:         c.URL,
@@ -179,9 +179,7 @@ func (c Cluster) Command(port int, settings map[string]string) *exec.Cmd {
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		args = append(args, "-c", name+"="+settings[name])
 	}
-	cmd := exec.Command(filepath.Join(c.Bin, "postgres"), args...)
-	cmd.Dir, cmd.Env = c.Dir, ServiceEnv(c.Dir)
-	return cmd
+	return exec.Command(filepath.Join(c.Bin, "postgres"), args...)
 }
 
 // URL returns the superuser's URL of a server on the first of the ports.

@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 )
 
 // RedisOptions select the Redis of a stack.
@@ -119,6 +117,7 @@ func StartRedisIn(ctx context.Context, h *Host, binary, dir string, clustered bo
 	}
 	d, err := StartDaemon(ctx, h, Spec{
 		Name:  filepath.Base(dir),
+		Dir:   dir,
 		Ports: portCount,
 		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(binary, append(args(), "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
@@ -127,16 +126,10 @@ func StartRedisIn(ctx context.Context, h *Host, binary, dir string, clustered bo
 				cmd.Args = append(cmd.Args, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(ports[1]),
 					"--cluster-announce-ip", "127.0.0.1")
 			}
-			cmd.Dir, cmd.Env = dir, ServiceEnv(dir)
 			return cmd
 		},
-		Ready:       redisReady,
-		URL:         redisURL,
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
-		ReadyWithin: time.Minute,
-		StopWithin:  10 * time.Second,
+		Ready: redisReady,
+		URL:   redisURL,
 	})
 	return Redis{d, dir}, err
 }

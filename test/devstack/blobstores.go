@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -38,9 +37,14 @@ func newFakeGCS(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	return startBlobStore(ctx, h, "fake-gcs-server", "/storage/v1/b", "storage#buckets", func(port string) *exec.Cmd {
-		return exec.Command(filepath.Join(installed, "fake-gcs-server"), "-backend", "memory", "-scheme", "http", "-host", "127.0.0.1",
-			"-port", port, "-external-url", "http://127.0.0.1:"+port)
+	return servers.StartDaemon(ctx, h, servers.Spec{
+		Name: "fake-gcs-server",
+		Command: func(ports []int) *exec.Cmd {
+			return exec.Command(filepath.Join(installed, "fake-gcs-server"), "-backend", "memory", "-scheme", "http", "-host", "127.0.0.1",
+				"-port", strconv.Itoa(ports[0]), "-external-url", "http://"+servers.Loopback(ports[0]))
+		},
+		Ready:       answers("/storage/v1/b", "storage#buckets"),
+		ReadyWithin: 2 * time.Minute,
 	})
 }
 
@@ -57,34 +61,15 @@ func newAzurite(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	return startBlobStore(ctx, h, "azurite", "/"+AzuriteAccount+"?comp=list", "AuthorizationFailure", func(port string) *exec.Cmd {
-		cmd := exec.Command("node", filepath.Join(installed, "node_modules", ".bin", "azurite-blob"), "--blobHost", "127.0.0.1",
-			"--blobPort", port, "--inMemoryPersistence", "--disableTelemetry", "--skipApiVersionCheck", "--silent")
-		cmd.Env = []string{"AZURITE_ACCOUNTS=" + AzuriteAccount + ":" + AzuriteKey}
-		return cmd
-	})
-}
-
-// startBlobStore starts an emulator that keeps its objects in memory. It is ready when its answer for path has text.
-func startBlobStore(ctx context.Context, h *servers.Host, name, path, text string, command func(port string) *exec.Cmd) (*servers.Daemon, error) {
-	dir, err := h.Subdir(name)
-	if err != nil {
-		return nil, err
-	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  name,
-		Ports: 1,
+		Name: "azurite",
 		Command: func(ports []int) *exec.Cmd {
-			cmd := command(strconv.Itoa(ports[0]))
-			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), cmd.Env...)
+			cmd := exec.Command("node", filepath.Join(installed, "node_modules", ".bin", "azurite-blob"), "--blobHost", "127.0.0.1",
+				"--blobPort", strconv.Itoa(ports[0]), "--inMemoryPersistence", "--disableTelemetry", "--skipApiVersionCheck", "--silent")
+			cmd.Env = []string{"AZURITE_ACCOUNTS=" + AzuriteAccount + ":" + AzuriteKey}
 			return cmd
 		},
-		Ready:       func(ctx context.Context, ports []int, _ int) error { return answers(ctx, ports[0], path, text) },
-		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
+		Ready:       answers("/"+AzuriteAccount+"?comp=list", "AuthorizationFailure"),
 		ReadyWithin: 2 * time.Minute,
-		StopWithin:  10 * time.Second,
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,11 +22,7 @@ const ElasticMQVersion = "1.7.1"
 func ElasticMQ(t testing.TB) string { return ownServer(t, "ElasticMQ", newElasticMQ).URL() }
 
 func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	java, err := servers.JavaHome(ctx, h.Account)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
-	}
-	libraries, err := servers.MavenLibraries(ctx, h, c, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
+	java, libraries, err := servers.JavaProgram(ctx, h, c, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -37,8 +32,8 @@ func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*serv
 	}
 	name := UniqueName() // of a queue that distinguishes this server from another one on the port
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "elasticmq",
-		Ports: 1,
+		Name: "elasticmq",
+		Dir:  dir,
 		Command: func(ports []int) *exec.Cmd {
 			options := append(servers.JavaQuickStart(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir="+dir)
 			for setting, value := range map[string]string{
@@ -47,39 +42,29 @@ func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*serv
 			} {
 				options = append(options, "-D"+setting+"="+value)
 			}
-			cmd := exec.Command(filepath.Join(java, "bin", "java"), append(options, "-cp", filepath.Join(libraries, "*"), "org.elasticmq.server.Main")...)
-			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
-			return cmd
+			return exec.Command(filepath.Join(java, "bin", "java"), append(options, "-cp", filepath.Join(libraries, "*"), "org.elasticmq.server.Main")...)
 		},
-		Ready: func(ctx context.Context, ports []int, _ int) error {
-			return answers(ctx, ports[0], "/?Action=ListQueues", name)
-		},
-		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
+		Ready:       answers("/?Action=ListQueues", name),
 		ReadyWithin: 2 * time.Minute,
-		StopWithin:  10 * time.Second,
 	})
 }
 
-// answers returns nil if the answer to a request contains a text.
-func answers(ctx context.Context, port int, path, text string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+servers.Loopback(port)+path, nil)
-	if err != nil {
+// answers returns a check for Spec.Ready. It passes if the answer to a GET of path on the first port contains text.
+func answers(path, text string) func(context.Context, []int, int) error {
+	return func(ctx context.Context, ports []int, _ int) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+servers.Loopback(ports[0])+path, nil)
+		if err != nil {
+			return err
+		}
+		resp, err := servers.HTTPClient.Do(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		body, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
+		if err == nil && !strings.Contains(string(body), text) {
+			return errors.New("another server answers on the port")
+		}
 		return err
 	}
-	resp, err := servers.HTTPClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
-	if err != nil {
-		return err
-	}
-	if !strings.Contains(string(body), text) {
-		return errors.New("another server answers on the port")
-	}
-	return nil
 }

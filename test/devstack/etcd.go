@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"os/exec"
 	"path/filepath"
-	"syscall"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/servers"
 )
@@ -27,27 +25,15 @@ func newEtcd(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.D
 		}
 		binary = filepath.Join(installed, "bin", "etcd")
 	}
-	dir, err := h.Subdir("etcd")
-	if err != nil {
-		return nil, err
-	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
 		Name:  "etcd",
 		Ports: 2,
 		Command: func(ports []int) *exec.Cmd {
 			client, peer := "http://"+servers.Loopback(ports[0]), "http://"+servers.Loopback(ports[1])
-			cmd := exec.Command(binary, "--data-dir", "data", "--listen-client-urls", client, "--advertise-client-urls", client,
+			return exec.Command(binary, "--data-dir", "data", "--listen-client-urls", client, "--advertise-client-urls", client,
 				"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
-			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
-			return cmd
 		},
-		Ready:       func(ctx context.Context, ports []int, _ int) error { return answers(ctx, ports[0], "/health", "true") },
-		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
-		ReadyWithin: time.Minute,
-		StopWithin:  10 * time.Second,
+		Ready: answers("/health", "true"),
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
@@ -58,11 +57,7 @@ func StartKafka(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 }
 
 func newKafka(ctx context.Context, h *servers.Host, c *servers.Cache, proxy string) (*servers.Daemon, error) {
-	java, err := servers.JavaHome(ctx, h.Account)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
-	}
-	libraries, err := servers.MavenLibraries(ctx, h, c, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
+	java, libraries, err := servers.JavaProgram(ctx, h, c, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
 	if err != nil {
 		return nil, err
 	}
@@ -76,13 +71,11 @@ func newKafka(ctx context.Context, h *servers.Host, c *servers.Cache, proxy stri
 	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
 		Name:        "kafka",
+		Dir:         dir,
 		Ports:       3,
 		Command:     k.command,
 		Ready:       k.ready,
 		URL:         func(ports []int) string { return "kafka://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
 		ReadyWithin: 3 * time.Minute,
 		StopWithin:  30 * time.Second,
 	})
@@ -131,9 +124,7 @@ func (k *kafka) command(ports []int) *exec.Cmd {
 	} {
 		args = append(args, "--override", setting)
 	}
-	cmd := exec.Command(filepath.Join(k.java, "bin", "java"), args...)
-	cmd.Dir, cmd.Env = k.dir, servers.ServiceEnv(k.dir)
-	return cmd
+	return exec.Command(filepath.Join(k.java, "bin", "java"), args...)
 }
 
 // metadataRequest is version 4 of the request Metadata, for no topic: its size, key, version and number, an empty name

@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -66,29 +65,23 @@ func newAPIServer(ctx context.Context, h *servers.Host, c *servers.Cache) (*APIS
 		return nil, err
 	}
 	_, err = servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "kube-apiserver",
-		Ports: 1,
+		Name: "kube-apiserver",
+		Dir:  dir,
 		Command: func(ports []int) *exec.Cmd {
 			s.URL = "https://" + servers.Loopback(ports[0])
 			// The server makes its own certificate and key. It publishes no endpoint, because that cannot be on loopback.
-			cmd := exec.Command(filepath.Join(installed, "bin", "kube-apiserver"), "--etcd-servers="+etcd.URL(),
+			return exec.Command(filepath.Join(installed, "bin", "kube-apiserver"), "--etcd-servers="+etcd.URL(),
 				"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+strconv.Itoa(ports[0]),
 				"--endpoint-reconciler-type=none", "--cert-dir=.", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
 				"--service-account-issuer="+s.URL, "--service-account-key-file=apiserver.key",
 				"--service-account-signing-key-file=apiserver.key", "--service-cluster-ip-range=192.0.2.0/24")
-			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
-			return cmd
 		},
 		Ready: func(ctx context.Context, _ []int, _ int) error {
 			_, err := s.Call(ctx, http.MethodGet, "/readyz", "")
 			return err
 		},
 		URL:         func([]int) string { return s.URL },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
 		ReadyWithin: 3 * time.Minute,
-		StopWithin:  10 * time.Second,
 	})
 	return s, err
 }

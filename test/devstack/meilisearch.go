@@ -4,8 +4,6 @@ import (
 	"context"
 	"os/exec"
 	"path/filepath"
-	"syscall"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/servers"
 )
@@ -18,27 +16,12 @@ func StartMeilisearch(ctx context.Context, h *servers.Host, c *servers.Cache) (*
 	if err != nil {
 		return nil, err
 	}
-	dir, err := h.Subdir("meilisearch")
-	if err != nil {
-		return nil, err
-	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "meilisearch",
-		Ports: 1,
+		Name: "meilisearch",
 		Command: func(ports []int) *exec.Cmd {
-			cmd := exec.Command(filepath.Join(installed, "bin", "meilisearch"),
+			return exec.Command(filepath.Join(installed, "bin", "meilisearch"),
 				"--no-analytics", "--http-addr", servers.Loopback(ports[0]), "--log-level", "WARN")
-			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
-			return cmd
 		},
-		Ready: func(ctx context.Context, ports []int, _ int) error {
-			return answers(ctx, ports[0], "/health", "available")
-		},
-		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
-		ReadyWithin: time.Minute,
-		StopWithin:  10 * time.Second,
+		Ready: answers("/health", "available"),
 	})
 }

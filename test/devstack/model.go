@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -46,30 +45,19 @@ func StartModel(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 	if err != nil {
 		return nil, fmt.Errorf("%w: fetch %s: %w", servers.ErrUnavailable, ModelName, err)
 	}
-	dir, err := h.Subdir("model")
-	if err != nil {
-		return nil, err
-	}
 	alias := rand.Text() // distinguishes our server from another one on the same port
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "model",
-		Ports: 1,
+		Name: "model",
 		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(filepath.Join(installed, "bin", "llama-server"), "--model", file, "--alias", alias, "--embeddings",
 				"--host", "127.0.0.1", "--port", strconv.Itoa(ports[0]), "--threads", "1", "--parallel", "1",
 				"--ctx-size", "512", "--batch-size", "512", "--ubatch-size", "512", "--cache-ram", "0")
-			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "OMP_NUM_THREADS=1")
+			cmd.Env = []string{"OMP_NUM_THREADS=1"}
 			return cmd
 		},
-		Ready: func(ctx context.Context, ports []int, _ int) error {
-			return answers(ctx, ports[0], "/v1/models", alias)
-		},
+		Ready:       answers("/v1/models", alias),
 		URL:         modelURL,
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
 		ReadyWithin: 3 * time.Minute,
-		StopWithin:  10 * time.Second,
 	})
 }
 

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -42,27 +41,15 @@ func newMoto(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.D
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	dir, err := h.Subdir("moto")
-	if err != nil {
-		return nil, err
-	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "moto",
-		Ports: 1,
+		Name: "moto",
 		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(python, "-m", "moto.server", "-H", "127.0.0.1", "-p", strconv.Itoa(ports[0]))
-			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "PYTHONPATH="+libraries)
+			cmd.Env = []string{"PYTHONPATH=" + libraries}
 			return cmd
 		},
-		Ready: func(ctx context.Context, ports []int, _ int) error {
-			return answers(ctx, ports[0], "/moto-api/data.json", "{")
-		},
-		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
+		Ready:       answers("/moto-api/data.json", "{"),
 		ReadyWithin: 2 * time.Minute,
-		StopWithin:  10 * time.Second,
 	})
 }
 

@@ -35,12 +35,13 @@ func (p *PatroniCluster) newMember(ctx context.Context, name, bin string) (*patr
 	m := &patroniMember{name: name, Cluster: servers.Cluster{Bin: bin, Dir: dir, Data: filepath.Join(dir, "data"), Password: p.password}}
 	m.patroni, err = servers.StartDaemon(ctx, p.host, servers.Spec{
 		Name:  "patroni-" + name,
+		Dir:   dir,
 		Ports: 2,
 		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(p.python, "-m", "patroni")
 			config, err := json.Marshal(p.memberConfig(m, ports))
 			cmd.Err = errors.Join(cmd.Err, err)
-			cmd.Dir, cmd.Env = dir, append(servers.ServiceEnv(dir), "PYTHONPATH="+p.libraries, "PATRONI_CONFIGURATION="+string(config))
+			cmd.Env = []string{"PYTHONPATH=" + p.libraries, "PATRONI_CONFIGURATION=" + string(config)}
 			return cmd
 		},
 		Ready: func(ctx context.Context, ports []int, _ int) error {
@@ -51,8 +52,6 @@ func (p *PatroniCluster) newMember(ctx context.Context, name, bin string) (*patr
 			return err
 		},
 		URL:         func(ports []int) string { return "http://" + servers.Loopback(ports[1]) },
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
 		DeathSignal: syscall.SIGTERM, // Postgres has its own session, so Patroni must stop it
 		ReadyWithin: 2 * time.Minute,
 		StopWithin:  2 * time.Minute,

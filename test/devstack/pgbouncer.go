@@ -5,13 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -44,15 +40,8 @@ func newPgBouncer(ctx context.Context, h *servers.Host, databaseURL, mode string
 	if err != nil {
 		return nil, err
 	}
-	write := func(name, text string) error {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			return err
-		}
-		return h.Account.Own(path)
-	}
 	quoted := func(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
-	if err := write("users", quoted(server.User)+" "+quoted(server.Password)+"\n"); err != nil {
+	if _, err := h.WriteFile(dir, "users", quoted(server.User)+" "+quoted(server.Password)+"\n"); err != nil {
 		return nil, err
 	}
 	authentication := "scram-sha-256"
@@ -67,12 +56,11 @@ func newPgBouncer(ctx context.Context, h *servers.Host, databaseURL, mode string
 		return u.String()
 	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
-		Name:  "pgbouncer",
-		Ports: 1,
+		Name: "pgbouncer",
+		Dir:  dir,
 		Command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(binary, "pgbouncer.ini")
-			cmd.Dir, cmd.Env = dir, servers.ServiceEnv(dir)
-			cmd.Err = write("pgbouncer.ini", fmt.Sprintf(pgBouncerSettings, server.Host, server.Port, ports[0], authentication, mode)+strings.Join(settings, "\n")+"\n")
+			_, cmd.Err = h.WriteFile(dir, "pgbouncer.ini", fmt.Sprintf(pgBouncerSettings, server.Host, server.Port, ports[0], authentication, mode)+strings.Join(settings, "\n")+"\n")
 			return cmd
 		},
 		Ready: func(ctx context.Context, ports []int, _ int) error {
@@ -82,12 +70,7 @@ func newPgBouncer(ctx context.Context, h *servers.Host, databaseURL, mode string
 			}
 			return errors.Join(conn.Ping(ctx), conn.Close(ctx))
 		},
-		URL:         pooled,
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
-		ReadyWithin: time.Minute,
-		StopWithin:  10 * time.Second,
+		URL: pooled,
 	})
 }
 

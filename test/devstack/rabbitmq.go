@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -44,13 +43,11 @@ func StartRabbitMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*ser
 	}
 	return servers.StartDaemon(ctx, h, servers.Spec{
 		Name:        "rabbitmq",
+		Dir:         dir,
 		Ports:       3,
 		Command:     r.command,
 		Ready:       r.ready,
 		URL:         r.url,
-		StopSignal:  syscall.SIGTERM,
-		EndSignal:   syscall.SIGKILL,
-		DeathSignal: syscall.SIGKILL,
 		ReadyWithin: 5 * time.Minute,
 		StopWithin:  30 * time.Second,
 	})
@@ -76,16 +73,15 @@ func (r rabbitMQ) configure(acc *servers.Account) error {
 func (r rabbitMQ) command(ports []int) *exec.Cmd {
 	const node = "lanternist@localhost"
 	cmd := exec.Command(filepath.Join(r.installed, "lib", "rabbitmq", "sbin", "rabbitmq-server"))
-	cmd.Dir = r.dir
-	cmd.Env = append(servers.ServiceEnv(r.dir),
-		"PATH="+filepath.Join(r.installed, "bin")+":"+os.Getenv("PATH"),
+	cmd.Env = []string{
+		"PATH=" + filepath.Join(r.installed, "bin") + ":" + os.Getenv("PATH"),
 		"RUNNING_UNDER_SYSTEMD=true", // the script is replaced by the server, and does not wait for it
-		"RABBITMQ_NODENAME="+node, "RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT="+strconv.Itoa(ports[0]),
-		"RABBITMQ_CONFIG_FILE="+r.path("rabbitmq.conf"), "RABBITMQ_ENABLED_PLUGINS_FILE="+r.path("enabled_plugins"),
-		"RABBITMQ_MNESIA_BASE="+r.path("data"), "RABBITMQ_LOG_BASE="+r.path("log"),
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-sname "+node+" -erl_epmd_port "+strconv.Itoa(ports[1])+" -kernel inet_dist_use_interface {127,0,0,1} +S 1:1",
-		"ERL_ZFLAGS=-start_epmd false", "ERL_EPMD_PORT="+strconv.Itoa(ports[2]), // also for the programs that the server starts
-	)
+		"RABBITMQ_NODENAME=" + node, "RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + strconv.Itoa(ports[0]),
+		"RABBITMQ_CONFIG_FILE=" + r.path("rabbitmq.conf"), "RABBITMQ_ENABLED_PLUGINS_FILE=" + r.path("enabled_plugins"),
+		"RABBITMQ_MNESIA_BASE=" + r.path("data"), "RABBITMQ_LOG_BASE=" + r.path("log"),
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-sname " + node + " -erl_epmd_port " + strconv.Itoa(ports[1]) + " -kernel inet_dist_use_interface {127,0,0,1} +S 1:1",
+		"ERL_ZFLAGS=-start_epmd false", "ERL_EPMD_PORT=" + strconv.Itoa(ports[2]), // also for the programs that the server starts
+	}
 	return cmd
 }
 
