@@ -7,45 +7,45 @@ import (
 )
 
 // StopPostgres shuts the server down in order (fast shutdown). Port and data stay for StartPostgres.
-func (s *Stack) StopPostgres(ctx context.Context) error { return stopServer(ctx, s.postgres) }
+func (s *Stack) StopPostgres(ctx context.Context) error { return s.postgres.Stop(ctx) }
 
 // StartPostgres starts the server again on the same port and data and returns when it answers.
-func (s *Stack) StartPostgres(ctx context.Context) error { return startServer(ctx, s.postgres) }
+func (s *Stack) StartPostgres(ctx context.Context) error { return s.postgres.Start(ctx) }
 
 // KillPostgres ends the server with SIGKILL and returns when it has ended.
-func (s *Stack) KillPostgres() error { return killServer(s.postgres) }
+func (s *Stack) KillPostgres() error { return s.postgres.Kill() }
 
 // AbortPostgres ends the server as `pg_ctl stop -m immediate` does. It recovers from its log at the next start.
 func (s *Stack) AbortPostgres() error {
 	switch p := s.postgres.(type) {
 	case *Postgres:
 		return p.end() // its endSignal is the immediate shutdown
-	case nil:
-		return errAbsent
+	case unmanaged:
+		return p.err
 	default:
 		return ErrGiven
 	}
 }
 
 // StopElasticsearch shuts the node down in order. Port and data stay for StartElasticsearch.
-func (s *Stack) StopElasticsearch(ctx context.Context) error { return stopServer(ctx, s.elasticsearch) }
+func (s *Stack) StopElasticsearch(ctx context.Context) error { return s.elasticsearch.Stop(ctx) }
 
 // StartElasticsearch starts the node again on the same port and data and returns when it answers.
 func (s *Stack) StartElasticsearch(ctx context.Context) error {
-	return startServer(ctx, s.elasticsearch)
+	return s.elasticsearch.Start(ctx)
 }
 
 // KillElasticsearch ends the node with SIGKILL and returns when it has ended.
-func (s *Stack) KillElasticsearch() error { return killServer(s.elasticsearch) }
+func (s *Stack) KillElasticsearch() error { return s.elasticsearch.Kill() }
 
 // StopRedis shuts the server down. Without RedisOptions.Persist it is empty when it is started again.
-func (s *Stack) StopRedis(ctx context.Context) error { return stopServer(ctx, s.redis) }
+func (s *Stack) StopRedis(ctx context.Context) error { return s.redis.Stop(ctx) }
 
 // StartRedis starts the server again on the same port and returns when it answers.
-func (s *Stack) StartRedis(ctx context.Context) error { return startServer(ctx, s.redis) }
+func (s *Stack) StartRedis(ctx context.Context) error { return s.redis.Start(ctx) }
 
 // KillRedis ends the server with SIGKILL and returns when it has ended.
-func (s *Stack) KillRedis() error { return killServer(s.redis) }
+func (s *Stack) KillRedis() error { return s.redis.Kill() }
 
 // EraseRedis removes the persisted data of the stopped server.
 func (s *Stack) EraseRedis() error {
@@ -77,36 +77,11 @@ func (s *Stack) ResumeRedis() error { return signalServer(s.redis, syscall.SIGCO
 // stopped.
 func signalServer(s Server, signal syscall.Signal) error {
 	switch s := s.(type) {
-	case *Daemon:
+	case interface{ signal(syscall.Signal) error }: // a Daemon, or a server that embeds one
 		return s.signal(signal)
-	case *Postgres:
-		return s.signal(signal)
-	case Redis:
-		return s.signal(signal)
-	case nil:
-		return errAbsent
+	case unmanaged:
+		return s.err
 	default:
 		return ErrGiven
 	}
-}
-
-func startServer(ctx context.Context, s Server) error {
-	if s == nil {
-		return errAbsent
-	}
-	return s.Start(ctx)
-}
-
-func stopServer(ctx context.Context, s Server) error {
-	if s == nil {
-		return errAbsent
-	}
-	return s.Stop(ctx)
-}
-
-func killServer(s Server) error {
-	if s == nil {
-		return errAbsent
-	}
-	return s.Kill()
 }

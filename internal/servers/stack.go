@@ -16,8 +16,8 @@ var ErrUnavailable = errors.New("service not available on this machine")
 // ErrGiven is returned by attempts to stop a server that was given by URL.
 var ErrGiven = errors.New("the server was given by URL: it is not ours to start or stop")
 
-// errAbsent is returned by operations on a service that the stack does not have.
-var errAbsent = errors.New("the stack has no such service")
+// absent stands for a service that the stack does not have.
+var absent Server = unmanaged{err: errors.New("the stack has no such service")}
 
 // Options select the services of a stack. A nil pointer omits the service.
 type Options struct {
@@ -68,7 +68,7 @@ func Start(ctx context.Context, opts Options) (*Stack, error) {
 	if err != nil {
 		return nil, errors.Join(err, dir.Remove())
 	}
-	s := &Stack{host: h, others: map[string]*Server{}}
+	s := &Stack{host: h, postgres: absent, elasticsearch: absent, redis: absent, others: map[string]*Server{}}
 	var starts []func(context.Context) error
 	add := func(into *Server, make func(context.Context) (Server, error)) {
 		starts = append(starts, func(ctx context.Context) (err error) {
@@ -121,16 +121,16 @@ func allAtOnce(ctx context.Context, funcs []func(context.Context) error) error {
 
 // Postgres returns the URL of the server's database postgres with its superuser. It returns "" if the stack has no
 // Postgres.
-func (s *Stack) Postgres() string { return urlOf(s.postgres) }
+func (s *Stack) Postgres() string { return s.postgres.URL() }
 
 // Elasticsearch returns the base URL of the cluster. It returns "" if the stack has no Elasticsearch.
-func (s *Stack) Elasticsearch() string { return urlOf(s.elasticsearch) }
+func (s *Stack) Elasticsearch() string { return s.elasticsearch.URL() }
 
 // Redis returns the URL of the server. It returns "" if the stack has no Redis.
-func (s *Stack) Redis() string { return urlOf(s.redis) }
+func (s *Stack) Redis() string { return s.redis.URL() }
 
 // URL returns the address of a server of Options.Others. It returns "" if the stack has none of that name.
-func (s *Stack) URL(name string) string { return urlOf(*cmp.Or(s.others[name], new(Server))) }
+func (s *Stack) URL(name string) string { return (*cmp.Or(s.others[name], &absent)).URL() }
 
 // OwnPostgres returns the server that the stack has started. It reports false if the stack has none, or a given one.
 func (s *Stack) OwnPostgres() (*Postgres, bool) {
@@ -139,7 +139,9 @@ func (s *Stack) OwnPostgres() (*Postgres, bool) {
 }
 
 // With returns a stack that has only a further Postgres on the same host. Closing either stack closes both.
-func (s *Stack) With(postgres Server) *Stack { return &Stack{host: s.host, postgres: postgres} }
+func (s *Stack) With(postgres Server) *Stack {
+	return &Stack{host: s.host, postgres: postgres, elasticsearch: absent, redis: absent}
+}
 
 // Host returns what the servers of the stack share.
 func (s *Stack) Host() *Host { return s.host }
@@ -147,29 +149,22 @@ func (s *Stack) Host() *Host { return s.host }
 // Dir returns the stack's own folder. Close removes it.
 func (s *Stack) Dir() string { return s.host.dir.path }
 
-func urlOf(s Server) string {
-	if s == nil {
-		return ""
-	}
-	return s.URL()
-}
-
 // Close ends every service quickly, without time to save anything, and removes the stack's folder. It returns after the
 // last process has ended. Close may be called again.
 func (s *Stack) Close() error { return s.host.Close() }
 
-// given is a server that the stack did not start.
-type given string
+// unmanaged is a server that the stack did not start. Every attempt to start or stop it returns err.
+type unmanaged struct {
+	url string
+	err error
+}
 
-func (g given) URL() string                   { return string(g) }
-func (g given) Start(_ context.Context) error { return ErrGiven }
-func (g given) Stop(_ context.Context) error  { return ErrGiven }
-func (g given) Kill() error                   { return ErrGiven }
+func given(url string) Server { return unmanaged{url, ErrGiven} }
+
+func (u unmanaged) URL() string                 { return u.url }
+func (u unmanaged) Start(context.Context) error { return u.err }
+func (u unmanaged) Stop(context.Context) error  { return u.err }
+func (u unmanaged) Kill() error                 { return u.err }
 
 // GivenURL returns the URL of the option, or else of the environment variable.
-func GivenURL(option, variable string) string {
-	if option != "" {
-		return option
-	}
-	return os.Getenv(variable)
-}
+func GivenURL(option, variable string) string { return cmp.Or(option, os.Getenv(variable)) }
