@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/httpapi/wire"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views/plan"
@@ -181,10 +182,8 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 		if !retries.print(retrying) {
 			bar.Set(done, int64(len(answer.Steps)))
 		}
-		select {
-		case <-ctx.Done():
-			return answer, fmt.Errorf("%w; the daemon goes on: lanternist status", context.Cause(ctx))
-		case <-time.After(pollEvery):
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
+			return answer, fmt.Errorf("%w; the daemon goes on: lanternist status", err)
 		}
 		next, err := pollApply(ctx, client, answer.Plan.Stage, func(reason string) {
 			bar.Finish()

@@ -71,13 +71,7 @@ func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *ph
 	}
 	for answer.State == "running" {
 		bar.Set(answer.Unit, answer.Done, answer.Total)
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%w; the daemon goes on with it: lanternist status", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = asofAnswer{}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with it: lanternist status"); err != nil {
 			return nil, err
 		}
 	}

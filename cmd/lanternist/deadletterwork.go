@@ -122,13 +122,7 @@ func lettersError(err error, id string) error {
 func followLetters(ctx context.Context, client *remote.Client, path string, work letterWork, bar *output.Progress) (letterWork, error) {
 	for work.State == "running" {
 		bar.Set(int64(work.Done+work.Left), int64(work.Letters))
-		select {
-		case <-ctx.Done():
-			return work, fmt.Errorf("%w; the daemon goes on with the %s: lanternist status", context.Cause(ctx), work.Kind)
-		case <-time.After(pollEvery):
-		}
-		work = letterWork{}
-		if err := client.Get(ctx, path, nil, &work); err != nil {
+		if err := poll(ctx, client, path, &work, "the daemon goes on with the "+work.Kind+": lanternist status"); err != nil {
 			return work, err
 		}
 	}

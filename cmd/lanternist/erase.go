@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/httpapi/wire"
@@ -58,13 +57,7 @@ func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.P
 	}
 	for answer.State == wire.JobRunning {
 		bar.Set(answer.Batches, answer.BatchesTotal)
-		select {
-		case <-ctx.Done():
-			return answer, fmt.Errorf("%w; the daemon goes on with the erasure", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = wire.Erasure{}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with the erasure"); err != nil {
 			return answer, err
 		}
 	}

@@ -1,14 +1,13 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/consumers"
 )
@@ -59,11 +58,8 @@ func (c *existingSendCmd) follow(a *app, client *remote.Client, status consumers
 	defer bar.Finish()
 	for started := status.Started; status.State == consumers.RunRunning; {
 		bar.Set(status.Rows, status.Total)
-		var err error
-		select {
-		case <-a.ctx.Done():
-			err = context.Cause(a.ctx)
-		case <-time.After(pollEvery):
+		err := backoff.Sleep(a.ctx, pollEvery)
+		if err == nil {
 			status = consumers.RunStatus{}
 			err = client.Get(a.ctx, c.path(), nil, &status)
 		}

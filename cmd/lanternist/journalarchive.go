@@ -64,13 +64,7 @@ func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar 
 		if status.Failures >= archiveFailures {
 			return status, fmt.Errorf("not archived: %s; the daemon goes on trying", status.Error)
 		}
-		select {
-		case <-ctx.Done():
-			return status, fmt.Errorf("%w; the daemon goes on", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		status = wire.ArchiveStatus{}
-		if err := client.Get(ctx, path, nil, &status); err != nil {
+		if err := poll(ctx, client, path, &status, "the daemon goes on"); err != nil {
 			return status, err
 		}
 	}

@@ -63,13 +63,7 @@ func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, ba
 	}
 	for answer.State == "running" {
 		bar.Set(answer.Done, answer.Total)
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%w; the daemon goes on with it", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = checkpointAnswer{}
-		if err := client.Get(ctx, path+"/making", nil, &answer); err != nil {
+		if err := poll(ctx, client, path+"/making", &answer, "the daemon goes on with it"); err != nil {
 			return nil, err
 		}
 	}

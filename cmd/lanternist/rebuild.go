@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi/wire"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/control"
@@ -158,9 +159,6 @@ type rebuildAnswer struct {
 	} `json:"sinks"`
 }
 
-// pollEvery is how often the daemon is asked for its progress.
-const pollEvery = 250 * time.Millisecond
-
 // stepsOf returns the current step of each sink.
 func stepsOf(answer rebuildAnswer) string {
 	text := ""
@@ -200,10 +198,8 @@ func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([
 		if answer.State != "running" {
 			break
 		}
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%w; the daemon goes on with the %s: lanternist status", context.Cause(ctx), c.kind())
-		case <-time.After(pollEvery):
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
+			return nil, fmt.Errorf("%w; the daemon goes on with the %s: lanternist status", err, c.kind())
 		}
 		if err := client.Get(ctx, path, nil, &answer); err != nil {
 			return nil, err

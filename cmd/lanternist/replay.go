@@ -78,13 +78,7 @@ func (c *replayCmd) ask(ctx context.Context, client *remote.Client, bar *output.
 		if answer.State != "running" {
 			return answer, nil
 		}
-		select {
-		case <-ctx.Done():
-			return answer, fmt.Errorf("%w; the daemon goes on with the replay", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = replayOutcome{}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with the replay"); err != nil {
 			return answer, err
 		}
 	}

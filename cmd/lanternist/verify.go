@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/verify"
 )
@@ -85,10 +86,8 @@ func (c *verifyCmd) ask(ctx context.Context, bar *output.Progress) (*verifyAnswe
 		if answer.State != "running" {
 			return &answer, nil
 		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.Join(context.Cause(ctx), c.cancel(client, path))
-		case <-time.After(pollEvery):
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
+			return nil, errors.Join(err, c.cancel(client, path))
 		}
 		answer = verifyAnswer{}
 		if err := client.Get(ctx, path, nil, &answer); err != nil {

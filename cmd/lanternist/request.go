@@ -1,0 +1,23 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/internal/backoff"
+)
+
+// pollEvery is how often the daemon is asked for its progress.
+const pollEvery = 250 * time.Millisecond
+
+// poll waits for pollEvery, and then replaces state with the daemon's answer for path. If ctx ends during the wait,
+// the error has its cause and the note, which says what the daemon does now.
+func poll[T any](ctx context.Context, client *remote.Client, path string, state *T, note string) error {
+	if err := backoff.Sleep(ctx, pollEvery); err != nil {
+		return fmt.Errorf("%w; %s", err, note)
+	}
+	*state = *new(T) // an answer omits empty members
+	return client.Get(ctx, path, nil, state)
+}
