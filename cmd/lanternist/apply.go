@@ -121,21 +121,13 @@ func (c *applyCmd) start(a *app, cfg *config.Config, client *remote.Client) (app
 // post sends the request, and explains a refusal.
 func (c *applyCmd) post(a *app, client *remote.Client, clustered, dryRun bool) (answer applyAnswer, err error) {
 	query := url.Values{}
-	if dryRun {
-		query.Set("dry_run", "true")
-	}
-	if c.Prepare {
-		query.Set("prepare", "true")
-	}
-	if c.KeepData {
-		query.Set("keep_data", "true")
-	}
+	setFlag(query, "dry_run", dryRun)
+	setFlag(query, "prepare", c.Prepare)
+	setFlag(query, "keep_data", c.KeepData)
 	if len(c.DeleteBacklog) > 0 {
 		query.Set("delete_backlog", strings.Join(c.DeleteBacklog, ","))
 	}
-	if c.AllowMissing {
-		query.Set("allow_missing", "true")
-	}
+	setFlag(query, "allow_missing", c.AllowMissing)
 	client.HTTP.Timeout = 0 // applyPatience replaces it, also in the requests that follow
 	ctx, cancel := context.WithTimeout(a.ctx, applyPatience)
 	defer cancel()

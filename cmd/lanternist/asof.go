@@ -83,13 +83,7 @@ func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *ph
 
 // refusedInput makes the command exit with exitBadInput if the daemon's answer means that the input is wrong.
 func refusedInput(err error) error {
-	if refused, ok := errors.AsType[*remote.AnswerError](err); ok {
-		switch refused.Status {
-		case http.StatusNotFound, http.StatusConflict, http.StatusUnprocessableEntity, http.StatusNotImplemented:
-			return badInput(err)
-		}
-	}
-	return err
+	return remote.Refusal(err, http.StatusNotFound, http.StatusConflict, http.StatusNotImplemented)
 }
 
 // aloneAsOf builds the view without a running daemon. It runs one in this process until the view is built.

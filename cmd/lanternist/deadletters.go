@@ -233,12 +233,6 @@ func shownID(id string) string {
 	return id
 }
 
-func setQuery(q url.Values, name, value string) {
-	if value != "" {
-		q.Set(name, value)
-	}
-}
-
 // clip returns the beginning of a text, in one line of at most so many characters.
 func clip(text string, most int) string {
 	r := []rune(text)

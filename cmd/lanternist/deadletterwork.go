@@ -49,12 +49,8 @@ func (c *letterChoice) check(do string) error {
 func (c *letterChoice) query() url.Values {
 	q := c.letterFilter.query()
 	setQuery(q, "id", c.ID)
-	if c.All {
-		q.Set("all", "true")
-	}
-	if c.DryRun {
-		q.Set("dry_run", "true")
-	}
+	setFlag(q, "all", c.All)
+	setFlag(q, "dry_run", c.DryRun)
 	return q
 }
 
@@ -210,7 +206,8 @@ func (c *deadlettersDiscardCmd) Run(a *app) error {
 		return err
 	}
 	if c.All && !c.DryRun && !c.Yes {
-		if err := confirm(a, "Discard all dead letters? Their documents stay as they are in the sinks, and nothing tells any more that they are not right."); err != nil {
+		if err := confirm(a, "Discard all dead letters? Their documents stay as they are in the sinks, and nothing tells any more that they are not right.",
+			"all dead letters would be discarded, and there is no terminal to ask: add --yes", "nothing was discarded"); err != nil {
 			return err
 		}
 	}
@@ -230,15 +227,16 @@ func (c *deadlettersDiscardCmd) Run(a *app) error {
 	return c.print(a, work)
 }
 
-// confirm asks on the terminal. Without a terminal it returns an error, and --yes is needed.
-func confirm(a *app, question string) error {
+// confirm asks on the terminal. It returns an error with the text noTerminal if it cannot ask, and with the text
+// declined if the answer is not yes.
+func confirm(a *app, question, noTerminal, declined string) error {
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return badInput(errors.New("all dead letters would be discarded, and there is no terminal to ask: add --yes"))
+		return badInput(errors.New(noTerminal))
 	}
 	fmt.Fprintf(a.stderr, "%s [y/N] ", question)
 	answer, err := bufio.NewReader(os.Stdin).ReadString('\n')
 	if err != nil || !strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y") {
-		return badInput(errors.New("nothing was discarded"))
+		return badInput(errors.New(declined))
 	}
 	return nil
 }

@@ -35,12 +35,8 @@ func (c *eraseCmd) Run(a *app) error {
 	if errors.Is(err, remote.ErrNoDaemon) {
 		return fmt.Errorf("%w; an erasure goes through the daemon that has the stores open; start it: lanternist run", err)
 	}
-	var refused *remote.AnswerError
-	if errors.As(err, &refused) && (refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusNotImplemented) {
-		return badInput(err)
-	}
 	if err != nil {
-		return err
+		return remote.Refusal(err, http.StatusNotImplemented)
 	}
 	return c.print(a, &outcome)
 }
@@ -49,9 +45,7 @@ func (c *eraseCmd) Run(a *app) error {
 func (c *eraseCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (answer wire.Erasure, err error) {
 	const path = "/v1/erasures"
 	query := url.Values{"kind": {c.Subject}, "id": {c.ID}}
-	if c.DryRun {
-		query.Set("dry_run", "true")
-	}
+	setFlag(query, "dry_run", c.DryRun)
 	if err := client.Post(ctx, path+"?"+query.Encode(), &answer); err != nil {
 		return answer, err
 	}

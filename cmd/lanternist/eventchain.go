@@ -39,9 +39,7 @@ func (c *eventsChainCmd) Run(a *app) error {
 		return err
 	}
 	query := url.Values{"id": {c.ID}}
-	if c.From != "" {
-		query.Set("from", c.From)
-	}
+	setQuery(query, "from", c.From)
 	var answer chainAnswer
 	if err := client.Get(a.ctx, "/v1/events/chain", query, &answer); err != nil {
 		if errors.Is(err, remote.ErrNoDaemon) {

@@ -49,18 +49,10 @@ func (f *eventsFilter) filter() envelopes.Filter {
 // query returns the filter as parameters of the API.
 func (f *eventsFilter) query() url.Values {
 	query := url.Values{"limit": {"1000"}, "table": f.Table, "type": f.Type}
-	if f.Subject != "" {
-		query.Set("subject", f.Subject)
-	}
-	if f.Key != "" {
-		query.Set("key", f.Key)
-	}
-	if f.CorrelationID != "" {
-		query.Set("correlation_id", f.CorrelationID)
-	}
-	if f.Consumer != "" {
-		query.Set("consumer", f.Consumer)
-	}
+	setQuery(query, "subject", f.Subject)
+	setQuery(query, "key", f.Key)
+	setQuery(query, "correlation_id", f.CorrelationID)
+	setQuery(query, "consumer", f.Consumer)
 	return query
 }
 

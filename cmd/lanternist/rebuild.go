@@ -173,12 +173,8 @@ func stepsOf(answer rebuildAnswer) string {
 // ask starts a rebuild in the daemon and follows it. If this command ends early, the daemon continues.
 func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([]daemon.RebuildOutcome, error) {
 	ctx, path, query := a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), url.Values{}
-	if c.AllowMissing {
-		query.Set("allow_missing", "true")
-	}
-	if c.AllowAccessChange {
-		query.Set("allow_access_change", "true")
-	}
+	setFlag(query, "allow_missing", c.AllowMissing)
+	setFlag(query, "allow_access_change", c.AllowAccessChange)
 	var answer rebuildAnswer
 	if err := client.Post(ctx, strings.TrimSuffix(path+"?"+query.Encode(), "?"), &answer); err != nil {
 		return nil, err

@@ -1,14 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
-
-	"golang.org/x/term"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/removal"
 )
@@ -39,7 +35,8 @@ func (c *removeCmd) Run(a *app) (err error) {
 	r.Print(a.stdout)
 	if !r.IsEmpty() && !c.DryRun {
 		if !c.Yes {
-			if err := confirmRemoval(a); err != nil {
+			if err := confirm(a, "\nRemove all of this? It cannot be undone.",
+				"nothing was removed: there is no terminal to ask for confirmation; add --yes", "nothing was removed"); err != nil {
 				return err
 			}
 		}
@@ -53,19 +50,6 @@ func (c *removeCmd) Run(a *app) (err error) {
 	}
 	if !c.DryRun {
 		fmt.Fprintln(a.stdout, "\n"+r.Conclusion())
-	}
-	return nil
-}
-
-// confirmRemoval asks on the terminal. Without a terminal it returns an error, and --yes is needed.
-func confirmRemoval(a *app) error {
-	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return badInput(errors.New("nothing was removed: there is no terminal to ask for confirmation; add --yes"))
-	}
-	fmt.Fprint(a.stderr, "\nRemove all of this? It cannot be undone. [y/N] ")
-	answer, err := bufio.NewReader(os.Stdin).ReadString('\n')
-	if err != nil || !strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y") {
-		return badInput(errors.New("nothing was removed"))
 	}
 	return nil
 }

@@ -63,12 +63,8 @@ func (c *replayCmd) Run(a *app) error {
 func (c *replayCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (replayOutcome, error) {
 	path := "/v1/projectors/" + url.PathEscape(c.Projector) + "/replay"
 	query := url.Values{"from": {c.From}}
-	if c.To != "" {
-		query.Set("to", c.To)
-	}
-	if c.DryRun {
-		query.Set("dry_run", "true")
-	}
+	setQuery(query, "to", c.To)
+	setFlag(query, "dry_run", c.DryRun)
 	var answer replayOutcome
 	if err := client.Post(ctx, path+"?"+query.Encode(), &answer); err != nil {
 		return answer, err

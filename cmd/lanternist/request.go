@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
@@ -20,4 +21,18 @@ func poll[T any](ctx context.Context, client *remote.Client, path string, state 
 	}
 	*state = *new(T) // an answer omits empty members
 	return client.Get(ctx, path, nil, state)
+}
+
+// setQuery sets a parameter, unless its value is empty.
+func setQuery(q url.Values, name, value string) {
+	if value != "" {
+		q.Set(name, value)
+	}
+}
+
+// setFlag sets a parameter to true, if on is true.
+func setFlag(q url.Values, name string, on bool) {
+	if on {
+		q.Set(name, "true")
+	}
 }

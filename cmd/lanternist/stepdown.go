@@ -28,12 +28,8 @@ func (c *stepDownCmd) Run(a *app) error {
 		return err
 	}
 	query := url.Values{}
-	if c.To != "" {
-		query.Set("to", c.To)
-	}
-	if c.Adopt {
-		query.Set("adopt", "true")
-	}
+	setQuery(query, "to", c.To)
+	setFlag(query, "adopt", c.Adopt)
 	var done wire.Succession
 	err = client.Do(a.ctx, http.MethodPost, "/v1/cluster/step-down", query, &done)
 	switch {
