@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -14,21 +13,16 @@ import (
 )
 
 // balancer is the load balancer of a cluster. It sends each request to the first node that accepts it.
-type balancer struct {
-	addresses []string
-	server    http.Server
-	served    chan error
-}
+type balancer struct{ addresses []string }
 
-// startBalancer listens on an address, and forwards to the others.
-func startBalancer(ctx context.Context, listen string, addresses []string) (*balancer, error) {
+// startBalancer listens on an address, and forwards to the others until stop is called.
+func startBalancer(ctx context.Context, listen string, addresses []string) (stop func() error, err error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", listen)
 	if err != nil {
 		return nil, fmt.Errorf("start the load balancer: %w", err)
 	}
-	b := &balancer{addresses: addresses, served: make(chan error, 1)}
-	b.server.ReadHeaderTimeout = time.Minute
-	b.server.Handler = &httputil.ReverseProxy{
+	b := &balancer{addresses}
+	proxy := &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", listen },
 		Transport: outgoing.Options{Dial: b.dial, NoKeepAlive: true, NoProxy: true}.Transport(),
 		ErrorLog:  slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // streams end with their node
@@ -36,8 +30,7 @@ func startBalancer(ctx context.Context, listen string, addresses []string) (*bal
 			http.Error(w, "no node has answered: "+err.Error(), http.StatusBadGateway)
 		},
 	}
-	go func() { b.served <- b.server.Serve(listener) }()
-	return b, nil
+	return serve(&http.Server{Handler: proxy, ReadHeaderTimeout: time.Minute}, listener), nil
 }
 
 // dial connects to the first node that listens.
@@ -48,12 +41,4 @@ func (b *balancer) dial(ctx context.Context, network, _ string) (conn net.Conn, 
 		}
 	}
 	return conn, err
-}
-
-func (b *balancer) close() error {
-	err := b.server.Close()
-	if served := <-b.served; !errors.Is(served, http.ErrServerClosed) {
-		return errors.Join(err, served)
-	}
-	return err
 }

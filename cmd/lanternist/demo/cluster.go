@@ -54,11 +54,11 @@ func (c *demonstration) runCluster(ctx context.Context, perform func(context.Con
 	for _, n := range c.nodes {
 		addresses = append(addresses, n.address)
 	}
-	b, err := startBalancer(ctx, c.Listen, addresses)
+	stopBalancer, err := startBalancer(ctx, c.Listen, addresses)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.close()) }()
+	defer func() { err = errors.Join(err, stopBalancer()) }()
 	performing, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	running, cancel := context.WithCancel(performing)

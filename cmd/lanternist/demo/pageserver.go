@@ -43,8 +43,7 @@ type PageServer struct {
 
 	backend *backend
 	file    string // the daemon's configuration
-	http    http.Server
-	served  chan error
+	stop    func() error
 }
 
 // StartPage creates the tables, writes the daemon's files, and starts the backend on a free port.
@@ -71,7 +70,7 @@ func StartPage(ctx context.Context, o PageOptions) (_ *PageServer, err error) {
 	}
 	b := &backend{pool: pool, api: "http://" + o.API, secret: rand.Text() + rand.Text()}
 	b.port = fmt.Sprint(listener.Addr().(*net.TCPAddr).Port)
-	s := &PageServer{URL: "http://" + listener.Addr().String() + "/", backend: b, served: make(chan error, 1)}
+	s := &PageServer{URL: "http://" + listener.Addr().String() + "/", backend: b}
 	s.SetTokenLifetime(tokenLifetime)
 	s.file, err = configure(o.Dir, map[string]string{
 		"DATABASE_URL": o.Database, "SLOT": pool.Config().ConnConfig.Database, "LISTEN": o.API, "PAGE_PORT": b.port, "JWT_SECRET": b.secret,
@@ -79,8 +78,7 @@ func StartPage(ctx context.Context, o PageOptions) (_ *PageServer, err error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("configure the page's daemon: %w", err), listener.Close())
 	}
-	s.http.Handler, s.http.ReadTimeout = b.handler(), time.Minute
-	go func() { s.served <- s.http.Serve(listener) }()
+	s.stop = serve(&http.Server{Handler: b.handler(), ReadTimeout: time.Minute}, listener)
 	return s, nil
 }
 
@@ -144,9 +142,5 @@ func (s *PageServer) RunDaemon(ctx context.Context, log func(config.Log) *slog.L
 // Close stops the backend.
 func (s *PageServer) Close() error {
 	defer s.backend.pool.Close()
-	err := s.http.Close()
-	if served := <-s.served; !errors.Is(served, http.ErrServerClosed) {
-		return errors.Join(err, served)
-	}
-	return err
+	return s.stop()
 }

@@ -26,9 +26,8 @@ const (
 // partners runs the services that the shop's processes call, and a webhook that accepts the events of a relay.
 type partners struct {
 	shop.Partners
-	url    string
-	server *http.Server
-	served chan error
+	url   string
+	close func() error // stops the HTTP services
 }
 
 // startPartners starts the HTTP services on a free port. Only with Once do some instances get stuck.
@@ -37,21 +36,12 @@ func startPartners(ctx context.Context, o *Options) (*partners, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the shop's services: %w", err)
 	}
-	p := &partners{Partners: shop.Partners{Failing: 0.1, LeaveOpen: o.Once, Seed: o.Seed}, url: "http://" + listener.Addr().String(), served: make(chan error, 1)}
+	p := &partners{Partners: shop.Partners{Failing: 0.1, LeaveOpen: o.Once, Seed: o.Seed}, url: "http://" + listener.Addr().String()}
 	mux := http.NewServeMux()
 	mux.Handle("/", &p.Partners)
 	mux.HandleFunc("/fraud", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-	p.server = &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute}
-	go func() { p.served <- p.server.Serve(listener) }()
+	p.close = serve(&http.Server{Handler: mux, ReadHeaderTimeout: time.Minute}, listener)
 	return p, nil
-}
-
-func (p *partners) close() error {
-	err := p.server.Close()
-	if served := <-p.served; !errors.Is(served, http.ErrServerClosed) {
-		return errors.Join(err, served)
-	}
-	return err
 }
 
 // alongside submits orders and answers the events of their processes while traffic runs. It returns the first error.

@@ -39,8 +39,7 @@ type services struct {
 	say      func(string, ...any)
 
 	cancel  context.CancelFunc
-	running sync.WaitGroup
-	settled sync.WaitGroup // done when each has joined or is known to be missing
+	running sync.WaitGroup // done when each has joined or is known to be missing
 
 	mu     sync.Mutex
 	stacks []*servers.Stack
@@ -51,9 +50,7 @@ type services struct {
 func (s *services) start(ctx context.Context, n deployment) {
 	ctx, s.cancel = context.WithCancel(ctx)
 	for _, service := range demoSinks {
-		s.settled.Add(1)
 		s.running.Go(func() {
-			defer s.settled.Done()
 			began := time.Now()
 			err := s.join(ctx, n, service)
 			switch {
@@ -114,7 +111,7 @@ func editFile(file string, edit func(string) string) error {
 func (s *services) wait(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
-		s.settled.Wait()
+		s.running.Wait()
 		close(done)
 	}()
 	select {
