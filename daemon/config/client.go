@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -18,12 +17,9 @@ func LoadClient(file string) (*Config, error) { return loadClient(file, false) }
 func LoadClientWithKey(file string) (*Config, error) { return loadClient(file, true) }
 
 func loadClient(file string, hasKey bool) (*Config, error) {
-	data, err := os.ReadFile(file)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, noFile(file)
-	}
+	data, err := readFile(file)
 	if err != nil {
-		return nil, Problems{{File: file, Text: err.Error()}}
+		return nil, err
 	}
 	return parseClient(file, data, os.LookupEnv, hasKey)
 }

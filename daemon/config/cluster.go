@@ -41,8 +41,8 @@ func (c *Cluster) setDefaults(h HTTP) {
 	if err != nil {
 		machine = ""
 	}
-	orString(&c.Node, machine)
-	orString(&c.Address, listenAddress(h, machine))
+	or(&c.Node, machine)
+	or(&c.Address, listenAddress(h, machine))
 	c.Address = strings.TrimRight(c.Address, "/")
 	or(&c.Timeout, Duration(2500*time.Millisecond))
 }

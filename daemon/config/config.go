@@ -343,49 +343,38 @@ func (c *Config) SetDefaults() {
 	c.Processes.setDefaults()
 	c.Telemetry.setDefaults()
 	c.setEmbedderDefaults()
-	orString(&c.Source.Slot, "lanternist")
-	orString(&c.Source.Publication, "lanternist")
-	if c.Source.Create == nil {
-		yes := true
-		c.Source.Create = &yes
-	}
+	or(&c.Source.Slot, "lanternist")
+	or(&c.Source.Publication, "lanternist")
+	or(&c.Source.Create, new(true))
 	or(&c.Source.BatchBytes, 1<<20)
-	orString(&c.Source.SchemaChange, "follow")
-	orString(&c.Source.OnGap, "recover")
+	or(&c.Source.SchemaChange, "follow")
+	or(&c.Source.OnGap, "recover")
 	or(&c.Source.SchemaCheck, Duration(5*time.Second))
 	c.Journal.setDefaults()
 	if c.Archive != nil {
 		or(&c.Archive.FileSize, 64<<20)
 		or(&c.Archive.Every, Duration(time.Hour))
 		or(&c.Archive.Checkpoints.Every, Duration(24*time.Hour))
-		if c.Archive.Checkpoints.Keep == nil {
-			seven := 7
-			c.Archive.Checkpoints.Keep = &seven
-		}
+		or(&c.Archive.Checkpoints.Keep, new(7))
 	}
-	orString(&c.Mirror.Dir, "data/mirror")
+	or(&c.Mirror.Dir, "data/mirror")
 	or(&c.Mirror.Cache, 64<<20)
-	if c.Mirror.IndexColumns == nil {
-		c.Mirror.IndexColumns = new(true)
-	}
-	orString(&c.Control.Dir, "data/control")
+	or(&c.Mirror.IndexColumns, new(true))
+	or(&c.Control.Dir, "data/control")
 	if c.Elasticsearch != nil {
 		or(&c.Elasticsearch.BulkBytes, 5<<20)
 		or(&c.Elasticsearch.BulkTimeout, Duration(time.Minute))
 	}
 	if c.Redis != nil {
-		if c.Redis.Prefix == nil {
-			prefix := "lanternist:"
-			c.Redis.Prefix = &prefix
-		}
+		or(&c.Redis.Prefix, new("lanternist:"))
 		or(&c.Redis.Timeout, Duration(5*time.Second))
 	}
 	if c.Postgres != nil {
-		orString(&c.Postgres.Schema, "lanternist_views")
+		or(&c.Postgres.Schema, "lanternist_views")
 		or(&c.Postgres.Connections, 16)
 		or(&c.Postgres.Timeout, Duration(30*time.Second))
 	}
-	orString(&c.HTTP.Listen, "127.0.0.1:8080")
+	or(&c.HTTP.Listen, "127.0.0.1:8080")
 	if c.Cluster != nil {
 		c.Cluster.setDefaults(c.HTTP)
 	}
@@ -396,26 +385,20 @@ func (c *Config) SetDefaults() {
 	or(&c.HTTP.MaxWaiters, 10000)
 	or(&c.HTTP.MaxLive, 10000)
 	or(&c.HTTP.LiveMemory, 256<<20)
-	orString(&c.HTTP.WaitFor, "mirror")
+	or(&c.HTTP.WaitFor, "mirror")
 	or(&c.HTTP.ReadTimeout, Duration(10*time.Second))
 	or(&c.Projectors.MaxAttempts, 3)
 	if c.Projectors.BackoffFirst == 0 {
 		c.Projectors.BackoffFirst, c.redelivery = Duration(50*time.Millisecond), Duration(10*time.Second)
 	}
 	or(&c.Projectors.BackoffMax, Duration(30*time.Second))
-	orString(&c.Projectors.OnPermanent, Park)
-	orString(&c.Projectors.OnFatal, Stop)
+	or(&c.Projectors.OnPermanent, Park)
+	or(&c.Projectors.OnFatal, Stop)
 	or(&c.Projectors.Memory, 64<<20)
-	if c.Projectors.KeepGenerations == nil {
-		one := 1
-		c.Projectors.KeepGenerations = &one
-	}
-	if c.Projectors.VerifySample == nil {
-		thousand := 1000
-		c.Projectors.VerifySample = &thousand
-	}
+	or(&c.Projectors.KeepGenerations, new(1))
+	or(&c.Projectors.VerifySample, new(1000))
 	if c.Privacy != nil {
-		orString(&c.Privacy.Keys.Dir, "data/keys")
+		or(&c.Privacy.Keys.Dir, "data/keys")
 	}
 	if a := c.DeadLetters.Alert; a != nil && a.Age == 0 {
 		or(&a.Depth, 1)
@@ -423,28 +406,20 @@ func (c *Config) SetDefaults() {
 	or(&c.Snapshot.Workers, 4)
 	or(&c.Snapshot.Session, Duration(5*time.Minute))
 	or(&c.Snapshot.RangeRows, 1_000_000)
-	if c.Views.AutoRebuild == nil {
-		yes := true
-		c.Views.AutoRebuild = &yes
-	}
+	or(&c.Views.AutoRebuild, new(true))
 	or(&c.Events.Store.Connections, 8)
-	orString(&c.Events.Contracts.Compatibility, "backward")
+	or(&c.Events.Contracts.Compatibility, "backward")
 	if c.Events.Audit != nil {
-		orString(&c.Events.Audit.Index, "lanternist-events")
-		orString(&c.Events.Audit.Period, Month)
+		or(&c.Events.Audit.Index, "lanternist-events")
+		or(&c.Events.Audit.Period, Month)
 	}
-	orString(&c.Log.Level, "info")
-	orString(&c.Log.Format, "text")
+	or(&c.Log.Level, "info")
+	or(&c.Log.Format, "text")
 }
 
-func or[T int | Size | Duration](v *T, otherwise T) {
-	if *v == 0 {
-		*v = otherwise
-	}
-}
-
-func orString(v *string, otherwise string) {
-	if *v == "" {
+// or sets a value that the file left out.
+func or[T comparable](v *T, otherwise T) {
+	if *v == *new(T) {
 		*v = otherwise
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"reflect"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/yamlfile"
 )
 
 // expandTypes replaces the short forms of a consumer's types by the mapping that they stand for. These are one type,
@@ -11,7 +13,7 @@ import (
 func (p *parser) expandTypes(consumer *yaml.Node, path string) {
 	path += ".types"
 	for i := 0; i+1 < len(consumer.Content); i += 2 {
-		key, value := consumer.Content[i], dealias(consumer.Content[i+1])
+		key, value := consumer.Content[i], yamlfile.Resolve(consumer.Content[i+1])
 		if key.Value != "types" || value.Kind == yaml.MappingNode || value.ShortTag() == "!!null" {
 			continue
 		}
@@ -24,7 +26,7 @@ func (p *parser) expandTypes(consumer *yaml.Node, path string) {
 		}
 		mapping := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Line: value.Line}
 		for _, item := range items {
-			switch item = dealias(item); item.Kind {
+			switch item = yamlfile.Resolve(item); item.Kind {
 			case yaml.MappingNode:
 				mapping.Content = append(mapping.Content, item.Content...)
 			case yaml.ScalarNode:
@@ -37,12 +39,4 @@ func (p *parser) expandTypes(consumer *yaml.Node, path string) {
 		}
 		consumer.Content[i+1] = mapping
 	}
-}
-
-// dealias returns the node that an alias stands for, or n if it is none.
-func dealias(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return n.Alias
-	}
-	return n
 }

@@ -22,14 +22,14 @@ func (j Journal) OnNATS() bool { return !j.URL.IsZero() && !j.InPostgres() }
 func (j *Journal) setDefaults() {
 	or(&j.Retention.Age, Duration(7*24*time.Hour))
 	if j.InPostgres() {
-		orString(&j.Schema, "lanternist_state")
+		or(&j.Schema, "lanternist_state")
 		or(&j.Retention.Size, 5<<30)
 		return
 	}
 	if j.URL.IsZero() {
-		orString(&j.Dir, DefaultJournalDir)
+		or(&j.Dir, DefaultJournalDir)
 	}
-	orString(&j.Stream, "lanternist")
+	or(&j.Stream, "lanternist")
 	or(&j.Replicas, 1)
 	if j.StreamSize >= streamSizeMin {
 		or(&j.Retention.Size, min(50<<30, j.retentionMax()))

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"os"
@@ -52,19 +53,23 @@ func Reload(file string) (*Config, error) {
 }
 
 func (p *parser) load() (*Config, error) {
-	file := p.file
-	data, err := os.ReadFile(file)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, noFile(file)
-	}
+	data, err := readFile(p.file)
 	if err != nil {
-		return nil, Problems{{File: file, Text: err.Error()}}
+		return nil, err
 	}
 	return p.parse(data)
 }
 
-func noFile(file string) Problems {
-	return Problems{{File: file, Text: "no such file; write one with: lanternist init --url \"$DATABASE_URL\""}}
+// readFile returns the text of a configuration. Its error has the type Problems.
+func readFile(file string) ([]byte, error) {
+	data, err := os.ReadFile(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, Problems{{File: file, Text: "no such file; write one with: lanternist init --url \"$DATABASE_URL\""}}
+	}
+	if err != nil {
+		return nil, Problems{{File: file, Text: err.Error()}}
+	}
+	return data, nil
 }
 
 // Parse reads a configuration. file is its name in messages and the place where relative paths start; env looks a
@@ -259,10 +264,7 @@ func didYouMean(word, path string, fields map[string]reflect.Type) string {
 	if word == "<<" {
 		return "; merge keys are not supported: write an alias for each section, as in redis: *cache"
 	}
-	names := make([]string, 0, len(fields))
-	for name := range fields {
-		names = append(names, name)
-	}
+	names := slices.Collect(maps.Keys(fields))
 	if path == "" && word != environmentsKey {
 		names = append(names, environmentsKey)
 	}

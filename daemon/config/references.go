@@ -165,8 +165,5 @@ func (p *parser) refuseByteOrderMark(data []byte, file string, line int, path st
 
 // referencedPath returns the file of a reference. A relative path starts at the configuration's directory.
 func (p *parser) referencedPath(file string) string {
-	if file == "" || filepath.IsAbs(file) {
-		return file
-	}
-	return filepath.Join(filepath.Dir(p.file), file)
+	return pathFrom(filepath.Dir(p.file), file)
 }
