@@ -2,6 +2,7 @@ package event
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -131,20 +132,13 @@ func (e *Envelope) Attribute(ev *Event, source Source) {
 		return
 	}
 	c := ParseContext(tx.Context)
-	e.CorrelationID = orElse(e.CorrelationID, c.CorrelationID)
-	e.CausationID = orElse(e.CausationID, c.CausationID)
-	e.TraceParent = orElse(e.TraceParent, c.TraceParent)
+	e.CorrelationID = cmp.Or(e.CorrelationID, c.CorrelationID)
+	e.CausationID = cmp.Or(e.CausationID, c.CausationID)
+	e.TraceParent = cmp.Or(e.TraceParent, c.TraceParent)
 	switch {
 	case e.Metadata == nil:
 		e.Metadata = c.Metadata
 	case c.Metadata != nil:
 		e.Metadata = mergeObjects(c.Metadata, e.Metadata)
 	}
-}
-
-func orElse(text, otherwise string) string {
-	if text == "" {
-		return otherwise
-	}
-	return text
 }

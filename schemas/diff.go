@@ -47,7 +47,7 @@ func Diff(was, now *row.Schema) (changes []string) {
 			add("column %s %s added", n.Name, typeName(&n.Type))
 		}
 	}
-	if a, b := keyNames(was), keyNames(now); !slices.Equal(a, b) {
+	if a, b := was.KeyNames(), now.KeyNames(); !slices.Equal(a, b) {
 		add("key changed from %v to %v", a, b)
 	}
 	if was.Identity != now.Identity {
@@ -64,12 +64,4 @@ func typeName(t *row.Type) string {
 		return t.Name
 	}
 	return fmt.Sprintf("%s (modifier %d)", t.Name, t.Mod)
-}
-
-func keyNames(s *row.Schema) []string {
-	names := make([]string, len(s.Key))
-	for i, at := range s.Key {
-		names[i] = s.Columns[at].Name
-	}
-	return names
 }

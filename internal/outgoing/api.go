@@ -84,10 +84,10 @@ func (a *API) send(ctx context.Context, r Request) (*http.Response, error) {
 		}
 	}
 	answer, err := a.HTTP.Do(req)
-	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		return nil, wrapped.Err // without the URL, which may have a secret
+	if err != nil {
+		return nil, WithoutURL(err)
 	}
-	return answer, err
+	return answer, nil
 }
 
 // StatusError is an answer that refuses a request.
@@ -109,4 +109,13 @@ func (e *StatusError) Error() string {
 		text += " (request " + e.ID + ")"
 	}
 	return text
+}
+
+// WithoutURL returns the cause of an error of net/http or net/url. The error itself has the URL, which may have a
+// secret. Other errors, and nil, are returned as they are.
+func WithoutURL(err error) error {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		return wrapped.Err
+	}
+	return err
 }

@@ -138,6 +138,15 @@ type Unsent struct {
 // QualifiedName returns "namespace.name".
 func (s *Schema) QualifiedName() string { return s.Namespace + "." + s.Name }
 
+// KeyNames returns the names of the key's columns, in the key's order.
+func (s *Schema) KeyNames() []string {
+	names := make([]string, len(s.Key))
+	for i, at := range s.Key {
+		names[i] = s.Columns[at].Name
+	}
+	return names
+}
+
 // HeirsExcept returns the sorted names of the Heirs that are not among some tables.
 func (s *Schema) HeirsExcept(oids []uint32) (names []string) {
 	for oid, name := range s.Heirs {

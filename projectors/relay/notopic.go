@@ -14,3 +14,12 @@ func NoTopic(m *Message, hint string, err error) error {
 	}
 	return sink.Fatalf(hint, "%w", err)
 }
+
+// WrongTopic adds the class to the error of a topic that cannot be written to. It is permanent if the message names the
+// topic, and fatal if the address does.
+func WrongTopic(m *Message, hint string, err error) error {
+	if m.Topic != "" {
+		return sink.Permanentf("%w", err)
+	}
+	return sink.Fatalf(hint, "%w", err)
+}

@@ -128,7 +128,7 @@ func (e *transientError) Unwrap() error { return e.error }
 func (t *Tracer) send(ctx context.Context, login *outgoing.Login, body []byte) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, login.URL(t.cfg.URL, t.cfg.RenewableURL), bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("create request: %w", withoutURL(err))
+		return nil, fmt.Errorf("create request: %w", outgoing.WithoutURL(err))
 	}
 	login.SetHeaders(req.Header, t.cfg.Headers, t.cfg.RenewableHeaders)
 	req.Header.Set("Content-Type", "application/json")
@@ -137,7 +137,7 @@ func (t *Tracer) send(ctx context.Context, login *outgoing.Login, body []byte) (
 	}
 	res, err := t.client.Do(req)
 	if err != nil {
-		return nil, &transientError{error: fmt.Errorf("post spans: %w", withoutURL(err))}
+		return nil, &transientError{error: fmt.Errorf("post spans: %w", outgoing.WithoutURL(err))}
 	}
 	return res, nil
 }
@@ -190,12 +190,4 @@ func (t *Tracer) reason(response []byte) string {
 		}
 	}
 	return fmt.Sprintf("%.300s", cmp.Or(strings.Join(strings.Fields(text), " "), "no reason"))
-}
-
-// withoutURL removes the URL from an error, because it may contain a key.
-func withoutURL(err error) error {
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		return e.Err
-	}
-	return err
 }

@@ -70,7 +70,7 @@ func (m *Mirror) startLoad(t *table, schema *row.Schema, ranges []LoadRange) err
 	if t.state.Started && !anew {
 		return fmt.Errorf("%w: it has begun already", ErrLoading)
 	}
-	*s.edit() = tableState{Name: schema.QualifiedName(), Key: keyNames(schema), KeyNumbers: keyNumbers(schema), Started: true,
+	*s.edit() = tableState{Name: schema.QualifiedName(), Key: schema.KeyNames(), KeyNumbers: keyNumbers(schema), Started: true,
 		Ranges: slices.Clone(ranges), TruncatedAt: t.state.TruncatedAt}
 	load := t.load
 	if anew {

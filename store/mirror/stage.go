@@ -132,7 +132,7 @@ func (s *stage) plan(schema *row.Schema) (*plan, error) {
 	}
 	if state.Key == nil {
 		state = s.edit()
-		state.Name, state.Key, state.KeyNumbers = schema.QualifiedName(), keyNames(schema), keyNumbers(schema)
+		state.Name, state.Key, state.KeyNumbers = schema.QualifiedName(), schema.KeyNames(), keyNumbers(schema)
 	}
 	if name := schema.QualifiedName(); name != state.Name && state.Renamed == "" {
 		s.edit().Renamed = name

@@ -169,7 +169,7 @@ func (s *tableState) checkKey(schema *row.Schema) error {
 		return fmt.Errorf("%w: %s has no primary key and no replica identity index", ErrNoKey, schema.QualifiedName())
 	}
 	if s.Key != nil && !s.sameKey(schema) {
-		return fmt.Errorf("%w: %s from %v to %v; the table must be loaded again", ErrKeyChanged, schema.QualifiedName(), s.Key, keyNames(schema))
+		return fmt.Errorf("%w: %s from %v to %v; the table must be loaded again", ErrKeyChanged, schema.QualifiedName(), s.Key, schema.KeyNames())
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (s *tableState) sameKey(schema *row.Schema) bool {
 	if numbers := keyNumbers(schema); numbers != nil && s.KeyNumbers != nil {
 		return slices.Equal(numbers, s.KeyNumbers)
 	}
-	return slices.Equal(s.Key, keyNames(schema))
+	return slices.Equal(s.Key, schema.KeyNames())
 }
 
 // keyNumbers returns the numbers of the key's columns, or nil if one is not known.
@@ -192,14 +192,6 @@ func keyNumbers(s *row.Schema) []int16 {
 		}
 	}
 	return numbers
-}
-
-func keyNames(s *row.Schema) []string {
-	names := make([]string, len(s.Key))
-	for i, at := range s.Key {
-		names[i] = s.Columns[at].Name
-	}
-	return names
 }
 
 // mapping returns the mapping of rows of schema from to schema to.

@@ -109,10 +109,10 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 		return c.http.Do(req)
 	})
 	if req == nil || errors.Is(err, outgoing.ErrNoAuthorities) {
-		return outcome{class: blocked, reason: withoutURL(err)}
+		return outcome{class: blocked, reason: outgoing.WithoutURL(err).Error()}
 	}
 	if err != nil {
-		return outcome{class: failed, reason: withoutURL(err), open: !isUnsent(err)}
+		return outcome{class: failed, reason: outgoing.WithoutURL(err).Error(), open: !isUnsent(err)}
 	}
 	defer resp.Body.Close()
 	o := readOutcome(resp, one, c.secretsOf(req))
@@ -162,14 +162,6 @@ func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 		o.reason = fmt.Sprintf("it has more than %d bytes", maxAnswer)
 	}
 	return o
-}
-
-// withoutURL returns the text of an error without the URL, which may have a secret.
-func withoutURL(err error) string {
-	if wrapper, ok := errors.AsType[*url.Error](err); ok {
-		err = wrapper.Err
-	}
-	return err.Error()
 }
 
 // isUnsent reports whether a request has failed before there was a connection.

@@ -153,10 +153,7 @@ func (e *tokenEndpoint) token(ctx context.Context) (string, error) {
 func tokenError(err error) error {
 	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
-		if request, ok := errors.AsType[*url.Error](err); ok {
-			err = request.Err
-		}
-		return fmt.Errorf("request a token at token_url: %w", err)
+		return fmt.Errorf("request a token at token_url: %w", outgoing.WithoutURL(err))
 	}
 	status := refusal.Response.StatusCode
 	err = fmt.Errorf("token_url answers with status %d %q", status, refusal.ErrorCode)

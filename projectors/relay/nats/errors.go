@@ -43,15 +43,15 @@ func (t *target) classify(ctx context.Context, m *relay.Message, err error) erro
 	case subject == "":
 		return relay.NoTopic(m, "write the subject at the end of the URL, or give the relay a topic", err)
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return wrongTopic(m, "add the subject to a stream", err)
+		return relay.WrongTopic(m, "add the subject to a stream", err)
 	case errors.Is(err, nats.ErrPermissionViolation):
-		return wrongTopic(m, "allow the user to publish to the subject, and to subscribe to _INBOX.>", err)
+		return relay.WrongTopic(m, "allow the user to publish to the subject, and to subscribe to _INBOX.>", err)
 	case errors.Is(err, nats.ErrBadSubject):
-		return wrongTopic(m, "change the subject in the URL", err)
+		return relay.WrongTopic(m, "change the subject in the URL", err)
 	case code == streamSealed:
-		return wrongTopic(m, "choose another stream: this one is sealed", err)
+		return relay.WrongTopic(m, "choose another stream: this one is sealed", err)
 	case errors.Is(err, jetstream.ErrInvalidJSAck):
-		return wrongTopic(m, "another program answers the messages of this subject: choose another subject", err)
+		return relay.WrongTopic(m, "another program answers the messages of this subject: choose another subject", err)
 	case errors.Is(err, nats.ErrHeadersNotSupported):
 		return sink.Fatalf("use NATS 2.2 or later", "%w", err)
 	case errors.Is(err, nats.ErrMaxPayload):
@@ -63,14 +63,6 @@ func (t *target) classify(ctx context.Context, m *relay.Message, err error) erro
 		return sink.Permanentf("%w", err)
 	}
 	return err
-}
-
-// wrongTopic returns a permanent error if the message names the subject, and a fatal one if the address does.
-func wrongTopic(m *relay.Message, hint string, err error) error {
-	if m.Topic != "" {
-		return sink.Permanentf("%w", err)
-	}
-	return sink.Fatalf(hint, "%w", err)
 }
 
 // explain returns ErrStreamNotFound if no stream has the subject. The server gives the same answer if the stream has no

@@ -22,7 +22,7 @@ func (p *Pattern) Impossible() []string {
 				c.place))
 			return
 		}
-		if field, name, ok := cutLast(c.path); ok && (name == "numeric" || name == "anything-but") {
+		if field, name, ok := strings.CutLast(c.path, "."); ok && (name == "numeric" || name == "anything-but") {
 			all = append(all, fmt.Sprintf("%s: this is a field with the name of an operator; for the operator, write a list: "+
 				"{%q: [{%q: […]}]}", c.place, field, name))
 		}
@@ -77,13 +77,4 @@ func (p *Pattern) neededBelow(c *condition) *condition {
 		found = p.conditions[needed.first()]
 	}
 	return found
-}
-
-// cutLast returns a path without its last name, and this name.
-func cutLast(path string) (before, last string, ok bool) {
-	i := strings.LastIndexByte(path, '.')
-	if i < 0 {
-		return "", path, false
-	}
-	return path[:i], path[i+1:], true
 }

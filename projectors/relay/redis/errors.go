@@ -37,9 +37,9 @@ func classify(m *relay.Message, stream string, err error) error {
 	case redis.IsPermissionError(err) && strings.Contains(err.Error(), "permissions to run"):
 		return sink.Fatalf("allow the user the command that the error names", "%w", err)
 	case redis.IsPermissionError(err):
-		return wrongTopic(m, "allow the user to write to the key of the stream", err)
+		return relay.WrongTopic(m, "allow the user to write to the key of the stream", err)
 	case is("WRONGTYPE"):
-		return wrongTopic(m, "choose another stream: the key has another kind of value", err)
+		return relay.WrongTopic(m, "choose another stream: the key has another kind of value", err)
 	case errors.Is(err, errTooLarge), is("Protocol error: invalid bulk length", "string exceeds maximum allowed size", "Elements are too large"):
 		return sink.Permanentf("%w: the event has %d bytes", err, len(m.Body))
 	case is("unknown command"):
@@ -50,14 +50,6 @@ func classify(m *relay.Message, stream string, err error) error {
 		return sink.Fatalf("write another number of a database in the URL", "%w", err)
 	}
 	return err
-}
-
-// wrongTopic returns a permanent error if the message names the stream, and a fatal one if the address does.
-func wrongTopic(m *relay.Message, hint string, err error) error {
-	if m.Topic != "" {
-		return sink.Permanentf("%w", err)
-	}
-	return sink.Fatalf(hint, "%w", err)
 }
 
 // isUnknownOption reports whether a server does not know the option IDMP. Redis then reads the word as the id of the entry.

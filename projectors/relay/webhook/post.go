@@ -6,7 +6,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -102,9 +102,7 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 		text, _ = io.ReadAll(io.LimitReader(response.Body, answerBytes)) // the status is what counts
 		return response.StatusCode, response.Header, text, nil
 	}
-	if wrapped := new(url.Error); errors.As(err, &wrapped) {
-		err = wrapped.Err // without the URL, which may have a secret
-	}
+	err = outgoing.WithoutURL(err)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
