@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // When a server decodes a transaction, it caches for each table which publications have it. A transaction that was open
@@ -150,10 +152,8 @@ func awaitTransactions(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 		case time.Now().After(end):
 			return fmt.Errorf("not done within %s: %w", cfg.CreateTimeout, openNow(ctx, conn))
 		}
-		select {
-		case <-time.After(settleWait):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := backoff.Sleep(ctx, settleWait); err != nil {
+			return err
 		}
 	}
 }

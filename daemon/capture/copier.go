@@ -147,7 +147,7 @@ func (c *copier) copy(ctx context.Context) error {
 	g.Go(func() error { return loader.Run(ctx) })
 	g.Go(func() error {
 		purged, nextFold := map[uint32]bool{}, time.Time{}
-		return every(ctx, copyCheck, func() error {
+		return backoff.Every(ctx, copyCheck, func() error {
 			tables, built := c.missing()
 			if len(tables)+len(built) == 0 {
 				return errCopied

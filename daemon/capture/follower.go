@@ -179,7 +179,7 @@ func (f *Follower) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return f.follow(ctx) })
 	g.Go(func() error { return f.feed.Run(ctx) })
-	g.Go(func() error { return every(ctx, syncEvery, f.syncMirror) })
+	g.Go(func() error { return backoff.Every(ctx, syncEvery, f.syncMirror) })
 	g.Go(func() error { return f.stores.Mirror.Watch(ctx) })
 	return g.Wait()
 }

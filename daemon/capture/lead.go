@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/cluster"
 )
 
@@ -97,7 +98,7 @@ func (s *Source) lead(hooks Hooks) Hooks {
 	if roster := hooks.Roster; roster != nil {
 		readers := s.retain(roster(), nil)
 		hooks.Jobs = append(hooks.Jobs, func(ctx context.Context) error {
-			return every(ctx, retainEvery, func() error {
+			return backoff.Every(ctx, retainEvery, func() error {
 				readers = s.retain(roster(), readers)
 				return nil
 			})
@@ -125,22 +126,6 @@ func (s *Source) retain(roster cluster.Roster, before []string) (readers []strin
 		}
 	}
 	return readers
-}
-
-// every calls do regularly, until ctx ends or do fails.
-func every(ctx context.Context, interval time.Duration, do func() error) error {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
-		if err := do(); err != nil {
-			return err
-		}
-	}
 }
 
 // Position implements cluster.FeedSource. It may be called only in a cluster.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // gcPercent is how much may be allocated until the next garbage collection, in percent of the memory in use. Most of
@@ -117,14 +118,8 @@ const giveBackEvery = 10 * time.Second
 
 // KeepMemory regularly returns free memory to the system until ctx ends. It returns the cause of that.
 func KeepMemory(ctx context.Context) error {
-	tick := time.NewTicker(giveBackEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			giveBack()
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return backoff.Every(ctx, giveBackEvery, func() error {
+		giveBack()
+		return nil
+	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
@@ -38,12 +39,8 @@ func watchSink(ctx context.Context, circuit *sink.Circuit, ask func(context.Cont
 		if err != nil && circuit.Status().Reads == sink.CircuitClosed {
 			wait = sinkAskAgain
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
-		case <-timer.C:
+		if err := backoff.Sleep(ctx, wait); err != nil {
+			return err
 		}
 	}
 }

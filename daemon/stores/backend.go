@@ -163,10 +163,8 @@ func running(ctx context.Context, duties cluster.Duties) error {
 		}
 	}
 	for limit := time.Now().Add(patience); time.Now().Before(limit); {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(beatPoll):
+		if err := backoff.Sleep(ctx, beatPoll); err != nil {
+			return err
 		}
 		now, err := duties.Roster(ctx)
 		if err != nil {

@@ -1,6 +1,6 @@
 // Package backoff spaces repeated attempts. The bound of the wait doubles from Min to Max, and each wait is a random
-// part of it ("full jitter"). So clients that failed together do not retry together. Sleep and RetryAfter serve waits
-// of a given length.
+// part of it ("full jitter"). So clients that failed together do not retry together. Sleep, Every, Until and RetryAfter
+// serve waits of a given length.
 package backoff
 
 import (

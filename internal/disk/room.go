@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"syscall"
-	"time"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Room waits until the file system of dir has so many bytes free, or until ctx ends. Call it before a piece of work and
@@ -22,10 +23,8 @@ func (d *Disk) Room(ctx context.Context, dir string, bytes int64) error {
 	w := d.begin(dir, err)
 	defer d.end(w)
 	for delay := retryDelayMin; ; delay = min(2*delay, retryDelayMax) {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(delay):
+		if err := backoff.Sleep(ctx, delay); err != nil {
+			return err
 		}
 		if CheckRoom(dir, bytes) == nil {
 			return nil

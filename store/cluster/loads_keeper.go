@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/mirror"
 )
@@ -123,18 +124,7 @@ func (k *LoadKeeper) Run(ctx context.Context) error {
 	k.mu.Lock()
 	k.ctx = ctx
 	k.mu.Unlock()
-	tick := time.NewTicker(failedCheck)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
-		if err := k.renumberFailed(); err != nil {
-			return err
-		}
-	}
+	return backoff.Every(ctx, failedCheck, k.renumberFailed)
 }
 
 func (k *LoadKeeper) renumberFailed() error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/privacy"
@@ -62,7 +63,7 @@ func (l *Leader) AwaitMirrors(ctx context.Context) error {
 // await blocks until all live nodes meet a condition, or for limit. Only the end of ctx is an error.
 func (l *Leader) await(ctx context.Context, limit time.Duration, done func(cluster.Node) bool) error {
 	deadline := time.Now().Add(limit)
-	return until(ctx, func() bool {
+	return backoff.Until(ctx, pollInterval, func() bool {
 		waiting := slices.ContainsFunc(l.node.roster().Nodes, func(n cluster.Node) bool { return n.Alive && !done(n) })
 		return !waiting || time.Now().After(deadline)
 	})

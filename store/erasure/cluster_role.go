@@ -70,10 +70,8 @@ func (r *Role) every(ctx context.Context, failed string, do func(context.Context
 		} else {
 			waits.Reset()
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := backoff.Sleep(ctx, wait); err != nil {
+			return err
 		}
 	}
 }
@@ -96,14 +94,14 @@ func (r *Role) check(ctx context.Context) error {
 
 func (r *Role) repeat(ctx context.Context, a announcement) error {
 	// The cached keys stay until then, so that a mirror that is only a little behind needs no new load.
-	if err := until(ctx, func() bool { return r.arrived(a) }); err != nil {
+	if err := backoff.Until(ctx, pollInterval, func() bool { return r.arrived(a) }); err != nil {
 		return err
 	}
 	if err := r.parts.Forget(ctx); err != nil {
 		return err
 	}
 	r.parts.Journal.Forget()
-	if err := until(ctx, r.followsPersonalTables); err != nil {
+	if err := backoff.Until(ctx, pollInterval, r.followsPersonalTables); err != nil {
 		return err
 	}
 	// After a crash, the mirror must not go back to before the erasure.
@@ -138,18 +136,4 @@ func (r *Role) followsPersonalTables() bool {
 		}
 	}
 	return true
-}
-
-// until blocks until done returns true or the context ends.
-func until(ctx context.Context, done func() bool) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/keyvalue"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -305,10 +306,8 @@ func (b *Bulk) awaitCompactions(ctx context.Context) error {
 	began := time.Now()
 	defer func() { b.spent.Waiting += time.Since(began) }()
 	for keyvalue.Pebble(b.m.db).Metrics().Levels[0].Sublevels >= l0Crowded {
-		select {
-		case <-time.After(5 * time.Millisecond):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
 		}
 	}
 	return nil

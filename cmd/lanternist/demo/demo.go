@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/internal/secret"
@@ -356,22 +357,13 @@ const demoLag = time.Second
 
 // keepUp waits while a projector has a larger lag than demoLag.
 func keepUp(ctx context.Context, n deployment) error {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	return backoff.Until(ctx, 20*time.Millisecond, func() bool {
 		behind := 0.0
 		for _, s := range takeSinks(n) {
 			behind = max(behind, s.lag)
 		}
-		if behind < demoLag.Seconds() {
-			return nil
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+		return behind < demoLag.Seconds()
+	})
 }
 
 // writeCommand returns a shell command that runs a statement on a database and prints a token. It uses psql if that is

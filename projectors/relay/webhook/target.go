@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/relay"
 )
@@ -86,14 +87,7 @@ func (t *target) awaitResume(ctx context.Context) error {
 	if wait <= 0 {
 		return nil
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return backoff.Sleep(ctx, wait)
 }
 
 // pause makes later calls of Send wait.
