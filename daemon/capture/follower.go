@@ -40,8 +40,6 @@ type FollowOptions struct {
 	Folds func() []*envelopes.Fold
 	// OnDefinition is called with each new definition of a table, before a row of it is in the mirror. It may be nil.
 	OnDefinition func(*row.Schema)
-	// OnTables is called when the result of Follower.Tables has changed. It must not block, and may be nil.
-	OnTables func([]*row.Schema)
 }
 
 // Follower keeps the mirror of a node equal to the leader's. It applies the journal, and loads the tables that the

@@ -66,9 +66,6 @@ func (f *Follower) readLeader(ctx context.Context, all bool) error {
 	}
 	f.leader.Store(l)
 	f.unsettled = true
-	if f.options.OnTables != nil && before != nil && !slices.Equal(before.tables, l.tables) {
-		f.options.OnTables(l.tables)
-	}
 	return nil
 }
 
