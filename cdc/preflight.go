@@ -41,12 +41,7 @@ type Report struct {
 
 // OK reports whether no problem is blocking.
 func (r *Report) OK() bool {
-	for _, p := range r.Problems {
-		if p.Severity == Blocking {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Severity == Blocking })
 }
 
 // Has reports whether there is a problem with that code.

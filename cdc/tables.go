@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
@@ -45,12 +46,7 @@ func Captures(tables []string) (func(*row.Schema) bool, error) {
 		return nil, err
 	}
 	return func(s *row.Schema) bool {
-		for _, name := range names {
-			if name.includes(s.Namespace, s.Name) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(names, func(name tableName) bool { return name.includes(s.Namespace, s.Name) })
 	}, nil
 }
 

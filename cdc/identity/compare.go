@@ -2,6 +2,7 @@ package identity
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pglogrepl"
@@ -100,12 +101,7 @@ type Findings []Finding
 
 // Stops reports whether there is a finding that the daemon does not resolve by itself.
 func (all Findings) Stops() bool {
-	for _, f := range all {
-		if !f.Heals {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(all, func(f Finding) bool { return !f.Heals })
 }
 
 // Gap reports whether accepting a gap resolves what stops the daemon, and whether that begins a new journal.
@@ -118,12 +114,7 @@ func (all Findings) Gap() (gap, anew bool) {
 
 // Has reports whether there is a finding with that code.
 func (all Findings) Has(code Code) bool {
-	for _, f := range all {
-		if f.Code == code {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(all, func(f Finding) bool { return f.Code == code })
 }
 
 // Error returns everything that stops the daemon.

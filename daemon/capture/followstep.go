@@ -69,12 +69,7 @@ func (f *Follower) follow(ctx context.Context) error {
 }
 
 func isAny(err error, targets ...error) bool {
-	for _, target := range targets {
-		if errors.Is(err, target) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
 // step moves the mirror to the leader's position. The order matters: see cluster.LoadKeeper.

@@ -204,12 +204,9 @@ func preflightError(report *cdc.Report) error {
 // isTemporary reports whether all blocking problems may disappear by themselves, such as a source that is starting. The
 // daemon should then be started again.
 func isTemporary(report *cdc.Report) bool {
-	for _, p := range report.Problems {
-		if p.Severity == cdc.Blocking && p.Code != "unreachable" && p.Code != "connections" {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(report.Problems, func(p cdc.Problem) bool {
+		return p.Severity == cdc.Blocking && p.Code != "unreachable" && p.Code != "connections"
+	})
 }
 
 // continued indents the lines of a text that follow the first one.

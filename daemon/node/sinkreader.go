@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,9 +63,7 @@ type sinkReader struct {
 
 // openSinkReader creates the clients of the sinks. It does not connect to them.
 func openSinkReader(cfg *config.Config, o readerOptions, log *slog.Logger) (*sinkReader, error) {
-	if o.Interval == 0 {
-		o.Interval = time.Second
-	}
+	o.Interval = cmp.Or(o.Interval, time.Second)
 	r := &sinkReader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
 	r.positions.Store(&map[string]reads.Position{})
 	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -220,12 +221,8 @@ func (s *State) Reactions() (all []*Reaction) {
 }
 
 // Types returns the event types that a state reacts to, in order.
-func (s *State) Types() (all []string) {
-	for typ := range s.On {
-		all = append(all, typ)
-	}
-	slices.Sort(all)
-	return all
+func (s *State) Types() []string {
+	return slices.Sorted(maps.Keys(s.On))
 }
 
 // timer returns the timer of that name, or else the one with the duration that the name spells, or nil.

@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,9 +65,7 @@ func (l *Loop) Counts() LoopCounts {
 
 // Run commits random actions until ctx ends or a transaction fails unexpectedly, and returns the cause.
 func (l *Loop) Run(ctx context.Context, cfg LoopConfig, actions []Action) error {
-	if cfg.Workers == 0 {
-		cfg.Workers = 4
-	}
+	cfg.Workers = cmp.Or(cfg.Workers, 4)
 	cfg.Workers = max(cfg.Workers, 1)
 	g, ctx := errgroup.WithContext(ctx)
 	for w := range cfg.Workers {

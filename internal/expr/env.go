@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"sync"
@@ -44,9 +45,7 @@ type Env struct {
 
 // NewEnv returns the environment of a place.
 func NewEnv(cfg Config) *Env {
-	if cfg.CostLimit == 0 {
-		cfg.CostLimit = DefaultCostLimit
-	}
+	cfg.CostLimit = cmp.Or(cfg.CostLimit, DefaultCostLimit)
 	var options []cel.EnvOption
 	if cfg.Types != nil {
 		options = append(options, cel.CustomTypeProvider(cfg.Types))

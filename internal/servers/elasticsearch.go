@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -55,9 +56,7 @@ func StartElasticsearch(ctx context.Context, h *Host, opts ElasticsearchOptions)
 		return nil, err
 	}
 	n := node{distribution: dist, dir: dir, name: "lanternist-" + strings.ToLower(rand.Text()), opts: opts}
-	if n.opts.Heap == "" {
-		n.opts.Heap = "512m"
-	}
+	n.opts.Heap = cmp.Or(n.opts.Heap, "512m")
 	if err := n.layOut(h.Account); err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -57,9 +58,7 @@ func postgresBinaries(ctx context.Context, h *Host, version string) (string, err
 	if bin := LocalPostgres(ctx, h.Account, version); bin != "" {
 		return bin, nil
 	}
-	if version == "" {
-		version = FallbackPostgres
-	}
+	version = cmp.Or(version, FallbackPostgres)
 	release, known := embeddedReleases[version]
 	if !known {
 		return "", fmt.Errorf("%w: version %q is not on this machine and not one of 14 to 18", ErrUnavailable, version)

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -65,9 +66,7 @@ const (
 )
 
 func (c Config) withDefaults() Config {
-	if c.Prefix == "" {
-		c.Prefix = "lanternist:"
-	}
+	c.Prefix = cmp.Or(c.Prefix, "lanternist:")
 	if c.TombstoneTTL <= 0 {
 		c.TombstoneTTL = time.Hour
 	}

@@ -17,6 +17,7 @@
 package contracts
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -65,9 +66,7 @@ func Load(cfg Config) (*Registry, error) {
 	if cfg.Files == nil {
 		cfg.Files = os.DirFS(cfg.Dir)
 	}
-	if cfg.Compatibility == "" {
-		cfg.Compatibility = Backward
-	}
+	cfg.Compatibility = cmp.Or(cfg.Compatibility, Backward)
 	l := &loader{cfg: cfg}
 	for _, t := range l.load() {
 		r.types[t.Name] = t

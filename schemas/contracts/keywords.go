@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,10 +80,5 @@ func (l *loader) keywords(v *Version, schema any, pointer string, refs []placedT
 
 // knownKeywords returns the keywords, sorted.
 func knownKeywords() []string {
-	words := make([]string, 0, len(keywords))
-	for word := range keywords {
-		words = append(words, word)
-	}
-	slices.Sort(words)
-	return words
+	return slices.Sorted(maps.Keys(keywords))
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/schemas/shape"
 )
@@ -93,10 +94,5 @@ func (t *Type) Read(writer, reader int) *Reading {
 
 // casts reports whether a chain changes data.
 func casts(chain []*step) bool {
-	for _, s := range chain {
-		if s.cast != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(chain, func(s *step) bool { return s.cast != nil })
 }

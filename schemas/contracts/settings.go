@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,11 +91,7 @@ func (r *settingsReader) members(n *yaml.Node, what string, readers map[string]f
 		case seen[key.Value]:
 			r.Addf(r.file, key.Line, "%s is set twice", key.Value)
 		case read == nil:
-			known := make([]string, 0, len(readers))
-			for name := range readers {
-				known = append(known, name)
-			}
-			slices.Sort(known)
+			known := slices.Sorted(maps.Keys(readers))
 			r.Addf(r.file, key.Line, "unknown key %q%s; known here: %s", key.Value, diag.Suggestion(key.Value, known), strings.Join(known, ", "))
 		default:
 			read(value)

@@ -12,7 +12,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -120,11 +119,8 @@ func (a *Alert) post(ctx context.Context, n Notice) error {
 	}
 	var login outgoing.Login
 	res, err := login.Send(func() (*http.Response, error) { return a.attempt(ctx, &login, body) })
-	if outer, ok := errors.AsType[*url.Error](err); ok {
-		return fmt.Errorf("post alert: %w", outer.Err) // without the url
-	}
 	if err != nil {
-		return fmt.Errorf("post alert: %w", err)
+		return fmt.Errorf("post alert: %w", outgoing.WithoutURL(err))
 	}
 	defer res.Body.Close()
 	if _, err := io.CopyN(io.Discard, res.Body, 64<<10); err != nil && !errors.Is(err, io.EOF) {

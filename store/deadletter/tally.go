@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,11 +147,7 @@ func (t *tallies) doubtful(projector string) bool {
 func (t *tallies) stale() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	var all []string
-	for projector := range t.again {
-		all = append(all, projector)
-	}
-	return all
+	return slices.Collect(maps.Keys(t.again))
 }
 
 // named returns the projectors with letters whose names begin with prefix.

@@ -77,12 +77,7 @@ func (m *Mirror) tryCheckpoint(dir string) (*Checkpoint, <-chan struct{}, error)
 
 // Describe returns a description of each table, in ascending order of OID. It waits for tables that are being changed.
 func (m *Mirror) Describe() []CheckpointTable {
-	m.tablesMu.RLock()
-	all := make([]*table, 0, len(m.tables))
-	for _, t := range m.tables {
-		all = append(all, t)
-	}
-	m.tablesMu.RUnlock()
+	all := m.allTables()
 	tables := make([]CheckpointTable, 0, len(all))
 	for _, t := range all {
 		tables = append(tables, t.describe())

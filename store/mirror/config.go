@@ -51,9 +51,7 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	if c.CacheSize == 0 {
-		c.CacheSize = 64 << 20
-	}
+	c.CacheSize = cmp.Or(c.CacheSize, 64<<20)
 	if c.MemTableSize == 0 {
 		c.MemTableSize = min(max(c.CacheSize/6, 4<<20), 32<<20)
 	}

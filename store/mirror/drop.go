@@ -18,14 +18,8 @@ type TableInfo struct {
 // Tables returns the tables of which the mirror has rows, the state of a load, or only the state that a change has
 // left. They are in ascending order of OID. Tables may wait for the current batch.
 func (m *Mirror) Tables() []TableInfo {
-	m.tablesMu.RLock()
-	all := make([]*table, 0, len(m.tables))
-	for _, t := range m.tables {
-		all = append(all, t)
-	}
-	m.tablesMu.RUnlock()
 	var infos []TableInfo
-	for _, t := range all {
+	for _, t := range m.allTables() {
 		t.mu.Lock()
 		if t.state.Key != nil {
 			infos = append(infos, TableInfo{OID: t.oid, Name: t.state.Name, Loaded: t.state.Complete})

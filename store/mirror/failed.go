@@ -35,14 +35,8 @@ func (m *Mirror) Forsook() uint64 { return m.failures.Load() }
 // Forsaken returns the tables that are not followed any more, by OID, with the reason. It may wait for the current
 // batch.
 func (m *Mirror) Forsaken() map[uint32]string {
-	m.tablesMu.RLock()
-	all := make([]*table, 0, len(m.tables))
-	for _, t := range m.tables {
-		all = append(all, t)
-	}
-	m.tablesMu.RUnlock()
 	found := map[uint32]string{}
-	for _, t := range all {
+	for _, t := range m.allTables() {
 		if t.complete.Load() {
 			continue
 		}

@@ -3,6 +3,7 @@ package mirror
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -98,6 +99,13 @@ func (m *Mirror) known(oid uint32) *table {
 	m.tablesMu.RLock()
 	defer m.tablesMu.RUnlock()
 	return m.tables[oid]
+}
+
+// allTables returns the tables, in no particular order.
+func (m *Mirror) allTables() []*table {
+	m.tablesMu.RLock()
+	defer m.tablesMu.RUnlock()
+	return slices.Collect(maps.Values(m.tables))
 }
 
 // restoreTables reads the tables' states.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -174,12 +175,9 @@ func normal(t *testing.T, text []byte) string {
 }
 
 func hasHeader(headers []relay.Header, want relay.Header) bool {
-	for _, h := range headers {
-		if strings.EqualFold(h.Name, want.Name) && h.Value == want.Value {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(headers, func(h relay.Header) bool {
+		return strings.EqualFold(h.Name, want.Name) && h.Value == want.Value
+	})
 }
 
 // ordered sends as a relay does: no call has two messages with the same key.

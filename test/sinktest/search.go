@@ -78,9 +78,7 @@ func (e Engine) search(t *testing.T, filter string, q query.Query) (string, *que
 	var err error
 	q.Filters, err = query.ParseFilters(filter)
 	must(t, err)
-	if q.Size == 0 {
-		q.Size = 100
-	}
+	q.Size = cmp.Or(q.Size, 100)
 	result, err := e.Searcher.Search(t.Context(), q)
 	if err != nil {
 		t.Fatalf("filter %s, text %s: %v", filter, q.Text, err)

@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -57,10 +58,7 @@ type place struct {
 
 // path returns the URL or ARN of the queue, topic, stream or event bus with a name, or of that of the address if it is "".
 func (p *place) path(name string) string {
-	if name == "" {
-		name = p.target
-	}
-	return p.parent + name
+	return p.parent + cmp.Or(name, p.target)
 }
 
 // isFIFO reports whether the queue or topic with a name keeps the order of keys.

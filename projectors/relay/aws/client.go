@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -33,9 +34,7 @@ func connect(ctx context.Context, p *place, address relay.Address, parallel int)
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Region == "" {
-		cfg.Region = "us-east-1" // servers of one's own expect it
-	}
+	cfg.Region = cmp.Or(cfg.Region, "us-east-1") // servers of one's own expect it
 	if address.Endpoint == "" {
 		configured, err := cloudauth.AWSEndpoint(ctx, cfg, p.id)
 		if err != nil {

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -39,9 +40,7 @@ func (a *address) completeEventHubs(problems *relay.URLProblems) {
 		a.warnings = append(a.warnings, "the user and the option sasl have no effect without a connection string as the secret: "+
 			"the login uses the credentials that Azure's tools find")
 	}
-	if a.user == "" {
-		a.user = connectionString
-	}
+	a.user = cmp.Or(a.user, connectionString)
 }
 
 // azureLogin logs in with the credentials that Azure's libraries find on this machine.

@@ -46,12 +46,7 @@ func (p *Pattern) Outside(fields []string) (paths []string) {
 
 // isReplaced reports whether a condition is in no combination.
 func (p *Pattern) isReplaced(c *condition) bool {
-	for _, combination := range p.combinations {
-		if combination.has(c.index) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(p.combinations, func(fields fieldSet) bool { return fields.has(c.index) })
 }
 
 // neededBelow returns a condition that needs a value below the field of c whenever c needs a value.

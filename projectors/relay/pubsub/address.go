@@ -1,6 +1,7 @@
 package pubsub
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -29,10 +30,7 @@ type place struct {
 
 // path returns the path of a topic, or of that of the address if name is "".
 func (p *place) path(name string) string {
-	if name == "" {
-		name = p.topic
-	}
-	return "projects/" + p.project + "/topics/" + name
+	return "projects/" + p.project + "/topics/" + cmp.Or(name, p.topic)
 }
 
 // read checks an address. The error names all problems.

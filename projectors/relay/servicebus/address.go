@@ -1,6 +1,7 @@
 package servicebus
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -34,10 +35,7 @@ type place struct {
 
 // path returns the URL of a queue or topic, or of that of the address if name is "".
 func (p *place) path(name string) string {
-	if name == "" {
-		name = p.entity
-	}
-	return p.namespace + "/" + name
+	return p.namespace + "/" + cmp.Or(name, p.entity)
 }
 
 // read checks an address. The error names all problems, and no secret.

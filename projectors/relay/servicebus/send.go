@@ -2,6 +2,7 @@ package servicebus
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -88,11 +89,8 @@ func (t *target) post(ctx context.Context, m *relay.Message) error {
 }
 
 func (t *target) url(entity, rest string) *url.URL {
-	if entity == "" {
-		entity = t.entity
-	}
 	u := *t.endpoint
-	u.Path += "/" + entity + rest
+	u.Path += "/" + cmp.Or(entity, t.entity) + rest
 	return &u
 }
 

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"crypto/cipher"
 	"encoding/hex"
 	"errors"
@@ -63,9 +64,7 @@ type Store struct {
 
 // Open opens the folder, or makes a new one. Close it.
 func Open(cfg Config) (_ *Store, err error) {
-	if cfg.Cache == 0 {
-		cfg.Cache = defaultCache
-	}
+	cfg.Cache = cmp.Or(cfg.Cache, defaultCache)
 	s := &Store{cfg: cfg, names: map[string]*Key{}, refs: map[Ref]*Key{}, gone: map[Ref]bool{}}
 	defer func() {
 		if err != nil {
