@@ -23,7 +23,7 @@ import (
 func agreement(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	o := newOddThings(t)
 	e := open(t, o.view)
-	o.fill(t, e.Store)
+	fill(t, e.Store, o.view.Hash(), o.docs)
 	t.Run("filters", func(t *testing.T) { o.filters(t, e) })
 	t.Run("sorts", func(t *testing.T) { o.sorts(t, e) })
 	t.Run("rules", func(t *testing.T) { o.rules(t, e) })
@@ -221,7 +221,7 @@ type Lookup func(ctx context.Context, lookup, value string, limit int) (ids []st
 func RunLookups(t *testing.T, open func(t *testing.T, view *views.View) (sink.Store, Lookup)) {
 	o := newOddThings(t)
 	store, lookUp := open(t, o.view)
-	o.fill(t, store)
+	fill(t, store, o.view.Hash(), o.docs)
 	hits := 0
 	for range o.rounds {
 		lookup, like := pick(o.random, o.view.Cache().Lookups), pick(o.random, o.docs)

@@ -21,10 +21,7 @@ const DifferencesVariable = "LANTERNIST_ENGINES_DIR"
 // no failures.
 func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, Shop(t))
-	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
-	must(t, err)
-	put(t, g, 5, shopDocuments()...)
-	must(t, e.Store.Promote(t.Context(), 1))
+	g := fill(t, e.Store, "h", shopDocuments())
 
 	found := func(text string) string {
 		ids, _ := e.search(t, "", query.Query{Text: text})

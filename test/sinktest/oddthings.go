@@ -108,10 +108,11 @@ func (o *oddThings) asked(path string) []string {
 	return o.columns[slices.IndexFunc(o.columns, func(c oddColumn) bool { return c.name == name })].asked
 }
 
-// fill makes the documents the live generation of a store.
-func (o *oddThings) fill(t *testing.T, store sink.Store) {
-	g, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: o.view.Hash(), Epoch: "7-1"})
+// fill makes the documents the live generation of a store, and returns it.
+func fill(t *testing.T, store sink.Store, hash string, docs []views.Document) sink.Generation {
+	g, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: hash, Epoch: "7-1"})
 	must(t, err)
-	put(t, g, 5, o.docs...)
+	put(t, g, 5, docs...)
 	must(t, store.Promote(t.Context(), 1))
+	return g
 }

@@ -31,10 +31,7 @@ type Engine struct {
 // relevance, are left to the engines' own tests.
 func RunSearch(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, Shop(t))
-	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
-	must(t, err)
-	put(t, g, 5, shopDocuments()...)
-	must(t, e.Store.Promote(t.Context(), 1))
+	fill(t, e.Store, "h", shopDocuments())
 	t.Run("filters", e.filters)
 	t.Run("notes", e.notes)
 	t.Run("text", e.text)
@@ -179,25 +176,16 @@ func (e Engine) text(t *testing.T) {
 
 // missingLast checks that a document without a value also comes after those with the greatest and the least integer.
 func (e Engine) missingLast(t *testing.T) {
-	g, err := e.Store.Create(t.Context(), sink.Info{Number: 1, Hash: "h", Epoch: "7-1"})
-	must(t, err)
 	var docs []views.Document
 	for i, items := range []string{``, `{"qty":2147483647}`, `{"qty":-2147483648}`, `{"qty":1},{"qty":3}`, `{"qty":1},{"qty":5}`} {
 		docs = append(docs, views.Document{ID: fmt.Sprintf("%02d", i+1), Body: fmt.Appendf(nil, `{"id":%d,"items":[%s]}`, i+1, items)})
 	}
-	put(t, g, 5, docs...)
-	must(t, e.Store.Promote(t.Context(), 1))
-	for sort, want := range map[string]string{"items.qty,id": "3 4 5 2 1", "-items.qty,id": "2 5 4 3 1"} {
-		keys, err := query.ParseSort(sort)
-		must(t, err)
-		if got, _ := e.search(t, "", query.Query{Sort: keys}); got != want {
-			t.Errorf("%s: got %q, want %q", sort, got, want)
-		}
-	}
+	fill(t, e.Store, "h", docs)
+	e.checkOrders(t, map[string]string{"items.qty,id": "3 4 5 2 1", "-items.qty,id": "2 5 4 3 1"})
 }
 
 func (e Engine) order(t *testing.T) {
-	for sort, want := range map[string]string{
+	e.checkOrders(t, map[string]string{
 		"placed_at":         "1 3 5 7 9 2 4 6 8 10",
 		"-placed_at":        "10 8 6 4 2 9 7 5 3 1",
 		"-status,-total":    "8 5 2 10 7 4 1 9 6 3",
@@ -206,7 +194,13 @@ func (e Engine) order(t *testing.T) {
 		"note.keyword,-id":  "7 2 6 1 10 5 9 4 8 3",
 		"-note.keyword,-id": "9 4 10 5 6 1 7 2 8 3",
 		"-items.qty,id":     "10 9 8 7 6 5 4 3 2 1",
-	} {
+	})
+}
+
+// checkOrders checks that each sort order returns the documents with the given IDs.
+func (e Engine) checkOrders(t *testing.T, orders map[string]string) {
+	t.Helper()
+	for sort, want := range orders {
 		keys, err := query.ParseSort(sort)
 		must(t, err)
 		if got, _ := e.search(t, "", query.Query{Sort: keys}); got != want {
