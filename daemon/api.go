@@ -49,7 +49,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	cfg := roleConfig(n.cfg, n.options, n.source.Lineage())
 	cfg.Reopens = n.reopens
 	parts := httpapi.Parts{
-		Schemas: &schemaAPI{cfg: n.cfg, rules: n.host.rules, stores: n.stores, state: n.state, reconciler: n.reconciler},
+		Schemas: &schemaAPI{rules: n.host.rules, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Changes: n, Source: n.capture, Outages: n.capture,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store, Folds: n.folds,
 		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,

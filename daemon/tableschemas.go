@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/stores"
@@ -22,7 +21,6 @@ import (
 
 // schemaAPI implements httpapi.Schemas.
 type schemaAPI struct {
-	cfg        *config.Config
 	rules      *events.Rules
 	stores     *stores.Stores
 	state      *stateStore

@@ -29,8 +29,6 @@ type schemaCheck struct {
 	source cdc.Config
 	defs   []*views.Definition
 	valid  bool // the configuration and the views were read completely
-
-	compiled []*views.View // set by checkTables
 }
 
 // newSchemaCheck reads and checks the files.
@@ -71,6 +69,5 @@ func (c *schemaCheck) checkTables(ctx context.Context, memory follow.Memory) []*
 	fit := checkFit(ctx, c.cfg, daemon, c.defs, report)
 	c.add(problems, excluded, differences, fit.problems)
 	c.Notes = slices.Concat(notes, excludedNotes, fit.notes)
-	c.compiled = fit.compiled
 	return fit.usable
 }
