@@ -149,8 +149,7 @@ func whatIsDeployed(ctx context.Context, cfg *config.Config, running *daemonQuer
 		return nil, "", err
 	}
 	if len(deployed.Tables) == 0 {
-		against = againstNone
-		return deployed, against, nil
+		return deployed, againstNone, nil
 	}
 	return deployed, againstRecord, nil
 }

@@ -46,14 +46,11 @@ func withState(problems, ofState []kind.Problem) []kind.Problem {
 	return append(problems, ofState...)
 }
 
-func stateProblems(err error) (problems []kind.Problem) {
+func stateProblems(err error) []kind.Problem {
 	if errors.Is(err, journal.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
 		return []kind.Problem{{Where: "journal", What: err.Error(), Fix: "see that journal.url is right and that the server runs"}}
 	}
-	for _, one := range kind.Flatten(err) {
-		problems = append(problems, kind.Problem{Where: "journal", What: one.Error()})
-	}
-	return problems
+	return problemsOf("journal", err)
 }
 
 func stateWarnings(r pgstate.Report) (problems []kind.Problem) {
