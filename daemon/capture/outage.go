@@ -42,6 +42,7 @@ type remedy struct {
 // selfHealing returns a remedy that needs no person. The API promises its first word.
 func selfHealing(text string) remedy { return remedy{text: "nothing: " + text, heals: true} }
 
+// nextRetry is the remedy for an outage that a later attempt may end.
 var nextRetry = selfHealing("the daemon keeps trying; if this lasts, run: lanternist check")
 
 // unusableError has problems of the source that do not end by themselves.

@@ -156,7 +156,7 @@ type Archive struct {
 	Checkpoints Checkpoints `yaml:"checkpoints"`
 }
 
-// Checkpoints says how often the mirror is copied into the archive.
+// Checkpoints configures the copies of the mirror in the archive.
 type Checkpoints struct {
 	// Every is how long after the last copy the next one is made. Default 24h.
 	Every Duration `yaml:"every"`
@@ -164,7 +164,7 @@ type Checkpoints struct {
 	Keep *int `yaml:"keep"`
 }
 
-// Mirror says where the local tables are.
+// Mirror configures the local copy of the tables.
 type Mirror struct {
 	// Dir of the mirror. Default "data/mirror".
 	Dir string `yaml:"dir"`

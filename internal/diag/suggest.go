@@ -35,8 +35,8 @@ func Nearest(word string, candidates []string) (string, bool) {
 	return best, bestDistance >= 0
 }
 
-// Suggestion is ` (did you mean "x"?)` for the nearest candidate, or "" when there is none: ready to be put behind
-// the sentence that names the unknown word.
+// Suggestion returns ` (did you mean "x"?)`, where x is the nearest candidate, or "" if no candidate is near. Callers
+// append it to a message about an unknown word.
 func Suggestion(word string, candidates []string) string {
 	nearest, ok := Nearest(word, candidates)
 	if !ok {

@@ -21,8 +21,9 @@ var errUnescaped = errors.New("not a valid URL: in its user name and password, s
 var errKeywords = errors.New(`not a valid connection string: values with blanks must be in single quotes, as in password='two words', ` +
 	`and \ and ' in them are written \\ and \'`)
 
-// CheckURLs returns an error for text that is not a URL, a list of URLs separated by commas, or a connection string of
-// keywords ("host=db user=app"). The error says how to write it and contains no part of it.
+// CheckURLs checks that the special characters in text are escaped, so that no part of a password is read as something
+// else. Text is a URL, a list of URLs separated by commas, or a connection string of keywords ("host=db user=app").
+// Other text passes. The error explains the correct form and never quotes the text, which may contain a password.
 func CheckURLs(text string) error {
 	if !strings.Contains(text, "://") {
 		if strings.Contains(text, "=") {

@@ -231,7 +231,8 @@ func (c *dispatch) start(ctx context.Context, now time.Time) (wake time.Time) {
 	return time.Time{}
 }
 
-// nextRetry returns the message that is repeated next, and when. It returns nil and the zero time if there is none.
+// nextRetry returns the waiting message whose retry is due first, and the earliest time at which it may be sent. It
+// returns nil and the zero time if no message waits for a retry.
 func (c *dispatch) nextRetry() (next *activeEntry, at time.Time) {
 	for i := range c.active {
 		if a := &c.active[i]; !a.open && (next == nil || a.due.Before(next.due)) {
