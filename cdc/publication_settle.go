@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // When a server decodes a transaction, it caches for each table which publications have it. A transaction that was open
@@ -108,10 +110,7 @@ func publicationEntries(ctx context.Context, conn *pgx.Conn, p *publication, tab
 		columns = `coalesce((SELECT ' (' || string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum) || ')' FROM pg_attribute a
 		                      WHERE a.attrelid = r.prrelid AND a.attnum = ANY(r.prattrs::int2[])), '')`
 	}
-	rows, err := conn.Query(ctx, `SELECT r.prrelid, `+columns+` FROM pg_publication_rel r WHERE r.prpubid = $1 AND r.prrelid = ANY($2::oid[])`, p.oid, oidsOf(tables))
-	if err != nil {
-		return nil, fmt.Errorf("read publication: %w", err)
-	}
+	rows, _ := conn.Query(ctx, `SELECT r.prrelid, `+columns+` FROM pg_publication_rel r WHERE r.prpubid = $1 AND r.prrelid = ANY($2::oid[])`, p.oid, oidsOf(tables)) // ForEachRow returns the error
 	var oid uint32
 	var list string
 	_, err = pgx.ForEachRow(rows, []any{&oid, &list}, func() error {
@@ -153,10 +152,8 @@ func awaitTransactions(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 		case time.Now().After(end):
 			return fmt.Errorf("not done within %s: %w", cfg.CreateTimeout, openNow(ctx, conn))
 		}
-		select {
-		case <-time.After(settleWait):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := backoff.Sleep(ctx, settleWait); err != nil {
+			return err
 		}
 	}
 }

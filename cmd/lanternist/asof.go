@@ -71,13 +71,7 @@ func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *ph
 	}
 	for answer.State == "running" {
 		bar.Set(answer.Unit, answer.Done, answer.Total)
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%w; the daemon goes on with it: lanternist status", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = asofAnswer{}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with it: lanternist status"); err != nil {
 			return nil, err
 		}
 	}
@@ -89,13 +83,7 @@ func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *ph
 
 // refusedInput makes the command exit with exitBadInput if the daemon's answer means that the input is wrong.
 func refusedInput(err error) error {
-	if refused, ok := errors.AsType[*remote.AnswerError](err); ok {
-		switch refused.Status {
-		case http.StatusNotFound, http.StatusConflict, http.StatusUnprocessableEntity, http.StatusNotImplemented:
-			return badInput(err)
-		}
-	}
-	return err
+	return remote.Refusal(err, http.StatusNotFound, http.StatusConflict, http.StatusNotImplemented)
 }
 
 // aloneAsOf builds the view without a running daemon. It runs one in this process until the view is built.

@@ -63,12 +63,8 @@ func (c *replayCmd) Run(a *app) error {
 func (c *replayCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (replayOutcome, error) {
 	path := "/v1/projectors/" + url.PathEscape(c.Projector) + "/replay"
 	query := url.Values{"from": {c.From}}
-	if c.To != "" {
-		query.Set("to", c.To)
-	}
-	if c.DryRun {
-		query.Set("dry_run", "true")
-	}
+	setQuery(query, "to", c.To)
+	setFlag(query, "dry_run", c.DryRun)
 	var answer replayOutcome
 	if err := client.Post(ctx, path+"?"+query.Encode(), &answer); err != nil {
 		return answer, err
@@ -78,13 +74,7 @@ func (c *replayCmd) ask(ctx context.Context, client *remote.Client, bar *output.
 		if answer.State != "running" {
 			return answer, nil
 		}
-		select {
-		case <-ctx.Done():
-			return answer, fmt.Errorf("%w; the daemon goes on with the replay", context.Cause(ctx))
-		case <-time.After(pollEvery):
-		}
-		answer = replayOutcome{}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with the replay"); err != nil {
 			return answer, err
 		}
 	}

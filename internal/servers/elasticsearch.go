@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -55,19 +56,16 @@ func StartElasticsearch(ctx context.Context, h *Host, opts ElasticsearchOptions)
 		return nil, err
 	}
 	n := node{distribution: dist, dir: dir, name: "lanternist-" + strings.ToLower(rand.Text()), opts: opts}
-	if n.opts.Heap == "" {
-		n.opts.Heap = "512m"
-	}
+	n.opts.Heap = cmp.Or(n.opts.Heap, "512m")
 	if err := n.layOut(h.Account); err != nil {
 		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
 	return StartDaemon(ctx, h, Spec{
 		Name:        "elasticsearch",
+		Dir:         dir,
 		Ports:       2,
 		Command:     n.command,
 		Ready:       n.ready,
-		URL:         func(ports []int) string { return "http://" + Loopback(ports[0]) },
-		StopSignal:  syscall.SIGTERM,
 		EndSignal:   syscall.SIGTERM, // the JVM removes its attach socket from /tmp
 		DeathSignal: syscall.SIGKILL, // of the launcher; see command
 		ReadyWithin: 10 * time.Minute,
@@ -133,13 +131,12 @@ func (n node) command(ports []int) *exec.Cmd {
 		args = append(args, "-E"+setting)
 	}
 	cmd := exec.Command(n.program(), args...)
-	cmd.Dir = n.dir
-	cmd.Env = append(ServiceEnv(n.dir),
-		n.variable("PATH_CONF")+"="+n.path("config"),
-		n.variable("TMPDIR")+"="+n.path("tmp"),
-		n.variable("JAVA_OPTS")+"="+n.javaOptions(),
-		"CLI_JAVA_OPTS=-XX:-UsePerfData -Djava.io.tmpdir="+n.path("tmp")+" "+quickCompiler,
-	)
+	cmd.Env = []string{
+		n.variable("PATH_CONF") + "=" + n.path("config"),
+		n.variable("TMPDIR") + "=" + n.path("tmp"),
+		n.variable("JAVA_OPTS") + "=" + n.javaOptions(),
+		"CLI_JAVA_OPTS=-XX:-UsePerfData -Djava.io.tmpdir=" + n.path("tmp") + " " + quickCompiler,
+	}
 	if n.java != "" {
 		cmd.Env = append(cmd.Env, n.variable("JAVA_HOME")+"="+n.java)
 	}
