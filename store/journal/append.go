@@ -40,7 +40,7 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 		return 0, fmt.Errorf("append: %w: %w", ErrBroken, j.broken)
 	}
 	j.mu.RLock()
-	last, closed := j.head, j.closed
+	last, closed, forgets := j.head, j.closed, j.forgets
 	j.mu.RUnlock()
 	if closed {
 		return 0, fmt.Errorf("append: %w", ErrClosed)
@@ -82,6 +82,7 @@ func (j *Journal) append(ctx context.Context, parts []Part, bounded bool) (event
 	j.grown.Notify()
 	j.reached(false)
 	j.mu.Unlock()
+	j.summarize(batch, forgets)
 	if !bounded {
 		return batch.Last(), nil
 	}

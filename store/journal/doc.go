@@ -10,7 +10,8 @@
 //   - A batch is durable when Append returns, and one batch follows the other without a hole.
 //   - Offsets only grow, and so do (CommitLSN, ordinal): each event of each transaction is in the journal
 //     once, in commit order. An event that comes again is refused with ErrOutOfOrder.
-//   - Damage and holes are found when read and reported as an exact range of batches. Nothing is skipped.
+//   - Damage and holes are found when read and reported as an exact range of batches. Only a Search skips batches,
+//     and only those that cannot have what it selects.
 //   - What an active reader still needs is not trimmed. When the size bound is reached, Append logs an error and waits.
 //
 // DESIGN.md in this folder describes the format, the assumptions about the machine and what the decisions cost.

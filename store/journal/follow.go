@@ -35,6 +35,7 @@ func (j *Journal) Follow(ctx context.Context, sequence uint64) (*Batch, error) {
 			return nil, fmt.Errorf("follow batch %d: %w", sequence, err)
 		}
 		if j.accept(b, forgets) {
+			j.summarize(b, forgets)
 			return b, nil
 		}
 	}

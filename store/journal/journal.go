@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -47,6 +48,11 @@ type Journal struct {
 
 	forgets   uint64       // how often Forget was called
 	forgotten event.Offset // the end of the journal at the last call of Forget
+
+	summaries  []*Summary    // in order; guarded by mu
+	summarized int           // their bytes; guarded by mu
+	newest     *summarizer   // has the batches after settled; may be nil
+	settled    atomic.Uint64 // the last sequence that newest will not summarize
 }
 
 // Head describes the end of the journal: its last event, and how much of the last transaction is stored.
@@ -78,6 +84,7 @@ func open(ctx context.Context, engine Log, schemas Schemas, cfg Config, follows 
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
 	j.trimAt = j.head.end() + cfg.trimStep()
+	j.settled.Store(j.head.sequence)
 	return j, nil
 }
 

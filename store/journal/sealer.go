@@ -76,11 +76,11 @@ func (d *decoder) open(e *event.Event) error {
 	return nil
 }
 
-// Forget drops the batches in memory, so that later reads get what is stored. It is called after keys were erased.
+// Forget drops the batches and summaries in memory, so that reads get what is stored. It is called after an erasure.
 func (j *Journal) Forget() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.recent = ring{limit: j.recent.limit}
+	j.recent, j.summaries, j.summarized = ring{limit: j.recent.limit}, nil, 0
 	j.forgets, j.forgotten = j.forgets+1, j.head.head().Offset
 }
 

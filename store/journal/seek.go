@@ -3,6 +3,7 @@ package journal
 import (
 	"context"
 	"fmt"
+	"sort"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -39,6 +40,32 @@ func (j *Journal) SeekTime(ctx context.Context, t time.Time) (event.Offset, erro
 		return 0, fmt.Errorf("seek time %s: %w", t.UTC().Format(time.RFC3339Nano), err)
 	}
 	return offset, nil
+}
+
+// TransactionOf returns the transaction of a part with events, as its last part has it, and the offset of its first
+// event. The journal must have its end. The error is a TrimmedError if its beginning has been trimmed.
+func (j *Journal) TransactionOf(ctx context.Context, p *Part) (tx event.Transaction, first event.Offset, err error) {
+	tx, first = p.Transaction, p.Events[0].Offset
+	if !p.Complete {
+		sequence, err := j.search(ctx, first.Sequence(), j.Head().Offset.Sequence(), func(h *header) bool { return h.endLSN > p.CommitLSN })
+		if err != nil {
+			return tx, 0, err
+		}
+		b, err := j.Read(ctx, sequence)
+		if err != nil {
+			return tx, 0, err
+		}
+		for i := range b.Parts {
+			if b.Parts[i].CommitLSN == p.CommitLSN {
+				tx = b.Parts[i].Transaction
+			}
+		}
+	}
+	if p.First != 0 {
+		first, err = j.SeekLSN(ctx, p.CommitLSN)
+		first++
+	}
+	return tx, first, err
 }
 
 // seek finds the first batch for which contains is true, and returns the offset just before its first part for which
@@ -94,6 +121,15 @@ func (j *Journal) search(ctx context.Context, from, to uint64, holds func(*heade
 			return j.searchArchived(ctx, from, min(to, first.sequence), holds)
 		}
 	}
+	j.mu.RLock()
+	i := sort.Search(len(j.summaries), func(i int) bool { return holds(&j.summaries[i].end) })
+	if i < len(j.summaries) {
+		to = min(to, max(from, j.summaries[i].Last))
+	}
+	if i > 0 {
+		from = max(from, min(to, j.summaries[i-1].Last+1))
+	}
+	j.mu.RUnlock()
 	for from < to {
 		middle := from + (to-from)/2
 		j.mu.RLock()

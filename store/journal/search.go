@@ -1,0 +1,112 @@
+package journal
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
+)
+
+// Values selects the rows that have these texts, by the index of their column. An empty text selects any value.
+type Values map[int]string
+
+// Search finds the events of certain rows, and passes over the batches that have none. It may select more events than
+// were asked for, but never fewer. It is not safe for concurrent use.
+type Search struct {
+	journal *Journal
+	rows    func(*row.Schema) ([]Values, bool)
+	tables  map[*row.Schema]*sought
+	hit     *Summary // the last one that may have a match
+	hasher  hasher
+}
+
+// sought is what a search selects of one definition of a table.
+type sought struct {
+	all     bool
+	columns []bool
+	rows    map[uint64][][]uint64 // the hashes of each Values, by the last of them
+}
+
+// Search returns a search for the changes whose row has any of some Values, before or after. rows returns them for a
+// definition of a table, or false if no event of it is wanted. It is called with nil for messages and gaps, but the
+// context of a transaction never matches.
+//
+// A change of a wanted table always matches if its rows are not fully known. That applies to truncations, to recovered
+// changes, and to rows with unchanged or erased values.
+func (j *Journal) Search(rows func(*row.Schema) ([]Values, bool)) *Search {
+	return &Search{journal: j, rows: rows, tables: map[*row.Schema]*sought{}}
+}
+
+func (s *Search) table(schema *row.Schema) *sought {
+	if t, known := s.tables[schema]; known {
+		return t
+	}
+	rows, wanted := s.rows(schema)
+	t := &sought{all: wanted && schema == nil}
+	s.tables[schema] = t
+	if !wanted || t.all {
+		return t
+	}
+	t.columns, t.rows = make([]bool, len(schema.Columns)), map[uint64][][]uint64{hashValue(schema, unknownColumn, nil): {nil}}
+	for _, values := range rows {
+		var hashes []uint64
+		for _, column := range slices.Sorted(maps.Keys(values)) {
+			if text := values[column]; text != "" && column >= 0 && isSummarized(schema, column) {
+				t.columns[column], hashes = true, append(hashes, hashValue(schema, column, []byte(text)))
+			}
+		}
+		if t.all = len(hashes) == 0; t.all {
+			break
+		}
+		last := hashes[len(hashes)-1]
+		t.rows[last] = append(t.rows[last], hashes)
+	}
+	return t
+}
+
+// hasRow reports whether a set has all hashes of one of the rows that end with a hash.
+func (t *sought) hasRow(last uint64, has func(uint64) bool) bool {
+	lacks := func(hash uint64) bool { return !has(hash) }
+	return slices.ContainsFunc(t.rows[last], func(hashes []uint64) bool { return !slices.ContainsFunc(hashes, lacks) })
+}
+
+// Matches reports whether the search selects an event.
+func (s *Search) Matches(ev *event.Event) bool {
+	t, h := s.table(ev.Schema), &s.hasher
+	if t.all || t.rows == nil {
+		return t.all && !ev.GivesContext()
+	}
+	h.hashes = h.hashes[:0]
+	h.add(ev, t.columns)
+	has := func(hash uint64) bool { return slices.Contains(h.hashes, hash) }
+	return slices.ContainsFunc(h.hashes, func(hash uint64) bool { return t.hasRow(hash, has) })
+}
+
+// Excluded returns a summary that has a batch and shows that none of its events matches. It returns nil if the batch
+// must be read. A missing summary is made in the direction of the search; read is how many batches that took. The
+// errors are those of Read.
+func (s *Search) Excluded(ctx context.Context, sequence uint64, backward bool) (excluded *Summary, read int, err error) {
+	if s.hit != nil && s.hit.First <= sequence && sequence <= s.hit.Last {
+		return nil, 0, nil
+	}
+	summary, read, err := s.journal.summary(ctx, sequence, backward)
+	if summary != nil && slices.ContainsFunc(summary.schemas, func(schema *row.Schema) bool { return s.table(schema).mayBeIn(summary) }) {
+		s.hit, summary = summary, nil
+	}
+	return summary, read, err
+}
+
+func (t *sought) mayBeIn(s *Summary) bool {
+	has := func(hash uint64) bool {
+		slot, _ := s.slot(hash)
+		return *slot != 0
+	}
+	for last := range t.rows {
+		if has(last) && t.hasRow(last, has) {
+			return true
+		}
+	}
+	return t.all
+}
