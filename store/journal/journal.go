@@ -49,7 +49,7 @@ type Journal struct {
 	forgets   uint64       // how often Forget was called
 	forgotten event.Offset // the end of the journal at the last call of Forget
 
-	summaries  []*Summary    // in order; guarded by mu
+	summaries  []*Summary    // in order; guarded by mu, and copied for each change
 	summarized int           // their bytes; guarded by mu
 	newest     *summarizer   // has the batches after settled; may be nil
 	settled    atomic.Uint64 // the last sequence that newest will not summarize

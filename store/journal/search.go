@@ -18,7 +18,7 @@ type Search struct {
 	journal *Journal
 	rows    func(*row.Schema) ([]Values, bool)
 	tables  map[*row.Schema]*sought
-	hit     *Summary // the last one that may have a match
+	hit     *Summary // the last one whose batches must be read
 	hasher  hasher
 }
 
@@ -27,6 +27,7 @@ type sought struct {
 	all     bool
 	columns []bool
 	rows    map[uint64][][]uint64 // the hashes of each Values, by the last of them
+	lasts   []uint64              // the keys of rows, which are faster to go through
 }
 
 // Search returns a search for the changes whose row has any of some Values, before or after. rows returns them for a
@@ -63,6 +64,7 @@ func (s *Search) table(schema *row.Schema) *sought {
 		last := hashes[len(hashes)-1]
 		t.rows[last] = append(t.rows[last], hashes)
 	}
+	t.lasts = slices.Collect(maps.Keys(t.rows))
 	return t
 }
 
@@ -84,18 +86,30 @@ func (s *Search) Matches(ev *event.Event) bool {
 	return slices.ContainsFunc(h.hashes, func(hash uint64) bool { return t.hasRow(hash, has) })
 }
 
-// Excluded returns a summary that has a batch and shows that none of its events matches. It returns nil if the batch
-// must be read. A missing summary is made in the direction of the search; read is how many batches that took. The
-// errors are those of Read.
-func (s *Search) Excluded(ctx context.Context, sequence uint64, backward bool) (excluded *Summary, read int, err error) {
+// Excluded goes from a batch in a direction while summaries show that no event matches, but not below the batch lowest.
+// It returns the last of these summaries, or nil if the batch must be read. It makes at most one missing summary; read
+// is how many batches that took. The errors are those of Read.
+func (s *Search) Excluded(ctx context.Context, sequence, lowest uint64, backward bool) (last *Summary, read int, err error) {
 	if s.hit != nil && s.hit.First <= sequence && sequence <= s.hit.Last {
 		return nil, 0, nil
 	}
-	summary, read, err := s.journal.summary(ctx, sequence, backward)
-	if summary != nil && slices.ContainsFunc(summary.schemas, func(schema *row.Schema) bool { return s.table(schema).mayBeIn(summary) }) {
-		s.hit, summary = summary, nil
+	all, i, read, err := s.journal.summariesAt(ctx, sequence, backward)
+	for i >= 0 && i < len(all) && all[i].First <= sequence && sequence <= all[i].Last {
+		next := all[i]
+		if last != nil && next.Oldest.CommitLSN == 0 { // so that last has the oldest transaction
+			break
+		}
+		if next.First < lowest || slices.ContainsFunc(next.schemas, func(schema *row.Schema) bool { return s.table(schema).mayBeIn(next) }) {
+			s.hit = next
+			break
+		}
+		if last = next; backward {
+			i, sequence = i-1, next.First-1
+		} else {
+			i, sequence = i+1, next.Last+1
+		}
 	}
-	return summary, read, err
+	return last, read, err
 }
 
 func (t *sought) mayBeIn(s *Summary) bool {
@@ -103,10 +117,5 @@ func (t *sought) mayBeIn(s *Summary) bool {
 		slot, _ := s.slot(hash)
 		return *slot != 0
 	}
-	for last := range t.rows {
-		if has(last) && t.hasRow(last, has) {
-			return true
-		}
-	}
-	return t.all
+	return t.all || slices.ContainsFunc(t.lasts, func(last uint64) bool { return has(last) && t.hasRow(last, has) })
 }

@@ -33,17 +33,24 @@ func searchOrder(j *journal.Journal, id int) *journal.Search {
 // candidates returns the batches that a search must read, and how many it has read for summaries.
 func candidates(t *testing.T, j *journal.Journal, s *journal.Search, order []int) (must map[uint64]bool, read int) {
 	t.Helper()
-	must = map[uint64]bool{}
+	must, passed := map[uint64]bool{}, map[uint64]bool{}
 	for _, i := range order {
 		sequence := j.First() + uint64(i)
-		excluded, n, err := s.Excluded(t.Context(), sequence, i%2 == 0)
+		excluded, n, err := s.Excluded(t.Context(), sequence, 0, i%2 == 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if read += n; excluded == nil {
 			must[sequence] = true
-		} else if sequence < excluded.First || sequence > excluded.Last {
-			t.Fatalf("batch %d has the summary of %d to %d", sequence, excluded.First, excluded.Last)
+			continue
+		}
+		for at := min(sequence, excluded.First); at <= max(sequence, excluded.Last); at++ {
+			passed[at] = true
+		}
+	}
+	for sequence := range must {
+		if passed[sequence] {
+			t.Errorf("batch %d must be read, but was passed over", sequence)
 		}
 	}
 	return must, read
@@ -104,7 +111,7 @@ func TestSummariesAndRetention(t *testing.T) {
 	if count, _ := j.Summaries(); j.First() < 10 || count > int(j.Head().Offset.Sequence()-j.First())+2 {
 		t.Errorf("%d summaries for the batches from %d on", count, j.First())
 	}
-	if excluded, _, err := searchOrder(j.Journal, 5).Excluded(t.Context(), j.First()-1, false); excluded != nil || err != nil {
+	if excluded, _, err := searchOrder(j.Journal, 5).Excluded(t.Context(), j.First()-1, 0, false); excluded != nil || err != nil {
 		t.Errorf("a trimmed batch is passed over: %v, %v", excluded, err)
 	}
 }
@@ -118,10 +125,10 @@ func TestSummariesOfDamagedBatches(t *testing.T) {
 	j = cold(t, j, dir, journal.Config{})
 	j.engine.flip(4)
 	search := searchOrder(j.Journal, 5)
-	if excluded, _, err := search.Excluded(t.Context(), 1, false); err != nil || excluded != nil && excluded.Last != 3 {
+	if excluded, _, err := search.Excluded(t.Context(), 1, 0, false); err != nil || excluded != nil && excluded.Last != 3 {
 		t.Errorf("before the damage: %+v, %v", excluded, err)
 	}
-	if _, _, err := search.Excluded(t.Context(), 4, false); !errors.Is(err, journal.ErrCorrupt) {
+	if _, _, err := search.Excluded(t.Context(), 4, 0, false); !errors.Is(err, journal.ErrCorrupt) {
 		t.Errorf("at the damage: %v", err)
 	}
 }

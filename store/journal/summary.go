@@ -166,11 +166,10 @@ func (j *Journal) keep(m *summarizer) *Summary {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if i := j.summaryFrom(s.First); m.forgets == j.forgets && (i == len(j.summaries) || j.summaries[i].First > s.Last) {
-		j.summaries, j.summarized = slices.Insert(j.summaries, i, s), j.summarized+s.memory()
+		j.summaries, j.summarized = slices.Insert(slices.Clip(j.summaries), i, s), j.summarized+s.memory()
 	}
 	for len(j.summaries) > 0 && (j.summarized > summariesBytes || j.summaries[0].Last < first) {
-		j.summarized -= j.summaries[0].memory()
-		j.summaries[0], j.summaries = nil, j.summaries[1:]
+		j.summaries, j.summarized = j.summaries[1:], j.summarized-j.summaries[0].memory()
 	}
 	return s
 }
@@ -196,30 +195,30 @@ func (j *Journal) summarize(b *Batch, forgets uint64) {
 	}
 }
 
-// summary returns the summary that has a batch, or nil if the batch is too new or too old. If there is none in memory,
-// it makes one of this batch and the next ones in a direction, and returns how many it has read.
-func (j *Journal) summary(ctx context.Context, sequence uint64, backward bool) (s *Summary, read int, err error) {
+// summariesAt returns some summaries in order, and the index of the one that has a batch. It returns none if the batch
+// is too new or too old. A missing one is made of the next batches in a direction; read is their number.
+func (j *Journal) summariesAt(ctx context.Context, sequence uint64, backward bool) (all []*Summary, i, read int, err error) {
 	low, high := j.First(), j.settled.Load()
 	if sequence < low || sequence > high {
-		return nil, 0, nil
+		return nil, 0, 0, nil
 	}
 	j.mu.RLock()
-	i, forgets := j.summaryFrom(sequence), j.forgets
-	if i > 0 {
-		low = max(low, j.summaries[i-1].Last+1)
-	}
-	if i < len(j.summaries) {
-		s, high = j.summaries[i], min(high, j.summaries[i].First-1)
-	}
+	all, i, forgets := j.summaries, j.summaryFrom(sequence), j.forgets
 	j.mu.RUnlock()
-	if s != nil && s.First <= sequence {
-		return s, 0, nil
+	if i < len(all) && all[i].First <= sequence {
+		return all, i, 0, nil
+	}
+	if i < len(all) {
+		high = min(high, all[i].First-1)
+	}
+	if i > 0 {
+		low = max(low, all[i-1].Last+1)
 	}
 	m := newSummarizer(sequence, forgets)
 	for ; low <= sequence && sequence <= high && m.fits(1); read++ {
 		b, err := j.Read(ctx, sequence)
 		if err != nil && read == 0 {
-			return nil, 0, err
+			return nil, 0, 0, err
 		}
 		if err != nil || !m.fits(b.Len()) { // the error comes again if the search gets that far
 			break
@@ -229,5 +228,5 @@ func (j *Journal) summary(ctx context.Context, sequence uint64, backward bool) (
 			sequence -= 2
 		}
 	}
-	return j.keep(m), read, nil
+	return []*Summary{j.keep(m)}, 0, read, nil
 }
