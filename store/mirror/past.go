@@ -29,6 +29,7 @@ type Past struct {
 	loadedBy time.Time     // the newest of all tables'; zero if one is unknown
 	key      []byte
 	entry    []byte
+	offset   event.Offset // of the change that is being undone
 }
 
 // undone has what a Past shows in place of the snapshot. The keys are those of the database; a nil value means that the
@@ -36,12 +37,60 @@ type Past struct {
 type undone struct {
 	entries any // see entriesOf
 	tables  map[uint32]*undoneTable
+	lookups []Lookup
+	sought  map[string]bool // the keys and prefixes of lookups
+	byEntry bool            // the next row is read for an entry of an index, whose lookup covers it
+}
+
+type undoneEntry struct {
+	value  []byte
+	offset event.Offset // of the oldest undone change of the key
+}
+
+// Lookup is a read of the rows of a table that have certain values.
+type Lookup struct {
+	OID    uint32
+	index  *index // nil for a prefix of the primary key
+	values [][]byte
+}
+
+// Values returns the texts that such rows have in a definition of the table, by the index of their column. Columns
+// that the lookup compares in another form are missing. The text of a null is empty.
+func (l Lookup) Values(s *row.Schema) map[int]string {
+	values := map[int]string{}
+	for i, text := range l.values {
+		switch {
+		case l.index == nil && i < len(s.Key):
+			values[s.Key[i]] = string(text)
+		case l.index != nil && !l.index.Several() && l.index.Form(i).Plain():
+			values[l.index.origins(s)[i].at] = string(text)
+		}
+	}
+	return values
+}
+
+// Lookups returns the different lookups of the Past's tables so far, the oldest first. The result of a lookup only
+// depends on the changes whose row has its values, before or after. Other changes need not be undone for it.
+func (p *Past) Lookups() []Lookup { return p.undone.lookups }
+
+// note records the lookup of a key of the database, or of a prefix.
+func (u *undone) note(oid uint32, key []byte) {
+	if u.tables[oid] == nil || u.sought[string(key)] {
+		return
+	}
+	l := Lookup{OID: oid, values: row.SplitKey(bytes.Clone(key[prefixLen:]))}
+	for _, ix := range u.tables[oid].indexes {
+		if bytes.HasPrefix(key, appendPrefix(nil, spaceIndex, ix.ID)) {
+			l.index = ix
+		}
+	}
+	u.sought[string(key)], u.lookups = true, append(u.lookups, l)
 }
 
 // entriesOf returns u.entries with its concrete type. A field of that type would make every importer compile its
 // methods again. An interface with these methods would move the visitors of all scans to the heap.
-func entriesOf(u *undone) *btreemap.BTreeMap[[]byte, []byte] {
-	return u.entries.(*btreemap.BTreeMap[[]byte, []byte])
+func entriesOf(u *undone) *btreemap.BTreeMap[[]byte, undoneEntry] {
+	return u.entries.(*btreemap.BTreeMap[[]byte, undoneEntry])
 }
 
 // undoneTable is a table whose changes are undone.
@@ -62,7 +111,7 @@ const entryBytes = 64
 func (s *Snapshot) Past(oids []uint32) (*Past, error) {
 	p := &Past{Snapshot: s}
 	timed := true
-	u := &undone{entries: btreemap.New[[]byte, []byte](32, bytes.Compare), tables: map[uint32]*undoneTable{}}
+	u := &undone{entries: btreemap.New[[]byte, undoneEntry](32, bytes.Compare), tables: map[uint32]*undoneTable{}, sought: map[string]bool{}}
 	for _, oid := range oids {
 		state, err := s.table(oid)
 		if err != nil {
@@ -124,7 +173,7 @@ func (p *Past) Unknown() (n int) {
 	return n
 }
 
-// Undo undoes a change that was read from the journal. It must be the newest change of its table that is not undone.
+// Undo undoes a change that was read from the journal. If several change a row, the one with the lowest offset counts.
 // Changes of tables that the Past does not have are ignored. If the event lacks the previous row, reading the table is
 // an error from then on.
 func (p *Past) Undo(ev *event.Event) error {
@@ -148,6 +197,7 @@ func (p *Past) Undo(ev *event.Event) error {
 			ErrNotKnown, t.name, ev.Transaction.CommitLSN)
 		return nil
 	}
+	p.offset = ev.Offset
 	if err := p.undo(t, ev); err != nil {
 		return fmt.Errorf("undo %s of %s in transaction %s, change %d: %w",
 			opName(ev.Op), ev.Schema.QualifiedName(), ev.Transaction.CommitLSN, ev.Ordinal, err)
@@ -253,10 +303,14 @@ func (p *Past) reindexComputed(ix *index, columns []origin, ev *event.Event, old
 	}
 }
 
-// set makes value what the Past shows under key.
+// set makes value what the Past shows under key, unless an older change has set it.
 func (p *Past) set(key, value []byte) {
-	_, old, replaced := entriesOf(p.undone).ReplaceOrInsert(key, value)
-	p.bytes += len(value) - len(old)
+	_, old, replaced := entriesOf(p.undone).ReplaceOrInsert(key, undoneEntry{value, p.offset})
+	if replaced && old.offset < p.offset {
+		entriesOf(p.undone).ReplaceOrInsert(key, old)
+		return
+	}
+	p.bytes += len(value) - len(old.value)
 	if !replaced {
 		p.bytes += len(key) + entryBytes
 	}
@@ -288,29 +342,34 @@ func (u *undone) known(oid uint32) error {
 
 // get returns the value that is shown under a key. held reports whether it replaces what the snapshot has.
 func (u *undone) get(oid uint32, key []byte) (value []byte, held bool, err error) {
+	if !u.byEntry {
+		u.note(oid, key)
+	}
+	u.byEntry = false
 	if err := u.known(oid); err != nil {
 		return nil, false, err
 	}
-	_, value, held = entriesOf(u).Get(key)
-	return value, held, nil
+	_, entry, held := entriesOf(u).Get(key)
+	return entry.value, held, nil
 }
 
 // merge calls each for everything that is shown from lower up to upper. c is at the snapshot's first key of this range.
 func (u *undone) merge(oid uint32, c *cursor, lower, upper []byte, each func(key, value []byte) error) error {
+	u.note(oid, lower)
 	if err := u.known(oid); err != nil {
 		return err
 	}
-	for key, value := range entriesOf(u).Ascend(btreemap.GE(lower), btreemap.LT(upper)) {
+	for key, entry := range entriesOf(u).Ascend(btreemap.GE(lower), btreemap.LT(upper)) {
 		if err := c.forward(key, each); err != nil {
 			return err
 		}
 		if c.valid() && bytes.Equal(c.it.Key(), key) {
 			c.next()
 		}
-		if value == nil {
+		if entry.value == nil {
 			continue
 		}
-		if err := each(key, value); err != nil {
+		if err := each(key, entry.value); err != nil {
 			return err
 		}
 	}

@@ -175,6 +175,9 @@ func (s *Snapshot) Lookup(ix Index, values []byte, visit func(key []byte, rec Re
 }
 
 func (s *Snapshot) visitRowOfEntry(ix Index, key []byte, visit func(key []byte, rec Record) error) error {
+	if s.undone != nil {
+		s.undone.byEntry = true
+	}
 	found, err := s.Visit(ix.OID, key, visit)
 	if err == nil && !found {
 		return fmt.Errorf("%w: index %v has an entry for row %s, which does not exist", ErrCorrupt, ix, printKey(key))
