@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors/asof"
@@ -60,21 +61,29 @@ func (s *Service) Changes(ctx context.Context, v *views.View, id string, r Range
 	if r.Until != 0 {
 		to.offset = min(to.offset, r.Until)
 	}
-	if err := w.to(ctx, to.offset); err != nil {
+	err = w.to(ctx, &transaction{}, to.offset)
+	if err == nil && r.Until != 0 && w.reached.CommitLSN != 0 { // a caller may name an offset inside a transaction
+		if to.offset, err = s.journal.SeekLSN(ctx, w.reached.CommitLSN); err == nil {
+			err = w.to(ctx, &transaction{}, to.offset)
+		}
+	}
+	if err != nil {
 		return nil, w.explain(to, err)
 	}
-	after, err := w.compose()
+	after, err := w.compose(ctx)
 	if err != nil {
 		return nil, w.explain(to, err)
 	}
 	page = &Page{}
-	err = w.changes(ctx, after, from, r.Limit, page)
+	if err = w.changes(ctx, after, from, r.Limit, page); errors.Is(err, journal.ErrTrimmed) {
+		err = io.EOF
+	}
 	if page.Next == 0 && (err == nil || errors.Is(err, io.EOF)) { // a drop has no event at which the walk would end
 		err = cmp.Or(w.checkDrops(*cmp.Or(r.From, &asof.Moment{})), err)
 	}
 	if page.Next == 0 && (err == nil || errors.Is(err, io.EOF) || errors.Is(err, mirror.ErrNotKnown)) {
 		// The changes of a replaced column are null before and after, so the walk has not stopped at them.
-		oldest := asof.Moment{Time: w.reached}
+		oldest := asof.Moment{Time: w.reached.CommitTime}
 		err = cmp.Or(asof.CheckReplacements(ctx, w.mirror, w.journal, w.tenant(), oldest, max(from, w.next)), err)
 	}
 	page.EndSummary = summarize(err)
@@ -108,38 +117,21 @@ func (s *Service) ends(ctx context.Context, v *views.View, from, to *asof.Moment
 func (w *walk) changes(ctx context.Context, after Document, from event.Offset, limit int, page *Page) error {
 	bytes := 0
 	for {
-		at, err := w.at(ctx)
-		if err != nil {
-			return err
-		}
-		w.next = at
 		full := len(page.Changes) == limit || bytes > w.cfg.Page
-		switch {
-		case at == 0:
-			return io.EOF
-		case at <= from:
-			return nil
-		case full && w.admit == nil:
-			page.Next = at
+		if full && w.admit == nil && w.at > from {
+			page.Next = w.at
 			return nil
 		}
-		known := w.past.Unknown()
-		tx, err := w.back(ctx)
-		if err != nil {
+		tx, err := w.back(ctx, from)
+		if tx == nil || err != nil {
 			return err
 		}
-		if err := w.checkDrops(asof.Moment{LSN: tx.CommitLSN}); err != nil {
-			return err
-		}
-		if len(tx.types) == 0 && w.past.Unknown() == known {
-			continue
-		}
-		before, err := w.compose()
+		before, err := w.compose(ctx)
 		if err != nil {
 			return err
 		}
 		if !before.same(&after) {
-			if err := w.checkBefore(ctx, tx, at); err != nil {
+			if err := w.checkBefore(ctx, tx); err != nil {
 				return err
 			}
 			if full { // only now is it known that another visible change follows
@@ -153,17 +145,44 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 	}
 }
 
-// checkBefore returns asof.ErrUnavailable if the state before a transaction, which ends at last, must not be listed.
+// back goes back until it has undone a transaction that may have changed the document. It returns nil at the offset
+// from, and io.EOF at the beginning of the journal.
+func (w *walk) back(ctx context.Context, from event.Offset) (*transaction, error) {
+	for tx := new(transaction); ; {
+		w.next = w.at
+		p, err := w.previous(ctx, from)
+		if p == nil {
+			w.next = w.at
+			return nil, err
+		}
+		unknown := w.past.Unknown()
+		w.past.Before(p.CommitLSN)
+		if err = w.checkDrops(asof.Moment{LSN: p.CommitLSN}); err == nil && w.past.Unknown() != unknown {
+			_, err = w.composeKnown() // it fails if the document has rows of a table that was loaded then
+			unknown = w.past.Unknown()
+		}
+		if err = cmp.Or(err, w.undo(tx, p)); err != nil {
+			return nil, err
+		}
+		if len(tx.types) == 0 && w.past.Unknown() == unknown {
+			continue
+		}
+		if tx.Transaction, tx.offset, err = w.journal.TransactionOf(ctx, p); err == nil {
+			err = w.to(ctx, tx, tx.offset-1)
+		}
+		slices.Reverse(tx.types)
+		return tx, err
+	}
+}
+
+// checkBefore returns asof.ErrUnavailable if the state before a transaction must not be listed.
 // Between a migration and its differences, a state may have rows from before the migration. Those must not grant access.
-func (w *walk) checkBefore(ctx context.Context, tx *transaction, last event.Offset) error {
+func (w *walk) checkBefore(ctx context.Context, tx *transaction) error {
 	check := asof.CheckReplacements
 	if w.admit != nil {
 		check = asof.CheckDoubts
 	}
-	if tx.offset != 0 {
-		last = tx.offset - 1
-	}
-	return check(ctx, w.mirror, w.journal, w.tenant(), asof.Moment{Time: tx.CommitTime}, last)
+	return check(ctx, w.mirror, w.journal, w.tenant(), asof.Moment{Time: tx.CommitTime}, tx.offset-1)
 }
 
 // end returns the reason why no older changes are known, if that is what an error means.

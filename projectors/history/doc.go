@@ -3,7 +3,8 @@
 //
 // It stores nothing. The events in the journal have the rows as they were before each change. So the past of a document
 // is composed from the mirror's present snapshot, in which the newest events are undone in memory. It records which
-// rows the document was made of, because only transactions that touched one of them can have changed it.
+// rows the document was made of, because only transactions that touched one of them can have changed it. Changes
+// of other rows are not undone, and a journal.Search passes over the batches that have nothing else.
 //
 // Package asof defines what a moment is, and which transactions belong to it.
 //

@@ -75,7 +75,7 @@ func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 	if at := w.past.Progress(); p.offset > at.Offset && p.LSN == 0 {
 		p.offset, p.LSN = at.Offset, at.LSN
 	}
-	if err := w.to(ctx, p.offset); err != nil {
+	if err := w.to(ctx, &transaction{}, p.offset); err != nil {
 		return nil, w.explain(p, err)
 	}
 	last, err := copies.LastBefore(ctx, w.journal, p.offset)
@@ -93,7 +93,7 @@ func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 		past.LSN = max(past.LSN, at) // nothing was captured between the load and the moment
 	}
 	w.past.Before(past.LSN)
-	if past.Document, err = w.compose(); err != nil {
+	if past.Document, err = w.compose(ctx); err != nil {
 		return nil, w.explain(p, err)
 	}
 	return past, nil

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // world is a database with its journal and mirror, and a service beside them.
 type world struct {
 	*history.Service
-	t       *testing.T
+	t       testing.TB
 	db      *devstack.Database
 	journal *journal.Journal
 	mirror  *mirror.Mirror
@@ -42,13 +42,15 @@ type world struct {
 }
 
 // follow follows tables of a database until the test ends, for a view of them.
-func follow(t *testing.T, db *devstack.Database, definition string, tables ...string) *world {
+func follow(t testing.TB, db *devstack.Database, definition string, tables ...string) *world {
 	t.Helper()
 	ctx, log, dir := t.Context(), slog.New(slog.DiscardHandler), t.TempDir()
 	w := &world{t: t, db: db}
 	cfg := cdc.DefaultConfig()
 	cfg.URL, cfg.Slot, cfg.Publication, cfg.Tables = db.URL(), db.Name(), db.Name(), tables
-	cfg.BatchBytes = 16 << 10 // so that larger transactions come in parts
+	if _, isBenchmark := t.(*testing.B); !isBenchmark {
+		cfg.BatchBytes = 16 << 10 // so that larger transactions come in parts
+	}
 	source, err := cdc.Setup(ctx, cfg)
 	check(t, err)
 	kv, err := control.OpenPebble(filepath.Join(dir, "control"), log)
@@ -70,7 +72,7 @@ func follow(t *testing.T, db *devstack.Database, definition string, tables ...st
 	w.view = w.compile(definition)
 	check(t, w.mirror.EnsureIndexes(ctx, w.view.Indexes()))
 
-	pump := ingest.NewPump(ingest.PumpConfig{Slot: source.ConfirmedFlush, MaxBatch: 32 << 10}, w.reader, w.journal, w.mirror, kv, log)
+	pump := ingest.NewPump(ingest.PumpConfig{Slot: source.ConfirmedFlush, MaxBatch: 2 * cfg.BatchBytes}, w.reader, w.journal, w.mirror, kv, log)
 	loader := ingest.NewLoader(ingest.LoadConfig{Workers: 2}, cfg, registry, w.mirror, w.reader.RequestPosition, log)
 	loader.Add(catalog...)
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))

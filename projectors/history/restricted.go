@@ -37,11 +37,11 @@ func (d *Document) admitted(admit func(body []byte) []byte) Document {
 
 // checkPresent returns ErrID unless a restricted reader may see the document now. A document whose rows are not all known
 // is not visible, because another error would show that it exists.
-func (w *walk) checkPresent() error {
+func (w *walk) checkPresent(ctx context.Context) error {
 	if w.admit == nil {
 		return nil
 	}
-	switch d, err := w.compose(); {
+	switch d, err := w.compose(ctx); {
 	case errors.Is(err, mirror.ErrNotKnown), errors.Is(err, views.ErrMisfit), errors.Is(err, views.ErrIncomplete):
 		return fmt.Errorf("%w: %s", ErrID, err.Error())
 	case err == nil && d.Body == nil:

@@ -27,7 +27,7 @@ var (
 
 // Config bounds the work for one request. Zero fields have their defaults.
 type Config struct {
-	// Events is how many events are processed at most. Default 2,000,000.
+	// Events is how many events are undone at most. Those of other rows do not count. Default 2,000,000.
 	Events int
 	// Bytes is how much memory the rows as they were may take. Default 128 MiB.
 	Bytes int

@@ -180,7 +180,7 @@ func (w *world) retell(id string, all []kept) (changes int) {
 }
 
 // sameDocument compares two documents; "" is none.
-func sameDocument(t *testing.T, what, got, want string) {
+func sameDocument(t testing.TB, what, got, want string) {
 	t.Helper()
 	if (got == "") != (want == "") || got != "" && !jsonscan.Same([]byte(got), []byte(want)) {
 		t.Errorf("%s:\n%s\nand should be\n%s", what, got, want)

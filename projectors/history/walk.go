@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
@@ -18,8 +19,8 @@ import (
 	"github.com/lanternist/lanternist/views/trust"
 )
 
-// walk undoes transactions one by one, the newest first, to compose one document as it was. It is used by one
-// goroutine.
+// walk undoes transactions, the newest first, to compose one document as it was. It only undoes the changes of rows
+// that a composition has looked up. It is used by one goroutine.
 type walk struct {
 	cfg        *Config
 	journal    *journal.Journal
@@ -33,11 +34,14 @@ type walk struct {
 	next       event.Offset             // the newest offset that changes has not undone
 	checkDrops func(asof.Moment) error  // see asof.Service.DropCheck
 
-	sequence uint64         // of the oldest batch that was read
-	parts    []journal.Part // that are undone next, the last one first
-	began    time.Time
-	seen     int       // events that were processed
-	reached  time.Time // commit time of the transaction that was undone last
+	search  *journal.Search // for the changes that are undone
+	sought  int             // how many of the lookups of past the search has
+	at      event.Offset    // the matching events after it are undone
+	batch   *journal.Batch  // that was read last; may be nil
+	parts   []journal.Part  // those of batch that the walk has not passed
+	began   time.Time
+	undone  int               // events
+	reached event.Transaction // that was undone last
 
 	release func() error
 }
@@ -73,19 +77,20 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 	}
 	w = &walk{
 		cfg: &s.cfg, journal: s.journal, mirror: s.mirror, view: v, key: key, past: past, composer: v.Composer(), reads: v.Reads(), admit: s.admit,
-		sequence: past.Progress().Offset.Sequence() + 1, began: time.Now(),
+		at: past.Progress().Offset, began: time.Now(),
 		release: func() error {
 			s.release()
 			return snapshot.Close()
 		},
 	}
+	w.search = w.searchFor(nil)
 	w.composer.Note(w.reads)
 	w.composer.SetContext(ctx)
 	w.checkDrops = func(asof.Moment) error { return nil }
 	if moments, ok := s.moments.(*asof.Service); ok { // Moments is released, and cannot get a method
 		w.checkDrops, err = moments.DropCheck(ctx, v, w.tenant())
 	}
-	if err = cmp.Or(err, w.checkPresent()); err != nil {
+	if err = cmp.Or(err, w.checkPresent(ctx)); err != nil {
 		return nil, errors.Join(err, snapshot.Close())
 	}
 	return w, nil
@@ -96,67 +101,80 @@ func (w *walk) close() error { return w.release() }
 // tenant returns the part of the view that has the document.
 func (w *walk) tenant() *views.View { return w.view.Tenant(w.view.TenantOf(w.view.ID(w.key))) }
 
-// back undoes the newest transaction that is not undone yet. At the beginning of the journal it returns io.EOF.
-func (w *walk) back(ctx context.Context) (*transaction, error) {
-	tx := &transaction{}
-	for begun := false; ; begun = true {
-		for len(w.parts) == 0 {
-			if err := w.load(ctx); begun && errors.Is(err, io.EOF) {
-				return nil, fmt.Errorf("transaction %s begins before the journal does: %w", tx.CommitLSN, io.EOF)
-			} else if err != nil {
-				return nil, err
+// searchFor returns a search for the changes that some lookups depend on.
+func (w *walk) searchFor(lookups []mirror.Lookup) *journal.Search {
+	return w.journal.Search(func(s *row.Schema) (rows []journal.Values, wanted bool) {
+		for _, l := range lookups {
+			if s != nil && l.OID == s.OID {
+				rows = append(rows, l.Values(s))
 			}
 		}
-		p := &w.parts[len(w.parts)-1]
-		w.parts = w.parts[:len(w.parts)-1]
-		if !begun {
-			tx.Transaction, w.reached = p.Transaction, p.CommitTime
-			w.past.Before(p.CommitLSN)
+		return rows, len(rows) > 0
+	})
+}
+
+// previous moves the walk before the previous part with events, and returns it. For batches that have no match, it
+// returns one part without events, with their oldest transaction. It returns nil at the offset floor, and io.EOF at the
+// beginning of the journal.
+func (w *walk) previous(ctx context.Context, floor event.Offset) (*journal.Part, error) {
+	for w.at > floor || floor == 0 {
+		if w.undone > w.cfg.Events || w.past.Bytes() > w.cfg.Bytes || time.Since(w.began) > w.cfg.Time {
+			return nil, fmt.Errorf("%w: %d events, back to %s", ErrTooFar, w.undone, w.reached.CommitTime.UTC().Format(time.RFC3339Nano))
 		}
-		if err := w.undo(tx, p); err != nil {
+		if p, err := w.step(ctx, floor); p != nil || err != nil {
+			return p, err
+		}
+	}
+	return nil, nil
+}
+
+// step is previous within one batch or summary. It returns nil if that has no further part.
+func (w *walk) step(ctx context.Context, floor event.Offset) (*journal.Part, error) {
+	sequence := w.at.Sequence()
+	if sequence < w.journal.First() {
+		return nil, io.EOF
+	}
+	if w.batch == nil || w.batch.Sequence != sequence {
+		excluded, _, err := w.search.Excluded(ctx, sequence, floor.Sequence()+1, true)
+		if err != nil {
 			return nil, err
 		}
-		if p.First == 0 {
-			slices.Reverse(tx.types)
-			return tx, nil
+		if excluded != nil {
+			if w.at = event.NewOffset(excluded.First, 0) - 1; excluded.Oldest.CommitLSN == 0 {
+				return nil, nil
+			}
+			return &journal.Part{Transaction: excluded.Oldest}, nil
+		}
+		if w.batch, err = w.journal.Read(ctx, sequence); err != nil {
+			return nil, err
+		}
+		w.parts = w.batch.Parts
+	}
+	for len(w.parts) > 0 {
+		p := &w.parts[len(w.parts)-1]
+		if len(p.Events) > 0 && p.Events[0].Offset <= floor {
+			w.at = floor
+			return nil, nil
+		}
+		if w.parts = w.parts[:len(w.parts)-1]; len(p.Events) > 0 && p.Events[0].Offset <= w.at {
+			w.at = p.Events[0].Offset - 1
+			return p, nil
 		}
 	}
+	w.at = event.NewOffset(sequence, 0) - 1
+	return nil, nil
 }
 
-// load reads the batch before the oldest one that was read.
-func (w *walk) load(ctx context.Context) error {
-	if w.seen > w.cfg.Events || w.past.Bytes() > w.cfg.Bytes || time.Since(w.began) > w.cfg.Time {
-		return fmt.Errorf("%w: %d events, back to %s", ErrTooFar, w.seen, w.reached.UTC().Format(time.RFC3339Nano))
-	}
-	if w.sequence <= w.journal.First() {
-		return io.EOF
-	}
-	batch, err := w.journal.Read(ctx, w.sequence-1)
-	if errors.Is(err, journal.ErrTrimmed) {
-		return io.EOF
-	}
-	if err != nil {
-		return err
-	}
-	w.sequence--
-	w.parts = append(slices.Clone(batch.Parts), w.parts...)
-	for end := w.past.Progress().Offset; len(w.parts) > 0; w.parts = w.parts[:len(w.parts)-1] {
-		if events := w.parts[len(w.parts)-1].Events; len(events) == 0 || events[0].Offset <= end {
-			break // the mirror has it
-		}
-	}
-	return nil
-}
-
-// undo undoes a part of a transaction.
+// undo undoes the matching events of a part, and notes in tx those that changed what the document was made of.
 func (w *walk) undo(tx *transaction, p *journal.Part) error {
-	w.seen += len(p.Events)
+	w.reached = p.Transaction
+	w.past.Before(p.CommitLSN)
 	for i := range slices.Backward(p.Events) {
 		ev := &p.Events[i]
-		tx.offset = ev.Offset
-		if ev.Schema == nil || !slices.Contains(w.view.Tables(), ev.Schema.OID) {
+		if !w.search.Matches(ev) {
 			continue
 		}
+		w.undone++
 		if p.Recovered {
 			if err := w.endAtLoad(ev); err != nil {
 				return err
@@ -200,43 +218,45 @@ func typeOf(events []event.Event, i int) string {
 	return ev.Type()
 }
 
-// at returns the offset of the last event that is not undone; 0 if the journal has none.
-func (w *walk) at(ctx context.Context) (event.Offset, error) {
+// to goes back until no event after an offset is left, and notes the changes in tx. The offset must be the end of a
+// transaction.
+func (w *walk) to(ctx context.Context, tx *transaction, offset event.Offset) error {
 	for {
-		for _, p := range slices.Backward(w.parts) {
-			if n := len(p.Events); n > 0 {
-				return p.Events[n-1].Offset, nil
-			}
-		}
-		if err := w.load(ctx); errors.Is(err, io.EOF) {
-			return 0, nil
-		} else if err != nil {
-			return 0, err
-		}
-	}
-}
-
-// to goes back until no event after an offset is left. The offset must be the end of a transaction.
-func (w *walk) to(ctx context.Context, offset event.Offset) error {
-	for {
-		at, err := w.at(ctx)
-		if err != nil {
-			return err
-		}
-		if at == 0 { // the journal may have lost what was after it meanwhile
+		p, err := w.previous(ctx, offset)
+		if errors.Is(err, io.EOF) { // the journal may have lost what was after the offset meanwhile
 			return w.journal.Retains(offset + 1)
 		}
-		if at <= offset {
-			return nil
+		if p == nil {
+			return err
 		}
-		if _, err := w.back(ctx); err != nil {
+		if err := w.undo(tx, p); err != nil {
 			return err
 		}
 	}
 }
 
-// compose returns the document as it is where the walk is.
-func (w *walk) compose() (Document, error) {
+// compose returns the document as it is where the walk is. If that takes rows whose changes the walk has passed over,
+// it undoes these changes and tries again.
+func (w *walk) compose(ctx context.Context) (Document, error) {
+	for {
+		d, err := w.composeKnown()
+		lookups, undone, at, reached := w.past.Lookups(), w.undone, w.at, w.reached
+		if len(lookups) == w.sought {
+			return d, err
+		}
+		w.search, w.at, w.batch = w.searchFor(lookups[w.sought:]), w.past.Progress().Offset, nil
+		if err := w.to(ctx, &transaction{}, at); err != nil {
+			return Document{}, err
+		}
+		w.search, w.sought, w.at, w.reached = w.searchFor(lookups), len(lookups), at, reached
+		if w.undone == undone {
+			return d, err
+		}
+	}
+}
+
+// composeKnown composes the document of the changes that are undone.
+func (w *walk) composeKnown() (Document, error) {
 	w.reads.Reset()
 	w.composer.Reset()
 	doc, err := w.composer.Compose(w.past.Snapshot, w.key)
