@@ -21,6 +21,8 @@ type Filter struct {
 	// Key is the key of the row, as event.Envelope.KeyText returns it: 42.
 	Key           string
 	CorrelationID string
+	// ID is an id that the application gave to an event of an outbox, of a stream or of a message.
+	ID string
 }
 
 // Validate returns an error if the filter is not valid.
@@ -43,6 +45,7 @@ func (f *Filter) wants(t *Translator, e *event.Envelope) bool {
 		return t.Gives(e, f.wantsType) || f.wantsType(e.Type)
 	}
 	return f.wantsType(e.Type) &&
+		(f.ID == "" || f.ID == e.ID) &&
 		(f.Subject == "" || f.Subject == e.Subject) &&
 		(f.Key == "" || f.Key == e.KeyText()) &&
 		(f.CorrelationID == "" || f.CorrelationID == e.CorrelationID)

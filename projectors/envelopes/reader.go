@@ -16,6 +16,8 @@ import (
 // Reader reads a span of the journal as envelopes, in order. It is not safe for concurrent use.
 type Reader struct {
 	translator *Translator
+	narrowed   *Translator // for which events was narrowed last
+	journal    *journal.Journal
 	events     *stream.Reader
 	filter     Filter
 	after      event.Place // envelopes up to it were read by another reader
@@ -27,7 +29,7 @@ type Reader struct {
 
 // NewReader returns a reader of the envelopes of a span that the filter selects.
 func NewReader(t *Translator, j *journal.Journal, span stream.Span, filter Filter) *Reader {
-	return &Reader{translator: t, events: stream.NewReader(j, span, filter.events()), filter: filter}
+	return &Reader{translator: t, journal: j, events: stream.NewReader(j, span, filter.events()), filter: filter}
 }
 
 // Resume returns a reader that continues from a cursor, up to the end of the span. Where the
@@ -76,6 +78,10 @@ func (r *Reader) Cursor() Cursor {
 // continue from the last At.
 func (r *Reader) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelope, error) {
 	r.buf = r.buf[:0]
+	if r.translator = r.translator.Latest(); r.narrowed != r.translator {
+		r.narrowed = r.translator
+		r.events.Narrow(r.filter.search(r.translator, r.journal))
+	}
 	events, err := r.rest, error(nil)
 	if len(events) == 0 {
 		events, err = r.events.Read(ctx, bounds)
@@ -83,7 +89,7 @@ func (r *Reader) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelo
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	r.rest, r.unfit, r.translator = nil, nil, r.translator.Latest()
+	r.rest, r.unfit = nil, nil
 	for i := range events {
 		from := len(r.buf)
 		all, translating := r.translate(ctx, &events[i])

@@ -21,6 +21,7 @@ type compiledRule struct {
 	when, subject *program // nil: none
 	data          *compiledData
 	ours          [][]*placedColumn // by with and its on
+	table         tableVersions
 }
 
 // compiledData is a template whose expressions are compiled.
@@ -33,7 +34,7 @@ type compiledData struct {
 // compile compiles the rule for a version of its table.
 func (r *Rule) compile(versions tableVersions) (*compiledRule, []ruleMistake) {
 	s := newScope(map[string]tableVersions{"before": versions, "after": versions}, map[string]*cel.Type{"changed": cel.ListType(cel.StringType)}, true)
-	c := &compiledRule{Rule: r}
+	c := &compiledRule{Rule: r, table: versions}
 	var mistakes []ruleMistake
 	optional := func(e expression, what string, wanted types.Kind, want string) *program {
 		if e.text == "" {

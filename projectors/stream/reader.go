@@ -31,6 +31,7 @@ type Reader struct {
 	wanted  *selection
 	shared  *SharedBatches           // may be nil
 	admits  func(*event.Event) error // see Config.Admit; may be nil
+	search  *journal.Search          // see Narrow; may be nil
 
 	at    event.Offset  // everything up to it has been read
 	lsn   pglogrepl.LSN // everything that committed before it has been read
@@ -48,6 +49,10 @@ type Reader struct {
 func NewReader(j *journal.Journal, span Span, filter Filter) *Reader {
 	return &Reader{journal: j, span: span, wanted: newSelection(filter), at: span.After}
 }
+
+// Narrow makes the reader select only the events that a search matches, and pass over batches without them. LSN does
+// not follow those batches. A nil search selects everything again.
+func (r *Reader) Narrow(search *journal.Search) { r.search = search }
 
 // At returns the offset up to which every event was returned by Read, or is not selected.
 func (r *Reader) At() event.Offset { return r.at }
@@ -67,15 +72,19 @@ func (r *Reader) Read(ctx context.Context, bounds Bounds) ([]event.Event, error)
 			if r.ended() {
 				return r.buf, r.unlessRead(io.EOF)
 			}
-			if r.journal.Head().Offset <= r.at || (bounds.Batches > 0 && batches == bounds.Batches) || pinned > pinnedBytes {
+			if r.journal.Head().Offset <= r.at || (bounds.Batches > 0 && batches >= bounds.Batches) || pinned > pinnedBytes {
 				return r.buf, nil
 			}
-			batch, err := r.shared.next(ctx, r.journal, r.at)
+			passed, err := r.pass(ctx, &batches)
+			if passed {
+				continue
+			}
+			var batch *journal.Batch
+			if err == nil {
+				batch, err = r.shared.next(ctx, r.journal, r.at)
+			}
 			if err != nil {
-				if len(r.buf) > 0 {
-					return r.buf, nil // what was read first; the error comes again
-				}
-				return nil, err
+				return r.buf, r.unlessRead(err) // what was read first; the error comes again
 			}
 			if len(r.buf) > 0 && r.wanted.narrow != nil {
 				pinned += batch.Memory()
@@ -88,6 +97,25 @@ func (r *Reader) Read(ctx context.Context, bounds Bounds) ([]event.Event, error)
 			return r.buf, err
 		}
 	}
+}
+
+// pass moves the reader over the next batches if they have no match of its search. It adds those that it had to read
+// to batches.
+func (r *Reader) pass(ctx context.Context, batches *int) (bool, error) {
+	if r.search == nil {
+		return false, nil
+	}
+	next := (r.at + 1).Sequence()
+	if r.seen > 0 { // r.at is the end of a batch
+		next = r.at.Sequence() + 1
+	}
+	excluded, read, err := r.search.Excluded(ctx, next, 0, false)
+	if *batches += read; excluded == nil {
+		return false, err
+	}
+	r.at = max(r.at, min(excluded.End(), r.span.Last))
+	r.seen++
+	return true, nil
 }
 
 // unlessRead returns an error only if there are no events to return first.
@@ -119,7 +147,7 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool, err error) {
 			if r.first == 0 {
 				r.first = p.CommitLSN
 			}
-			if within && r.wanted.wants(ev) {
+			if within && r.wanted.wants(ev) && (r.search == nil || r.search.Matches(ev)) {
 				size := journal.EncodedEventSize(ev)
 				if n := len(r.buf); n > 0 && (n == bounds.Events || bounds.Bytes > 0 && *bytes+size > bounds.Bytes) {
 					return true, nil
