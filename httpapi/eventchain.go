@@ -21,7 +21,7 @@ import (
 
 type eventChainInput struct {
 	ID   string `query:"id" required:"true" minLength:"1" maxLength:"1024" doc:"Id of the event whose causes and effects to find."`
-	From string `query:"from" format:"position" maxLength:"96" doc:"Where to begin the search for the event: an offset, a position, or a time. Default: the position in the event's id, or else one minute ago."`
+	From string `query:"from" format:"position" maxLength:"96" doc:"Where to begin the search for the event: an offset, a position, or a time. Default: the position in the event's id, or else as far back in the journal as 3 seconds of searching reach."`
 }
 
 type eventChainOutput struct {
@@ -77,6 +77,9 @@ func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*eve
 	var root event.Envelope
 	if err == nil {
 		root, err = s.find(ctx, eventQuery{id: in.ID}, span, time.Time{})
+	}
+	if _, placed := committed(in.ID); isNotFound(err) && !placed && in.From == "" {
+		root, span.After, err = s.findOlder(ctx, in.ID, span.After)
 	}
 	if err != nil {
 		return nil, s.findProblem(ctx, "id "+in.ID, span.After, err)

@@ -53,3 +53,17 @@ func TestEventChain(t *testing.T) {
 	w.get("/v1/events/chain?id=nothing").want(t, 404)
 	w.get("/v1/events/chain").want(t, 422)
 }
+
+func TestEventChainOfAnOldID(t *testing.T) {
+	w := newWorld(t, nil)
+	tx := event.Transaction{XID: 700, CommitLSN: 0x100, EndLSN: 0x130, CommitTime: commitTime}
+	_, err := w.journal.Append(t.Context(), []journal.Part{{Transaction: tx, Complete: true, Events: []event.Event{
+		{Op: event.Message, Prefix: "lanternist.event", Content: []byte(`{"event_id":"old","type":"order.submitted"}`)},
+	}}})
+	must(t, err)
+	appendOrders(t, w, 2*scanBatches)
+	if body := into[eventChainBody](t, w.get("/v1/events/chain?id=old").want(t, 200)); envelopeOf(t, body.Events[0].Event).ID != "old" {
+		t.Errorf("got %+v", body)
+	}
+	w.get("/v1/events/chain?id=old&from=2.0").want(t, 404)
+}

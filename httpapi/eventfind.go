@@ -77,8 +77,11 @@ func isNotFound(err error) bool { return errors.Is(err, errNotFound) || errors.I
 // find searches a span for an event. At the journal's end it waits for the event until the given time; the zero time
 // does not wait.
 func (s *eventRoutes) find(ctx context.Context, want eventQuery, span stream.Span, until time.Time) (event.Envelope, error) {
-	page := eventsPage{server: s, feed: &feed{Reader: envelopes.NewReader(s.translator, s.journal, span, want.filter)}, until: until}
 	lsn, placed := committed(want.id)
+	if !placed {
+		want.filter.ID = want.id
+	}
+	page := eventsPage{server: s, feed: &feed{Reader: envelopes.NewReader(s.translator, s.journal, span, want.filter)}, until: until}
 	for {
 		envelopes, err := page.feed.Read(ctx, stream.Bounds{Events: streamReadEvents, Bytes: streamReadBytes, Batches: scanBatches})
 		if errors.Is(err, io.EOF) {
@@ -102,6 +105,25 @@ func (s *eventRoutes) find(ctx context.Context, want eventQuery, span stream.Spa
 			return event.Envelope{}, context.Cause(ctx)
 		}
 	}
+}
+
+// findOlder searches for an id before an offset, in growing steps back to the journal's beginning. It gives up after
+// chainTime. It returns the offset after which everything was searched.
+func (s *eventRoutes) findOlder(ctx context.Context, id string, searched event.Offset) (event.Envelope, event.Offset, error) {
+	ctx, cancel := context.WithTimeout(ctx, chainTime)
+	defer cancel()
+	for batches := uint64(scanBatches); searched.Sequence() >= s.journal.Retained(); batches *= 2 {
+		first := max(s.journal.Retained()+batches, searched.Sequence()) - batches
+		span := stream.Span{After: event.NewOffset(first, 0) - 1, Last: searched}
+		switch found, err := s.find(ctx, eventQuery{id: id}, span, time.Time{}); {
+		case errors.Is(err, context.DeadlineExceeded), errors.Is(err, journal.ErrTrimmed):
+			return found, searched, errNotFound
+		case !isNotFound(err):
+			return found, searched, err
+		}
+		searched = span.After
+	}
+	return event.Envelope{}, searched, errNotFound
 }
 
 // findProblem returns the problem of an event that was not found.

@@ -14,7 +14,7 @@ import (
 type eventsChainCmd struct {
 	configFlag
 	ID   string `arg:"" help:"The event's id."`
-	From string `help:"Where the search for the event begins. Default: where its id says, or the last minute." placeholder:"OFFSET|LSN|TIME"`
+	From string `help:"Where the search for the event begins. Default: where its id says, or as far back as 3 seconds of searching reach." placeholder:"OFFSET|LSN|TIME"`
 	JSON bool   `help:"Print as JSON."`
 }
 
