@@ -97,9 +97,8 @@ func TestLife(t *testing.T) {
 	if _, err := w.At(t.Context(), w.view, "7\x00", end); !errors.Is(err, history.ErrID) {
 		t.Errorf("an id with a zero byte: %v", err)
 	}
-	w.bound(history.Config{Events: 1})
-	w.refuses("7", loaded, history.ErrTooFar, "lanternist rebuild bare --as-of "+loaded.String())
 	w.bound(history.Config{Events: 3})
+	w.refuses("1007", loaded, history.ErrTooFar, "lanternist rebuild bare --as-of "+loaded.String())
 	if page = w.changes("1007", history.Range{Limit: 9}); len(page.Changes) < 3 || !strings.Contains(page.End, history.ErrTooFar.Error()) {
 		t.Errorf("within 3 events: %s; %s", outline(page), page.End)
 	}
