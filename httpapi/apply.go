@@ -77,19 +77,7 @@ type applyInput struct {
 type applyOutput struct {
 	Status   int
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     applyBody
-}
-
-// applyBody is a plan with its progress.
-type applyBody struct {
-	State    string      `json:"state" enum:"planned,running,done,failed"`
-	Started  time.Time   `json:"started,omitzero"`
-	Finished time.Time   `json:"finished,omitzero"`
-	File     string      `json:"file,omitempty" doc:"The configuration file that the daemon has read, on its machine."`
-	Plan     *plan.Plan  `json:"plan"`
-	Steps    []wire.Step `json:"steps"`
-	Error    string      `json:"error,omitempty"`
-	Replaces time.Time   `json:"replaces,omitzero" doc:"The start of the unfinished change that this one has replaced."`
+	Body     wire.ApplyBody
 }
 
 func (s *changeRoutes) registerApply(api huma.API) {
@@ -176,7 +164,7 @@ func (s *Server) Apply(ctx context.Context, o plan.Options) error {
 	return nil
 }
 
-func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (*applyBody, error) {
+func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (*wire.ApplyBody, error) {
 	if !dryRun {
 		s.starting.Lock()
 		defer s.starting.Unlock()
@@ -195,7 +183,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 		return nil, err
 	}
 	if dryRun {
-		return &applyBody{State: "planned", File: change.File, Plan: change.Plan, Steps: []wire.Step{}}, nil
+		return &wire.ApplyBody{State: "planned", File: change.File, Plan: change.Plan, Steps: []wire.Step{}}, nil
 	}
 	if change.Begin != nil {
 		if err := change.Begin(ctx); err != nil {
@@ -250,10 +238,10 @@ type applyDetail struct {
 	replaces time.Time
 }
 
-func applyState(j *job) applyBody {
+func applyState(j *job) wire.ApplyBody {
 	status, detail := j.snapshot()
 	d := detail.(applyDetail)
-	return applyBody{
+	return wire.ApplyBody{
 		State: string(status.State), Started: status.Started, Finished: status.Finished, Plan: d.plan, Steps: d.steps, Error: status.Error,
 		File: d.file, Replaces: d.replaces,
 	}

@@ -37,7 +37,7 @@ func (c *endlessChanges) Prepare(_ context.Context, o plan.Options) (*Change, er
 func TestApplyReplacesARunningOne(t *testing.T) {
 	changes := &endlessChanges{options: make(chan plan.Options, 2), causes: make(chan error, 2)}
 	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Changes = changes })
-	first := into[applyBody](t, w.do(http.MethodPost, "/v1/apply?keep_data=true&allow_missing=true").want(t, 202))
+	first := into[wire.ApplyBody](t, w.do(http.MethodPost, "/v1/apply?keep_data=true&allow_missing=true").want(t, 202))
 	if o := <-changes.options; !o.AllowMissing || !first.Replaces.IsZero() {
 		t.Errorf("%+v, %+v", o, first)
 	}
@@ -53,7 +53,7 @@ func TestApplyReplacesARunningOne(t *testing.T) {
 	}
 
 	changes.faulty.Store(false)
-	second := into[applyBody](t, w.do(http.MethodPost, "/v1/apply").want(t, 202))
+	second := into[wire.ApplyBody](t, w.do(http.MethodPost, "/v1/apply").want(t, 202))
 	if cause := <-changes.causes; !errors.Is(cause, errApplyReplaced) || !second.Replaces.Equal(first.Started) {
 		t.Errorf("the first ended with %v; the second is %+v", cause, second)
 	}

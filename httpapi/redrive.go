@@ -8,12 +8,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
@@ -26,38 +26,13 @@ const (
 	discardPath    = "/v1/deadletters/discard"
 )
 
-// lettersWork is a redrive or a discard of dead letters, with its progress.
-type lettersWork struct {
-	State      string           `json:"state" enum:"planned,running,done,failed"`
-	Kind       string           `json:"kind" enum:"redrive,discard"`
-	Letters    int              `json:"letters" doc:"How many dead letters were selected."`
-	Done       int              `json:"done" doc:"How many were removed, because the sink accepted the document or the letter was discarded."`
-	Left       int              `json:"left" doc:"How many were refused again or are damaged, in a redrive."`
-	Started    time.Time        `json:"started,omitzero"`
-	Finished   time.Time        `json:"finished,omitzero"`
-	Projectors []projectorsWork `json:"projectors" doc:"In the order in which they are processed."`
-	Error      string           `json:"error,omitempty"`
-}
-
-// projectorsWork is the part of lettersWork that concerns the letters of one projector.
-type projectorsWork struct {
-	Projector string   `json:"projector"`
-	Letters   int      `json:"letters"`
-	Done      int      `json:"done"`
-	Left      int      `json:"left"`
-	Action    string   `json:"action" doc:"What is done, or would be done, with each letter."`
-	Refusal   string   `json:"refusal,omitempty" doc:"Why the letters are not tried, and what can be done."`
-	Offsets   []string `json:"offsets" doc:"Offsets of the first letters, in the order in which they are tried."`
-	IDs       []string `json:"ids" doc:"Ids of the same letters."`
-}
-
 // lettersListedMax is how many letters of each projector are listed at most.
 const lettersListedMax = 20
 
 type lettersWorkOutput struct {
 	Status   int
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     lettersWork
+	Body     wire.LettersWork
 }
 
 type discardOneOutput struct{}
@@ -109,7 +84,7 @@ func (s *letterRoutes) startRedrive(ctx context.Context, in *chooseInput) (*lett
 	if err != nil {
 		return nil, err
 	}
-	refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" })
+	refused := slices.IndexFunc(work.Projectors, func(p wire.ProjectorsWork) bool { return p.Refusal != "" })
 	if refused >= 0 && len(work.Projectors) == 1 && !in.DryRun {
 		return nil, route.NewProblem(route.CodeConflict, "nothing was tried: %s", work.Projectors[refused].Refusal)
 	}
@@ -131,13 +106,13 @@ func (s *letterRoutes) startDiscard(ctx context.Context, in *chooseInput) (*lett
 	if in.DryRun {
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
 	}
-	if refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" }); refused >= 0 {
+	if refused := slices.IndexFunc(work.Projectors, func(p wire.ProjectorsWork) bool { return p.Refusal != "" }); refused >= 0 {
 		return nil, route.NewProblem(route.CodeConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
 	}
 	return s.startLetters(*work, discardPath, func(ctx context.Context, j *job) error { return s.discard(ctx, j, f) })
 }
 
-func (s *letterRoutes) startLetters(work lettersWork, path string, run func(context.Context, *job) error) (*lettersWorkOutput, error) {
+func (s *letterRoutes) startLetters(work wire.LettersWork, path string, run func(context.Context, *job) error) (*lettersWorkOutput, error) {
 	j, started := s.jobs.start(jobPlan{
 		kind: work.Kind, subject: lettersSubject, besides: []string{kindRedrive, kindDiscard}, unit: "letters", detail: work, run: run,
 	})
@@ -155,19 +130,19 @@ func (s *letterRoutes) getLetterWork(kind string) (*lettersWorkOutput, error) {
 	return &lettersWorkOutput{Status: http.StatusOK, Body: lettersState(j)}, nil
 }
 
-func lettersState(j *job) lettersWork {
+func lettersState(j *job) wire.LettersWork {
 	status, detail := j.snapshot()
-	work := detail.(lettersWork)
+	work := detail.(wire.LettersWork)
 	work.State, work.Started, work.Finished, work.Error = string(status.State), status.Started, status.Finished, status.Error
 	return work
 }
 
 // planLetters returns what would be done to the selected letters, in the order of the work.
-func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSelection) (*lettersWork, error) {
-	work := &lettersWork{State: "planned", Kind: kind, Projectors: []projectorsWork{}}
+func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSelection) (*wire.LettersWork, error) {
+	work := &wire.LettersWork{State: "planned", Kind: kind, Projectors: []wire.ProjectorsWork{}}
 	err := f.list(ctx, s.letters, func(l deadletter.Letter) error {
 		if n := len(work.Projectors); n == 0 || work.Projectors[n-1].Projector != l.Projector {
-			p := projectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has", Offsets: []string{}, IDs: []string{}}
+			p := wire.ProjectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has", Offsets: []string{}, IDs: []string{}}
 			if kind == kindRedrive {
 				_, p.Action, p.Refusal = s.redriver(&l)
 			} else if node := s.views.Holder(l.View); node != "" {
@@ -339,7 +314,7 @@ func (s *letterRoutes) discard(ctx context.Context, j *job, f letterSelection) e
 	total := lettersState(j).Letters
 	n, err := s.letters.DiscardAll(ctx, f.Filter, f.inGroup, func(n int) {
 		j.change(func(detail any) any {
-			work := detail.(lettersWork)
+			work := detail.(wire.LettersWork)
 			work.Done = n
 			return work
 		})
@@ -353,7 +328,7 @@ func (s *letterRoutes) discard(ctx context.Context, j *job, f letterSelection) e
 func (j *job) letters(projector string, done, left int, refusal string) {
 	var tried, total int
 	j.change(func(detail any) any {
-		work := detail.(lettersWork)
+		work := detail.(wire.LettersWork)
 		work.Projectors = slices.Clone(work.Projectors)
 		for i := range work.Projectors {
 			if p := &work.Projectors[i]; p.Projector == projector {

@@ -36,10 +36,10 @@ func parkMany(t *testing.T, w *world, projector string, n int) (ids []string) {
 }
 
 // lettersDone waits for the end of a redrive or a discard.
-func lettersDone(t *testing.T, w *world, path string) (work lettersWork) {
+func lettersDone(t *testing.T, w *world, path string) (work wire.LettersWork) {
 	t.Helper()
 	devstack.Eventually(t, time.Minute, func() error {
-		work = into[lettersWork](t, w.get(path).want(t, 200))
+		work = into[wire.LettersWork](t, w.get(path).want(t, 200))
 		if work.State == "running" {
 			return fmt.Errorf("%+v", work)
 		}
@@ -68,7 +68,7 @@ func TestRedrive(t *testing.T) {
 		}
 		return nil
 	}
-	plan := into[lettersWork](t, w.do(http.MethodPost, redrivePath+"?projector=orders.search&dry_run=true").want(t, 200))
+	plan := into[wire.LettersWork](t, w.do(http.MethodPost, redrivePath+"?projector=orders.search&dry_run=true").want(t, 200))
 	if plan.State != "planned" || plan.Letters != 250 || len(plan.Projectors) != 1 || !slices.Equal(plan.Projectors[0].IDs, ids[:20]) || tried != nil {
 		t.Fatalf("dry run: %+v", plan)
 	}
@@ -167,7 +167,7 @@ func TestDiscardLetters(t *testing.T) {
 	parkMany(t, w, "orders.cache", 3)
 	w.do(http.MethodDelete, "/v1/deadletters/"+ids[0]).want(t, 204)
 	w.do(http.MethodDelete, "/v1/deadletters/"+ids[0]).want(t, 404)
-	plan := into[lettersWork](t, w.do(http.MethodDelete, "/v1/deadletters?projector=orders.search&dry_run=true").want(t, 200))
+	plan := into[wire.LettersWork](t, w.do(http.MethodDelete, "/v1/deadletters?projector=orders.search&dry_run=true").want(t, 200))
 	if plan.Letters != 11 || w.letters.Count("orders.search") != 11 {
 		t.Errorf("%+v", plan)
 	}

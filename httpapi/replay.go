@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,27 +32,7 @@ type replayInput struct {
 
 type replayOutput struct {
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     replayBody
-}
-
-// replayBody is the progress of a replay.
-type replayBody struct {
-	Projector    string        `json:"projector"`
-	State        wire.JobState `json:"state" enum:"running,done,failed"`
-	DryRun       bool          `json:"dry_run"`
-	From         event.Offset  `json:"from" doc:"Offset of the first event to apply again."`
-	To           event.Offset  `json:"to" doc:"Offset of the last event to apply again; 0 while it is not known."`
-	Started      time.Time     `json:"started"`
-	Finished     time.Time     `json:"finished,omitzero"`
-	Batches      int64         `json:"batches" doc:"Batches of the journal that were read."`
-	BatchesTotal int64         `json:"batches_total"`
-	Events       int64         `json:"events" doc:"Events that were read."`
-	Touching     int64         `json:"touching" doc:"Events that affect a document."`
-	Documents    int64         `json:"documents" doc:"Documents that were written, or in a dry run are affected."`
-	Deleted      int64         `json:"deleted" doc:"Documents that do not exist by the view's definition, and were deleted if the sink had them."`
-	Parked       int64         `json:"parked" doc:"Documents that were refused: dead letters."`
-	Reconciled   bool          `json:"reconciled" doc:"The events included a TRUNCATE. So all documents were composed, and the rest of the range was not read."`
-	Error        string        `json:"error,omitempty"`
+	Body     wire.ReplayBody
 }
 
 func (s *eventRoutes) registerReplay(api huma.API) {
@@ -182,11 +163,11 @@ type replayDetail struct {
 }
 
 // replayState returns the progress of a replay.
-func replayState(j *job) replayBody {
+func replayState(j *job) wire.ReplayBody {
 	status, detail := j.snapshot()
 	d := detail.(replayDetail)
 	r := d.result
-	return replayBody{
+	return wire.ReplayBody{
 		Projector: status.Subject, State: status.State, DryRun: d.dryRun, Started: status.Started, Finished: status.Finished,
 		From: r.From, To: r.To, Batches: r.Batches, BatchesTotal: r.BatchesTotal, Events: r.Events, Touching: r.Touching,
 		Documents: r.Documents, Deleted: r.Deleted, Parked: r.Parked, Reconciled: r.Reconciled, Error: d.err,
@@ -211,9 +192,7 @@ func (j *job) replayed(result projectors.ReplayResult, err error) {
 	j.change(func(detail any) any {
 		d := detail.(replayDetail)
 		result.From = d.result.From
-		if result.To == 0 {
-			result.To = d.result.To
-		}
+		result.To = cmp.Or(result.To, d.result.To)
 		d.result = result
 		switch {
 		case errors.Is(err, projectors.ErrNotRunning):

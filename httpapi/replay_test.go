@@ -27,10 +27,10 @@ import (
 const replayed = "/v1/projectors/orders.cache/replay"
 
 // replayEnded waits for the end of the replay that was started last.
-func replayEnded(t *testing.T, w *world, want wire.JobState) (state replayBody) {
+func replayEnded(t *testing.T, w *world, want wire.JobState) (state wire.ReplayBody) {
 	t.Helper()
 	devstack.Eventually(t, time.Minute, func() error {
-		state = into[replayBody](t, w.get(replayed).want(t, 200))
+		state = into[wire.ReplayBody](t, w.get(replayed).want(t, 200))
 		if state.State != want {
 			return fmt.Errorf("%+v", state)
 		}
@@ -64,7 +64,7 @@ func TestReplay(t *testing.T) {
 		t.Errorf("asked for %+v", what)
 	}
 	w.do(http.MethodPost, replayed+"?from=0").want(t, 409)
-	state := into[replayBody](t, w.get(replayed).want(t, 200))
+	state := into[wire.ReplayBody](t, w.get(replayed).want(t, 200))
 	if state.State != wire.JobRunning || state.Batches != 2 || state.BatchesTotal != 3 || state.Events != 6 || state.Touching != 5 ||
 		state.Documents != 3 || state.Deleted != 1 || state.Parked != 1 || state.To != result.To || state.Projector != "orders.cache" {
 		t.Errorf("got %+v", state)

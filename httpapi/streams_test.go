@@ -78,7 +78,7 @@ func TestStreamProjector(t *testing.T) {
 		r.mu.Unlock()
 		w.do(http.MethodPost, path+"?"+query).want(t, 202)
 		devstack.Eventually(t, time.Minute, func() error {
-			if b := into[replayBody](t, w.get(path).want(t, 200)); b.State != wire.JobDone || b.Touching != int64(len(want)) {
+			if b := into[wire.ReplayBody](t, w.get(path).want(t, 200)); b.State != wire.JobDone || b.Touching != int64(len(want)) {
 				return fmt.Errorf("%+v", b)
 			}
 			return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -27,18 +26,7 @@ type verifyInput struct {
 
 type verifyOutput struct {
 	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     verifyBody
-}
-
-// verifyBody is the progress of a comparison, and its result.
-type verifyBody struct {
-	View     string          `json:"view"`
-	State    wire.JobState   `json:"state" enum:"running,done,failed"`
-	Started  time.Time       `json:"started"`
-	Finished time.Time       `json:"finished,omitzero"`
-	Progress verify.Progress `json:"progress"`
-	Result   *verify.Result  `json:"result,omitempty"`
-	Error    string          `json:"error,omitempty"`
+	Body     wire.VerifyBody
 }
 
 func (s *viewRoutes) registerVerify(api huma.API) {
@@ -112,10 +100,10 @@ type verifyDetail struct {
 }
 
 // verifyState returns the progress of a comparison.
-func verifyState(j *job) verifyBody {
+func verifyState(j *job) wire.VerifyBody {
 	status, detail := j.snapshot()
 	d := detail.(verifyDetail)
-	return verifyBody{
+	return wire.VerifyBody{
 		View: status.Subject, State: status.State, Started: status.Started, Finished: status.Finished,
 		Progress: d.progress, Result: d.result, Error: status.Error,
 	}

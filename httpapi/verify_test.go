@@ -43,7 +43,7 @@ func TestVerify(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	w.do(http.MethodPost, path).want(t, 409)
-	if body := into[verifyBody](t, w.get(path).want(t, 200)); body.State != wire.JobRunning || body.Progress.Total != 9 || body.Result != nil {
+	if body := into[wire.VerifyBody](t, w.get(path).want(t, 200)); body.State != wire.JobRunning || body.Progress.Total != 9 || body.Result != nil {
 		t.Errorf("running: %+v", body)
 	}
 	go1 <- nil
@@ -62,7 +62,7 @@ func TestVerify(t *testing.T) {
 
 	w.do(http.MethodPost, path).want(t, 202)
 	<-calls
-	if body := into[verifyBody](t, w.do(http.MethodDelete, path).want(t, 200)); body.State != wire.JobFailed || !strings.Contains(body.Error, "stopped") {
+	if body := into[wire.VerifyBody](t, w.do(http.MethodDelete, path).want(t, 200)); body.State != wire.JobFailed || !strings.Contains(body.Error, "stopped") {
 		t.Errorf("stopped: %+v", body)
 	}
 
@@ -76,10 +76,10 @@ func TestVerify(t *testing.T) {
 }
 
 // verified waits for the end of a comparison.
-func (w *world) verified(path string) (body verifyBody) {
+func (w *world) verified(path string) (body wire.VerifyBody) {
 	w.t.Helper()
 	devstack.Eventually(w.t, time.Minute, func() error {
-		if body = into[verifyBody](w.t, w.get(path).want(w.t, 200)); body.State == wire.JobRunning {
+		if body = into[wire.VerifyBody](w.t, w.get(path).want(w.t, 200)); body.State == wire.JobRunning {
 			return errors.New("still running")
 		}
 		return nil

@@ -35,16 +35,7 @@ type applyCmd struct {
 }
 
 // applyAnswer is the API's description of an applied configuration.
-type applyAnswer struct {
-	State    string      `json:"state"`
-	Started  time.Time   `json:"started,omitzero"`
-	Finished time.Time   `json:"finished,omitzero"`
-	File     string      `json:"file,omitempty"`
-	Plan     *plan.Plan  `json:"plan"`
-	Steps    []wire.Step `json:"steps"`
-	Error    string      `json:"error,omitempty"`
-	Replaces time.Time   `json:"replaces,omitzero"`
-}
+type applyAnswer wire.ApplyBody
 
 // afterPreparation is the last sentence of apply --prepare.
 const afterPreparation = "Run the migrations, and then: lanternist apply --wait"

@@ -9,13 +9,13 @@ import (
 	"net/url"
 	"os"
 	"strings"
-	"time"
 
 	"golang.org/x/term"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
@@ -55,28 +55,7 @@ func (c *letterChoice) query() url.Values {
 }
 
 // letterWork is the API's description of work on letters, done or planned. --json prints it.
-type letterWork struct {
-	State      string                 `json:"state"`
-	Kind       string                 `json:"kind"`
-	Letters    int                    `json:"letters"`
-	Done       int                    `json:"done"`
-	Left       int                    `json:"left"`
-	Started    time.Time              `json:"started,omitzero"`
-	Finished   time.Time              `json:"finished,omitzero"`
-	Projectors []letterWorkProjectors `json:"projectors"`
-	Error      string                 `json:"error,omitempty"`
-}
-
-type letterWorkProjectors struct {
-	Projector string   `json:"projector"`
-	Letters   int      `json:"letters"`
-	Done      int      `json:"done"`
-	Left      int      `json:"left"`
-	Action    string   `json:"action"`
-	Refusal   string   `json:"refusal,omitempty"`
-	Offsets   []string `json:"offsets"`
-	IDs       []string `json:"ids"`
-}
+type letterWork wire.LettersWork
 
 type deadlettersRedriveCmd struct{ letterChoice }
 
@@ -256,7 +235,7 @@ func (c *deadlettersDiscardCmd) stored(ctx context.Context, cfg *config.Config) 
 		store := open.Letters
 		err := store.List(ctx, f, func(l deadletter.Letter) error {
 			if n := len(work.Projectors); n == 0 || work.Projectors[n-1].Projector != l.Projector {
-				work.Projectors = append(work.Projectors, letterWorkProjectors{Projector: l.Projector, Action: "removed; the sink keeps what it has"})
+				work.Projectors = append(work.Projectors, wire.ProjectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has"})
 			}
 			p := &work.Projectors[len(work.Projectors)-1]
 			if p.Letters++; p.Letters <= 20 {

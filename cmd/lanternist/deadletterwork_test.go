@@ -3,12 +3,14 @@ package main
 import (
 	"slices"
 	"testing"
+
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 func TestInterruptedRedriveCountsUntriedLettersAsLeft(t *testing.T) {
 	w := letterWork{
 		State: "failed", Kind: "redrive", Letters: 9, Done: 2, Error: "apply has changed or removed it",
-		Projectors: []letterWorkProjectors{{Projector: "relay.a", Letters: 9, Done: 2}},
+		Projectors: []wire.ProjectorsWork{{Projector: "relay.a", Letters: 9, Done: 2}},
 	}
 	if got := w.lines(); !slices.Equal(got, []string{"relay.a: 2 of 9 letters are gone, 7 are left"}) {
 		t.Errorf("got %q", got)
@@ -17,8 +19,8 @@ func TestInterruptedRedriveCountsUntriedLettersAsLeft(t *testing.T) {
 
 func TestOneLetterIsSingular(t *testing.T) {
 	for want, w := range map[string]letterWork{
-		"relay.a: 1 of 1 letter is gone, 0 are left": {Kind: "redrive", Letters: 1, Projectors: []letterWorkProjectors{{Projector: "relay.a", Letters: 1, Done: 1}}},
-		"relay.a: 0 of 1 letter is gone, 1 is left":  {Kind: "redrive", Letters: 1, Projectors: []letterWorkProjectors{{Projector: "relay.a", Letters: 1, Left: 1}}},
+		"relay.a: 1 of 1 letter is gone, 0 are left": {Kind: "redrive", Letters: 1, Projectors: []wire.ProjectorsWork{{Projector: "relay.a", Letters: 1, Done: 1}}},
+		"relay.a: 0 of 1 letter is gone, 1 is left":  {Kind: "redrive", Letters: 1, Projectors: []wire.ProjectorsWork{{Projector: "relay.a", Letters: 1, Left: 1}}},
 		"1 dead letter discarded.":                   {Kind: "discard", Letters: 1, Done: 1},
 	} {
 		if got := w.lines(); !slices.Equal(got, []string{want}) {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -22,24 +22,7 @@ type replayCmd struct {
 }
 
 // replayOutcome is the API's description of a replay. --json prints it.
-type replayOutcome struct {
-	Projector    string    `json:"projector"`
-	State        string    `json:"state"`
-	DryRun       bool      `json:"dry_run"`
-	From         uint64    `json:"from"`
-	To           uint64    `json:"to"`
-	Started      time.Time `json:"started"`
-	Finished     time.Time `json:"finished,omitzero"`
-	Batches      int64     `json:"batches"`
-	BatchesTotal int64     `json:"batches_total"`
-	Events       int64     `json:"events"`
-	Touching     int64     `json:"touching"`
-	Documents    int64     `json:"documents"`
-	Deleted      int64     `json:"deleted"`
-	Parked       int64     `json:"parked"`
-	Reconciled   bool      `json:"reconciled"`
-	Error        string    `json:"error,omitempty"`
-}
+type replayOutcome wire.ReplayBody
 
 // Run asks the running daemon for a replay and follows it.
 func (c *replayCmd) Run(a *app) error {

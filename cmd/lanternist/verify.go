@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/verify"
@@ -32,15 +32,7 @@ type verifyCmd struct {
 }
 
 // verifyAnswer is the API's status of a comparison.
-type verifyAnswer struct {
-	View     string          `json:"view"`
-	State    string          `json:"state"`
-	Started  time.Time       `json:"started"`
-	Finished time.Time       `json:"finished"`
-	Progress verify.Progress `json:"progress"`
-	Result   *verify.Result  `json:"result,omitempty"`
-	Error    string          `json:"error,omitempty"`
-}
+type verifyAnswer wire.VerifyBody
 
 // Run makes the running daemon compare documents. Only the daemon knows the positions of its projectors, and only it
 // may write their documents.
