@@ -119,7 +119,7 @@ func (r *run) lookAt(ctx context.Context, p *Point, c *views.Composer, t task, s
 		if t.sink >= 0 && t.sink != i {
 			continue
 		}
-		held, err := r.held(ctx, i, t.id)
+		held, err := r.sinks[i].Documents.Get(ctx, t.id)
 		if err != nil {
 			return fmt.Errorf("read %s from the %s sink: %w", t.id, r.sinks[i].Name, err)
 		}
@@ -129,17 +129,4 @@ func (r *run) lookAt(ctx context.Context, p *Point, c *views.Composer, t task, s
 		}
 	}
 	return nil
-}
-
-// held reads a document from a sink.
-func (r *run) held(ctx context.Context, sink int, id string) (Held, error) {
-	if limit := r.reading[sink]; limit != nil {
-		select {
-		case limit <- struct{}{}:
-			defer func() { <-limit }()
-		case <-ctx.Done():
-			return Held{}, context.Cause(ctx)
-		}
-	}
-	return r.sinks[sink].Documents.Get(ctx, id)
 }

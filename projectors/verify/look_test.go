@@ -39,17 +39,12 @@ func (c *gate) Get(ctx context.Context, id string) (Held, error) {
 }
 
 func TestReadsAtOnce(t *testing.T) {
-	for _, test := range []struct {
-		shared bool
-		want   int
-	}{{true, workers}, {false, readers}} {
-		c, s := world(t)
-		documents := &gate{Documents: s, want: test.want, reached: make(chan struct{})}
-		c.Sinks[0].Documents, c.Sinks[0].SharedGet = documents, test.shared
-		result, err := Run(t.Context(), c, Options{Rate: fast}, nil)
-		must(t, err)
-		if documents.max != test.want || !result.Equal() {
-			t.Errorf("shared %t: %d reads at once, want %d; %+v", test.shared, documents.max, test.want, result)
-		}
+	c, s := world(t)
+	documents := &gate{Documents: s, want: workers, reached: make(chan struct{})}
+	c.Sinks[0].Documents = documents
+	result, err := Run(t.Context(), c, Options{Rate: fast}, nil)
+	must(t, err)
+	if documents.max != workers || !result.Equal() {
+		t.Errorf("%d reads at once, want %d; %+v", documents.max, workers, result)
 	}
 }

@@ -51,7 +51,6 @@ const (
 	sampleMax   = 1_000_000
 	suspectsMax = 100_000 // documents that are compared again, per sink
 	workers     = 64      // documents that are compared at once
-	readers     = 16      // of these, documents that are read at once from a sink with a request for each
 	refreshSize = 500     // documents repaired at once
 	shownMax    = 20      // differences that a result shows, per sink
 )

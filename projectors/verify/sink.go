@@ -17,12 +17,10 @@ type Sink struct {
 	Projector Projector
 	// Congestion slows the comparison down while live changes are late. It may be nil.
 	Congestion *projectors.Congestion
-	// SharedGet reports that Documents.Get joins simultaneous calls into one request. Other sinks need a connection for
-	// each call, so fewer calls run at once.
-	SharedGet bool
 }
 
-// Documents reads what a sink holds of a view, in its live generation. It is called from several goroutines.
+// Documents reads what a sink holds of a view, in its live generation. It is called from many goroutines,
+// whose reads by id it must join.
 type Documents interface {
 	Get(ctx context.Context, id string) (Held, error)
 	// IDs visits the id of every document; see sink.Generation.

@@ -61,13 +61,9 @@ func (c Comparison) Describe() (*Description, error) {
 
 // Read returns what the sink holds under the first of the ids. It leaves out the others if the documents are large.
 func (s Sink) Read(ctx context.Context, ids []string) ([]Held, error) {
-	atOnce := readers
-	if s.SharedGet {
-		atOnce = workers
-	}
 	var all []Held
 	size := 0
-	for part := range slices.Chunk(ids, atOnce) {
+	for part := range slices.Chunk(ids, workers) {
 		held := make([]Held, len(part))
 		g, ctx := errgroup.WithContext(ctx)
 		for i, id := range part {

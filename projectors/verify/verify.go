@@ -74,7 +74,6 @@ type run struct {
 	options Options
 	view    *views.View
 	sinks   []Sink
-	reading []chan struct{} // by sink: has an element for each Get under way; nil without a limit
 	report  func(Progress)
 
 	mu       sync.Mutex
@@ -96,11 +95,6 @@ func newRun(c Comparison, o Options, report func(Progress)) *run {
 	for _, s := range c.Sinks {
 		r.result.Sinks = append(r.result.Sinks, SinkResult{Sink: s.Name, Differences: []Difference{}})
 		r.suspects = append(r.suspects, map[string]fingerprint{})
-		var limit chan struct{}
-		if !s.SharedGet {
-			limit = make(chan struct{}, readers)
-		}
-		r.reading = append(r.reading, limit)
 	}
 	return r
 }
