@@ -46,15 +46,10 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Moments finds the places of moments in the journal. It is an *asof.Service.
-type Moments interface {
-	Locate(ctx context.Context, m asof.Moment) (event.Offset, error)
-}
-
 // Service returns earlier states of documents. Its methods may be called from any goroutine.
 type Service struct {
 	cfg     Config
-	moments Moments
+	moments *asof.Service
 	journal *journal.Journal
 	mirror  *mirror.Mirror
 	walks   chan struct{}
@@ -64,7 +59,7 @@ type Service struct {
 }
 
 // New makes a service. It does no I/O.
-func New(cfg Config, moments Moments, j *journal.Journal, m *mirror.Mirror) *Service {
+func New(cfg Config, moments *asof.Service, j *journal.Journal, m *mirror.Mirror) *Service {
 	cfg = cfg.withDefaults()
 	return &Service{
 		cfg: cfg, moments: moments, journal: j, mirror: m,

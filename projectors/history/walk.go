@@ -86,10 +86,7 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 	w.search = w.searchFor(nil)
 	w.composer.Note(w.reads)
 	w.composer.SetContext(ctx)
-	w.checkDrops = func(asof.Moment) error { return nil }
-	if moments, ok := s.moments.(*asof.Service); ok { // Moments is released, and cannot get a method
-		w.checkDrops, err = moments.DropCheck(ctx, v, w.tenant())
-	}
+	w.checkDrops, err = s.moments.DropCheck(ctx, v, w.tenant())
 	if err = cmp.Or(err, w.checkPresent(ctx)); err != nil {
 		return nil, errors.Join(err, snapshot.Close())
 	}

@@ -11,9 +11,12 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/embedding"
 	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/words"
 )
 
 // Client is a pool of connections to the schema that holds the views. It is safe for concurrent use.
@@ -167,15 +170,24 @@ type View interface {
 	Search() *views.SearchOptions
 	Cache() *views.CacheOptions
 	Postgres() *views.PostgresOptions
+	Text() *words.Settings
+	Embedding() *embedding.Settings
+	Contains() []string
+	Prepared() bool
+	Schemas() []*row.Schema
 }
 
 // named is a view whose definition no longer exists.
 type named string
 
-func (n named) Name() string               { return string(n) }
-func (named) Hash() string                 { return "" }
-func (named) Fields() []views.Field        { return nil }
-func (named) Search() *views.SearchOptions { return nil }
-func (named) Cache() *views.CacheOptions   { return nil }
-
+func (n named) Name() string                   { return string(n) }
+func (named) Hash() string                     { return "" }
+func (named) Fields() []views.Field            { return nil }
+func (named) Search() *views.SearchOptions     { return nil }
+func (named) Cache() *views.CacheOptions       { return nil }
 func (named) Postgres() *views.PostgresOptions { return nil }
+func (named) Text() *words.Settings            { return nil }
+func (named) Embedding() *embedding.Settings   { return nil }
+func (named) Contains() []string               { return nil }
+func (named) Prepared() bool                   { return false }
+func (named) Schemas() []*row.Schema           { return nil }

@@ -16,14 +16,6 @@ import (
 // partsRules is column.KeyRules of both columns.
 const partsRules = "parts 1"
 
-// containsOf returns views.View.Contains, which the interface View lacks.
-func containsOf(view View) []string {
-	if v, ok := view.(interface{ Contains() []string }); ok {
-		return v.Contains()
-	}
-	return nil
-}
-
 // addContains adds the columns of the listed fields, after the others were placed. No key of _packed has their paths.
 func (l *layout) addContains(paths []string) {
 	for i := range len(l.Columns) {

@@ -58,11 +58,8 @@ func (c *Client) Copies(ctx context.Context, deployments []string) (copies []Hol
 	if exists, err := c.Exists(ctx); err != nil || !exists {
 		return nil, err
 	}
-	rows, err := c.pool.Query(ctx, `SELECT view, info, coalesce(checkpoint, '{}'), here IS TRUE, here IS FALSE
-		FROM (SELECT *, checkpoint ->> 'home' = `+thisHome+` AS here FROM `+c.table(generationsTable)+`) AS g ORDER BY view, number`)
-	if err != nil {
-		return nil, fmt.Errorf("list copies: %w", classify(err))
-	}
+	rows, _ := c.pool.Query(ctx, `SELECT view, info, coalesce(checkpoint, '{}'), here IS TRUE, here IS FALSE
+		FROM (SELECT *, checkpoint ->> 'home' = `+thisHome+` AS here FROM `+c.table(generationsTable)+`) AS g ORDER BY view, number`) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[locatedGeneration])
 	if err != nil {
 		return nil, fmt.Errorf("list copies: %w", classify(err))

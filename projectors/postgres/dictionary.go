@@ -40,16 +40,13 @@ const prefixSum = " begins"
 // lookUp returns the numbers that the dictionary has for some entries and prefixes.
 func (c *Client) lookUp(ctx context.Context, r *record, entries []string, prefixes ...string) (frequencies, error) {
 	entries = slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return !isStorable(entry) })
-	rows, err := c.pool.Query(ctx, fmt.Sprintf(`SELECT word, documents FROM %s WHERE word = ANY ($1::text[])
+	rows, _ := c.pool.Query(ctx, fmt.Sprintf(`SELECT word, documents FROM %s WHERE word = ANY ($1::text[])
 UNION ALL SELECT p || $3, (SELECT coalesce(sum(documents), 0)::bigint FROM %[1]s WHERE word >= p AND word < p || $4) FROM unnest($2::text[]) AS p`,
-		c.dictionary(r)), entries, prefixes, prefixSum, "\U0010FFFF")
-	if err != nil {
-		return nil, err
-	}
+		c.dictionary(r)), entries, prefixes, prefixSum, "\U0010FFFF") // ForEachRow returns the error
 	counts := frequencies{}
 	var word string
 	var n int64
-	_, err = pgx.ForEachRow(rows, []any{&word, &n}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&word, &n}, func() error {
 		counts[word] = n
 		return nil
 	})

@@ -13,12 +13,6 @@ const (
 // fieldLexemesMax limits the lexemes of a query of _field_words. The time of an index scan grows with their square.
 const fieldLexemesMax = 8192
 
-// isPrepared returns views.View.Prepared, which the interface View lacks.
-func isPrepared(view View) bool {
-	v, ok := view.(interface{ Prepared() bool })
-	return ok && v.Prepared()
-}
-
 // fieldWords collects the words of a document for _field_words.
 type fieldWords struct {
 	*wordList

@@ -301,10 +301,7 @@ func (g *generation) IDsWithPrefix(ctx context.Context, prefix string, visit fun
 func (g *generation) idsFrom(ctx context.Context, from string) ([]string, error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
-	rows, err := g.store.client.pool.Query(ctx, `SELECT _id FROM `+g.table+` WHERE _deleted IS NULL AND _id >= $1 ORDER BY _id LIMIT $2`, from, idsPage)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := g.store.client.pool.Query(ctx, `SELECT _id FROM `+g.table+` WHERE _deleted IS NULL AND _id >= $1 ORDER BY _id LIMIT $2`, from, idsPage) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 

@@ -16,12 +16,7 @@ func (q *textQuery) matches(word string) bool {
 	if slices.ContainsFunc(words.Characters(word), func(character string) bool { return q.words[character] }) {
 		return true
 	}
-	for _, prefix := range q.prefixes {
-		if strings.HasPrefix(word, prefix) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(q.prefixes, func(prefix string) bool { return strings.HasPrefix(word, prefix) })
 }
 
 // spans returns the places of the matches in a text.

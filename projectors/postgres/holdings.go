@@ -29,10 +29,7 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 	if exists, err := c.Exists(ctx); err != nil || !exists {
 		return nil, err
 	}
-	rows, err := c.pool.Query(ctx, `SELECT view, info FROM `+c.table(generationsTable)+` ORDER BY view, number`)
-	if err != nil {
-		return nil, fmt.Errorf("list views: %w", classify(err))
-	}
+	rows, _ := c.pool.Query(ctx, `SELECT view, info FROM `+c.table(generationsTable)+` ORDER BY view, number`) // ForEachRow returns the error
 	var view string
 	var text []byte
 	_, err = pgx.ForEachRow(rows, []any{&view, &text}, func() error {

@@ -54,8 +54,8 @@ func layoutOf(view View) layout {
 	if !l.Searched {
 		return l
 	}
-	l.HasFieldWords = isPrepared(view)
-	l.Text, l.Embedding = sectionsOf(view)
+	l.HasFieldWords = view.Prepared()
+	l.Text, l.Embedding = view.Text(), view.Embedding()
 	l.deriveColumns(view.Fields(), mappingsOf(view.Search()), column{})
 	var indexes [][]string
 	if own := view.Postgres(); own != nil {
@@ -70,8 +70,8 @@ func layoutOf(view View) layout {
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
 		c.Collated = c.Indexed && c.Text
 	}
-	l.placeColumns(2 * len(containsOf(view)))
-	l.addContains(containsOf(view))
+	l.placeColumns(2 * len(view.Contains()))
+	l.addContains(view.Contains())
 	l.addKeys()
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
 	return l.withIndexes(indexes)

@@ -74,19 +74,16 @@ var errLongReader = errors.New("a long transaction has read the relation")
 // transactions, so that is counted from the first call that has seen them.
 func (s *Store) yieldToReaders(ctx context.Context, tx *pgx.Conn, relations ...string) error {
 	c := s.client
-	rows, err := tx.Query(ctx, `SELECT l.virtualtransaction, coalesce(extract(epoch FROM clock_timestamp() - a.xact_start), 0)::float8
+	rows, _ := tx.Query(ctx, `SELECT l.virtualtransaction, coalesce(extract(epoch FROM clock_timestamp() - a.xact_start), 0)::float8
 FROM `+namedRelations+` JOIN pg_locks l ON l.relation = c.oid LEFT JOIN pg_stat_activity a ON a.pid = l.pid
 WHERE l.granted AND l.mode = 'AccessShareLock' AND l.pid IS DISTINCT FROM pg_backend_pid()
-  AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())`, c.cfg.Schema, relations)
-	if err != nil {
-		return err
-	}
+  AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())`, c.cfg.Schema, relations) // ForEachRow returns the error
 	seen, _ := c.readers.Load(s.view)
 	before, _ := seen.(map[string]time.Time)
 	begun, isLong := map[string]time.Time{}, false
 	var id string
 	var seconds float64
-	_, err = pgx.ForEachRow(rows, []any{&id, &seconds}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&id, &seconds}, func() error {
 		begun[id] = cmp.Or(before[id], time.Now().Add(-time.Duration(seconds)*time.Second))
 		isLong = isLong || time.Since(begun[id]) >= c.longReader
 		return nil

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -95,7 +94,7 @@ func TestRowSecurityInOtherVersions(t *testing.T) {
 func testRowSecurity(t *testing.T, options ...devstack.DatabaseOption) {
 	v, _, other := plainView(t, options...)
 	reader := v.db.Name() + "_reader"
-	source := v.store.definition.(interface{ Schemas() []*row.Schema }).Schemas()[0].QualifiedName()
+	source := v.store.definition.Schemas()[0].QualifiedName()
 	v.db.Exec("CREATE ROLE "+reader+" IN ROLE pg_read_all_data", "CREATE TABLE IF NOT EXISTS "+source+" ()", "GRANT USAGE ON SCHEMA lanternist_views TO "+other)
 	t.Cleanup(func() { v.db.Exec("DROP OWNED BY "+reader, "DROP ROLE "+reader) })
 	conn := connected(t, v.db)

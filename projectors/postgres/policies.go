@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/internal/row"
 )
 
 // A member of pg_read_all_data may read every relation, but is subject to row-level security. So the tables of a view
@@ -36,10 +34,8 @@ func (s *Store) unprotectedOf(ctx context.Context, from querier, generations ...
 	for _, table := range generations {
 		tables = append(tables, sideTable(table, dictionarySuffix), sideTable(table, vectorsSuffix))
 	}
-	if v, ok := s.definition.(interface{ Schemas() []*row.Schema }); ok {
-		for _, source := range v.Schemas() {
-			oids, names = append(oids, source.OID), append(names, source.QualifiedName())
-		}
+	for _, source := range s.definition.Schemas() {
+		oids, names = append(oids, source.OID), append(names, source.QualifiedName())
 	}
 	return statements(ctx, from, unprotected, s.client.cfg.Schema, tables, oids, names)
 }

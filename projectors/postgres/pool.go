@@ -217,14 +217,25 @@ func (p *pool) Exec(ctx context.Context, sql string, args ...any) (pgconn.Comman
 func (p *pool) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
 	l, err := p.acquire(ctx)
 	if err != nil {
-		return nil, err
+		return failedRows{err: err}, err
 	}
 	rows, err := l.Query(ctx, sql, l.arguments(args)...)
 	if err != nil {
-		return nil, l.end(ctx, err)
+		err = l.end(ctx, err)
+		return failedRows{err: err}, err
 	}
 	return &leasedRows{Rows: rows, end: func(err error) error { return l.end(ctx, err) }}, nil
 }
+
+// failedRows has the error of a query for pgx.CollectRows and pgx.ForEachRow, as the rows of pgx do.
+type failedRows struct {
+	pgx.Rows // nil
+	err      error
+}
+
+func (failedRows) Next() bool   { return false }
+func (failedRows) Close()       {}
+func (r failedRows) Err() error { return r.err }
 
 // leasedRows ends a lease after the last row.
 type leasedRows struct {

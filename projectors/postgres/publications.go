@@ -42,10 +42,7 @@ func SchemaSQL(schema, role string) string {
 // unpublished returns an error if a publication would include every new table: its subscribers, which do not have the
 // table, would stop.
 func (c *Client) unpublished(ctx context.Context, from querier) error {
-	rows, err := from.Query(ctx, `SELECT pubname::text FROM pg_publication WHERE puballtables ORDER BY pubname`)
-	if err != nil {
-		return err
-	}
+	rows, _ := from.Query(ctx, `SELECT pubname::text FROM pg_publication WHERE puballtables ORDER BY pubname`) // CollectRows returns the error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return err

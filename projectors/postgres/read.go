@@ -137,16 +137,13 @@ func (s *Store) getAll(ctx context.Context, r *record, ids []string) ([]*stored,
 		from, wanted = `unnest((SELECT $1::text[])) WITH ORDINALITY AS wanted (id, n)
 			LEFT JOIN LATERAL (SELECT * FROM `+table+` WHERE _id = wanted.id LIMIT 1) AS t ON true`, ids
 	}
-	rows, err := s.client.pool.Query(ctx, `SELECT `+s.client.stillLive(2)+`, wanted.n, t._version, t._doc, `+ignored+` FROM `+from, wanted, r.identity)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := s.client.pool.Query(ctx, `SELECT `+s.client.stillLive(2)+`, wanted.n, t._version, t._doc, `+ignored+` FROM `+from, wanted, r.identity) // ForEachRow returns the error
 	found := make([]*stored, len(ids))
 	var live bool
 	var n int64
 	var version pgtype.Int8
 	var d stored
-	_, err = pgx.ForEachRow(rows, []any{&live, &n, &version, &d.body, &d.ignored}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&live, &n, &version, &d.body, &d.ignored}, func() error {
 		if !live {
 			return errMoved
 		}

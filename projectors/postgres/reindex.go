@@ -75,12 +75,9 @@ var plainDefinition = strings.NewReplacer(`"`, "", "(", "", ")", "", "USING btre
 // indexChanges returns the statements that create the missing indexes of a layout, and those that drop the other
 // indexes of fields. Indexes that users have named stay.
 func (c *Client) indexChanges(ctx context.Context, r *record) (create, drop []string, err error) {
-	rows, err := c.pool.Query(ctx, `SELECT relname::text, substring(relname FROM '_i([0-9]{1,9})$')::int, indisvalid,
+	rows, _ := c.pool.Query(ctx, `SELECT relname::text, substring(relname FROM '_i([0-9]{1,9})$')::int, indisvalid,
   substring(pg_get_indexdef(indexrelid) FROM '.* (USING .*)'), indexrelid IN (SELECT index_relid FROM pg_stat_progress_create_index WHERE datname = current_database()) IS TRUE
-FROM pg_index JOIN pg_class ON oid = indexrelid WHERE indrelid = $1::text::regclass AND relname ~ '_i[0-9]{1,9}$'`, c.table(r.table))
-	if err != nil {
-		return nil, nil, err
-	}
+FROM pg_index JOIN pg_class ON oid = indexrelid WHERE indrelid = $1::text::regclass AND relname ~ '_i[0-9]{1,9}$'`, c.table(r.table)) // ForEachRow returns the error
 	var name, definition string
 	var n, last int
 	var valid, busy bool

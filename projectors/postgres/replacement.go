@@ -58,13 +58,10 @@ func readOriginal(ctx context.Context, tx *pgx.Conn, original string) (name stri
 	if err := tx.QueryRow(ctx, `SELECT $1::text::regclass::text`, original).Scan(&name); err != nil {
 		return "", nil, diag.BadInput(fmt.Errorf("find %q in the database of postgres.url: %w; name it with its schema, as in --like public.sales", original, err))
 	}
-	rows, err := tx.Query(ctx, `SELECT attname::text, quote_ident(attname), format_type(atttypid, atttypmod), format_type(atttypid, -1),
+	rows, _ := tx.Query(ctx, `SELECT attname::text, quote_ident(attname), format_type(atttypid, atttypmod), format_type(atttypid, -1),
   CASE attcollation WHEN 0 THEN '' ELSE attcollation::regcollation::text END, typoutput::text IN ('json_out', 'jsonb_out'), typcategory = 'A',
   typoutput::text = 'json_out' OR typelem = 'json'::regtype
-FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, name)
-	if err != nil {
-		return "", nil, err
-	}
+FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, name) // CollectRows returns the error
 	columns, err = pgx.CollectRows(rows, pgx.RowToStructByPos[originalColumn])
 	return name, columns, err
 }

@@ -153,10 +153,7 @@ func (q *request) run(ctx context.Context, c *Client, sql string, args []any) (a
 }
 
 func readSearchRows(ctx context.Context, from querier, sql string, args []any) ([]searchRow, error) {
-	rows, err := from.Query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := from.Query(ctx, sql, args...) // CollectRows returns the error
 	groupBytes := 0
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
 		if err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values); one.part == partGroups {

@@ -144,10 +144,7 @@ func (s *Store) recreateSQLView(ctx context.Context, tx *pgx.Conn, create string
 
 // statements runs a query that selects statements or sentences.
 func statements(ctx context.Context, from querier, query string, args ...any) ([]string, error) {
-	rows, err := from.Query(ctx, query, args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := from.Query(ctx, query, args...) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 

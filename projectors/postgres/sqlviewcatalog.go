@@ -155,11 +155,8 @@ func (s *Store) origins(ctx context.Context, tx *pgx.Conn) (map[int]origin, erro
 	for _, field := range described.Fields {
 		tables, numbers = append(tables, field.TableOID), append(numbers, int32(field.TableAttributeNumber))
 	}
-	rows, err := tx.Query(ctx, `SELECT o.n - 1, c.relname::text, a.attname::text FROM unnest($1::oid[], $2::int[]) WITH ORDINALITY AS o (relation, number, n)
-		JOIN pg_class c ON c.oid = o.relation JOIN pg_attribute a ON a.attrelid = o.relation AND a.attnum = o.number`, tables, numbers)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := tx.Query(ctx, `SELECT o.n - 1, c.relname::text, a.attname::text FROM unnest($1::oid[], $2::int[]) WITH ORDINALITY AS o (relation, number, n)
+		JOIN pg_class c ON c.oid = o.relation JOIN pg_attribute a ON a.attrelid = o.relation AND a.attnum = o.number`, tables, numbers) // ForEachRow returns the error
 	origins := map[int]origin{}
 	var index int
 	var one origin

@@ -1,24 +1,9 @@
 package postgres
 
-import (
-	"github.com/lanternist/lanternist/views/embedding"
-	"github.com/lanternist/lanternist/views/words"
-)
+import "github.com/lanternist/lanternist/views/words"
 
 // In a view with a text section, the words are those of package words, and not those of the columns. _words has each
 // term with its positions, and the spellings. labels.go describes how it has their fields.
-
-// sectionsOf returns views.View.Text and views.View.Embedding, which the interface View lacks.
-func sectionsOf(view View) (*words.Settings, *embedding.Settings) {
-	v, ok := view.(interface {
-		Text() *words.Settings
-		Embedding() *embedding.Settings
-	})
-	if !ok {
-		return nil, nil
-	}
-	return v.Text(), v.Embedding()
-}
 
 // addSearched enters the words of a document's searched fields.
 func (e *extractor) addSearched(document []byte) {

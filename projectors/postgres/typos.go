@@ -42,10 +42,7 @@ func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int6
   ELSE (WITH m AS MATERIALIZED (SELECT FROM %[1]s WHERE %[2]s) SELECT count(*) FROM (SELECT FROM m LIMIT %[3]d) AS counted) END
 FROM ROWS FROM (pg_catalog.unnest(%[4]s), pg_catalog.unnest(%[5]s)) WITH ORDINALITY AS w (query, rows, n) ORDER BY w.n`,
 		visible.from, visible.and("t."+v.text.vector+" @@ w.query").where, limit, st.list(queries, "tsquery"), st.list(first, sqlBigint))
-	rows, err := v.client.pool.Query(ctx, sql, st.args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := v.client.pool.Query(ctx, sql, st.args...) // CollectRows returns the error
 	return pgx.CollectRows(rows, pgx.RowTo[int64])
 }
 
@@ -70,10 +67,7 @@ FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY 
     WHEN w.incomplete THEN length(translate(left(d.word, length(w.spelling) - w.slack), w.spelling, '')) <= w.slack
     WHEN abs(octet_length(d.word) - octet_length(w.spelling)) <= 3 * w.slack THEN length(translate(d.word, w.spelling, '')) <= w.slack END`,
 		source, st.list(spellings, sqlText), st.list(rights, sqlText), st.list(slack, sqlInteger), st.list(incomplete, "boolean"))
-	rows, err := v.client.pool.Query(ctx, sql, st.args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := v.client.pool.Query(ctx, sql, st.args...) // ForEachRow returns the error
 	candidates := make([][]typed.Candidate, len(typos))
 	var n int
 	var c typed.Candidate

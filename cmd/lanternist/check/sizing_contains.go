@@ -15,13 +15,6 @@ const (
 	searchPerEnding  = 7 // the ending of a word, if the text section has the field
 )
 
-// sizedView is a view, or one without contains.
-type sizedView interface {
-	postgres.View
-	Contains() []string
-	Text() *words.Settings
-}
-
 // withoutContains is a view as it would be without that list.
 type withoutContains struct{ *views.View }
 
@@ -40,7 +33,7 @@ func (v withoutContains) Text() *words.Settings {
 }
 
 // containsInSearch returns the bytes that contains adds to some documents in Elasticsearch.
-func containsInSearch(v sizedView, sample []views.Document) (size float64) {
+func containsInSearch(v postgres.View, sample []views.Document) (size float64) {
 	for _, path := range v.Contains() {
 		perByte := searchPerTrigram
 		if v.Text() != nil && slices.Contains(v.Text().Paths(), path) {

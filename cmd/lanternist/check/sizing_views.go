@@ -95,7 +95,7 @@ func (e *estimator) largestTenant(v *views.View) (_ *views.View, scale float64) 
 }
 
 // sizeIn returns the bytes of count documents in a sink.
-func sizeIn(sink string, v sizedView, sample []views.Document, count float64) (float64, error) {
+func sizeIn(sink string, v postgres.View, sample []views.Document, count float64) (float64, error) {
 	if sink == sinks.Postgres {
 		return postgres.EstimateSize(v, sample, count)
 	}
