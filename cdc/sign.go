@@ -114,12 +114,9 @@ func loadSigns(ctx context.Context, conn *pgx.Conn, publication string, shapes m
 
 // oidPairs returns the second column of a query's rows by the first.
 func oidPairs(ctx context.Context, conn *pgx.Conn, sql string, args ...any) (map[uint32]uint32, error) {
-	rows, err := conn.Query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := conn.Query(ctx, sql, args...) // ForEachRow returns the error
 	pairs := map[uint32]uint32{}
 	var key, value uint32
-	_, err = pgx.ForEachRow(rows, []any{&key, &value}, func() error { pairs[key] = value; return nil })
+	_, err := pgx.ForEachRow(rows, []any{&key, &value}, func() error { pairs[key] = value; return nil })
 	return pairs, err
 }

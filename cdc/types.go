@@ -72,21 +72,18 @@ func loadTypes(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogTypes
 			return types, nil
 		}
 		// int2vector and oidvector are arrays in the catalog, but their text is not that of an array.
-		rows, err := conn.Query(ctx, `
+		rows, _ := conn.Query(ctx, `
 			SELECT t.oid, CASE WHEN n.nspname = 'pg_catalog' THEN format_type(t.oid, NULL)
 			                   ELSE quote_ident(n.nspname) || '.' || quote_ident(t.typname) END, n.nspname, t.typname, t.typtype::text, t.typbasetype, t.typtypmod,
 			       CASE WHEN t.typcategory = 'A' AND t.typlen = -1 AND t.typtype = 'b'
 			             AND t.oid NOT IN ('int2vector'::regtype, 'oidvector'::regtype) THEN t.typelem ELSE 0 END, t.typdelim::text,
 			       t.typcollation, ARRAY(SELECT enumlabel::text FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
 			  FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace
-			 WHERE t.oid = ANY($1::oid[])`, missing)
-		if err != nil {
-			return nil, fmt.Errorf("read types: %w", err)
-		}
+			 WHERE t.oid = ANY($1::oid[])`, missing) // ForEachRow returns the error
 		oids = nil
 		t := typeInfo{shift: moneyShift(conn.PgConn())}
 		targets := []any{&t.oid, &t.formatted, &t.namespace, &t.name, &t.kind, &t.base, &t.baseMod, &t.element, &t.delim, &t.collation, &t.labels}
-		_, err = pgx.ForEachRow(rows, targets, func() error {
+		_, err := pgx.ForEachRow(rows, targets, func() error {
 			types[t.oid] = t
 			t.labels = nil // the next row needs a slice of its own
 			oids = append(oids, t.base, t.element)

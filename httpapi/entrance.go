@@ -84,9 +84,7 @@ func Enter(ctx context.Context, cfg route.Config, log *slog.Logger) (*Entrance, 
 
 // Report sets the reason why the daemon has not started yet. "" selects startingReason.
 func (e *Entrance) Report(reason string) {
-	if reason == "" {
-		reason = startingReason
-	}
+	reason = cmp.Or(reason, startingReason)
 	e.reason.Store(&reason)
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -216,9 +217,7 @@ func (c *chain) body() eventChainBody {
 	}}
 	for i := range c.found {
 		relation := c.known[c.found[i].ID]
-		if relation == "" {
-			relation = relationCorrelated
-		}
+		relation = cmp.Or(relation, relationCorrelated)
 		b.Events = append(b.Events, eventLink{Relation: relation, Event: c.found[i].AppendJSON(nil)})
 	}
 	return b

@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"sync"
@@ -162,9 +163,7 @@ type sizes struct{ mean, largest atomic.Int64 }
 func (s *sizes) note(size int) {
 	v := int64(size)
 	average := s.mean.Load()
-	if average == 0 {
-		average = v
-	}
+	average = cmp.Or(average, v)
 	s.mean.Store(average + (v-average)/delayWeight)
 	largest := s.largest.Load()
 	s.largest.Store(max(v, largest-largest/16))

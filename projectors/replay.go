@@ -2,6 +2,7 @@ package projectors
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -130,9 +131,7 @@ func (p *replay) runWhileFollowing(ctx context.Context, what ReplayRange) error 
 func (p *replay) begin(ctx context.Context, what ReplayRange) error {
 	r := p.set
 	head := r.journal.Head().Offset
-	if what.To == 0 {
-		what.To = head
-	}
+	what.To = cmp.Or(what.To, head)
 	p.result.From, p.result.To = what.From, what.To
 	switch {
 	case what.To > head:

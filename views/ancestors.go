@@ -26,7 +26,7 @@ type tree struct {
 // ancestors compiles the tree of an object that is connected to its parent by the pairs of on.
 func (c *compiler) ancestors(o *object, d *joinDef, on termPairs) {
 	key, table := o.schema.Key, o.schema.QualifiedName()
-	names := strings.Join(keyColumns(o.schema), ", ")
+	names := strings.Join(o.schema.KeyNames(), ", ")
 	switch {
 	case !on.givesKeyOf(o):
 		c.failf(d.table.line, "ancestors begin at one row: on must give one value for each column of the primary key of %s (%s)", table, names)

@@ -78,7 +78,7 @@ func (c *conflicts) table(o *object, now *row.Schema) {
 		c.open.Addf(file, o.line, "table %s no longer has a primary key, or a replica identity index in its place", was)
 	} else if !sameKeyColumns(o.schema, now) {
 		c.open.Causef(needsAck, file, o.line, "the key of %s was %v and is now %v: `lanternist schemas ack %s` builds the view with that",
-			was, keyColumns(o.schema), keyColumns(now), now.QualifiedName())
+			was, o.schema.KeyNames(), now.KeyNames(), now.QualifiedName())
 	}
 	for i := range o.slots {
 		c.column(o, &o.slots[i], now)
@@ -89,7 +89,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	file, line, table := c.view.file, cmp.Or(s.line, o.line), o.schema.QualifiedName()
 	at, presence := now.Place(&s.column)
 	named := now.Column(s.name)
-	onlyKey := s.line == 0 && slices.Contains(keyColumns(o.schema), s.name) // the file does not name it
+	onlyKey := s.line == 0 && slices.Contains(o.schema.KeyNames(), s.name) // the file does not name it
 	switch {
 	case presence == row.NotYet && !s.isDropped():
 		return // the column is newer than this definition
@@ -115,15 +115,6 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	} else if change := s.comparisonChange(now, at); change != "" {
 		c.replaced.Addf(file, line, "column %q of %s %s", s.name, table, change)
 	}
-}
-
-// keyColumns names the key's columns.
-func keyColumns(s *row.Schema) []string {
-	names := make([]string, len(s.Key))
-	for i, at := range s.Key {
-		names[i] = s.Columns[at].Name
-	}
-	return names
 }
 
 // sameKeyColumns reports whether two keys have the same columns. A renamed column is a separate conflict.

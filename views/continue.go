@@ -40,7 +40,7 @@ func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
 	return slices.Compact(changed), true
 }
 
-func sameKeyNames(a, b *row.Schema) bool { return slices.Equal(keyColumns(a), keyColumns(b)) }
+func sameKeyNames(a, b *row.Schema) bool { return slices.Equal(a.KeyNames(), b.KeyNames()) }
 
 func sameFields(a, b []Field) bool {
 	return slices.EqualFunc(a, b, func(a, b Field) bool {

@@ -88,5 +88,5 @@ func (v *View) rootIndex() mirror.Index {
 }
 
 func primaryIndex(s *row.Schema) mirror.Index {
-	return mirror.Index{OID: s.OID, Columns: keyColumns(s)}
+	return mirror.Index{OID: s.OID, Columns: s.KeyNames()}
 }

@@ -29,7 +29,7 @@ func (v *View) IDForm() string {
 	case v.tenants:
 		return "<schema>:" + v.branches[0].view.IDForm()
 	case v.union == nil:
-		return "<" + strings.Join(keyColumns(v.root.schema), ">:<") + ">"
+		return "<" + strings.Join(v.root.schema.KeyNames(), ">:<") + ">"
 	}
 	var forms []string
 	for _, b := range v.branches {

@@ -29,7 +29,7 @@ func (v *View) Stale(latest map[uint32]*row.Schema) map[string]Problems {
 		case now == nil || tenant != "" && now.Namespace != tenant:
 			list.Addf(v.file, o.line, "table %s no longer exists", name)
 		case !sameKeyColumns(o.schema, now):
-			list.Addf(v.file, o.line, "the key of %s was %v and is now %v", name, keyColumns(o.schema), keyColumns(now))
+			list.Addf(v.file, o.line, "the key of %s was %v and is now %v", name, o.schema.KeyNames(), now.KeyNames())
 		default:
 			for _, s := range o.slots {
 				if change := s.change(o, now, v.aliases[name].Columns[s.name].Last); change != "" {

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -369,9 +370,7 @@ func (f *Facts) slot() *Finding {
 			What: fmt.Sprintf("replication slot %s does not exist any more; the journal has everything up to %s, the source's log ends at %s: what was committed in between cannot be read", f.Slot, known, f.Source.Flush)}
 	case now.Lost():
 		why := now.Invalidation
-		if why == "" {
-			why = "wal_status lost"
-		}
+		why = cmp.Or(why, "wal_status lost")
 		prevent := "raise the server's max_slot_wal_keep_size"
 		if now.Invalidation == "idle_timeout" {
 			prevent = "set the server's idle_replication_slot_timeout to 0"

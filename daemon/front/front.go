@@ -156,9 +156,7 @@ func (f *Front) SetViews(names []string) {
 
 // Report sets what the node waits for while it holds a duty and cannot answer for it; "" is the usual reason.
 func (f *Front) Report(reason string) {
-	if reason == "" {
-		reason = "it opens its stores"
-	}
+	reason = cmp.Or(reason, "it opens its stores")
 	f.reason.Store(&reason)
 }
 

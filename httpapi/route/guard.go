@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -152,9 +153,7 @@ func (g *Gate) count(next http.Handler) http.Handler {
 				g.panicked(recorder, r, cause)
 			}
 			route := r.Pattern
-			if route == "" {
-				route = "none"
-			}
+			route = cmp.Or(route, "none")
 			g.metrics.requests.WithLabelValues(route, strconv.Itoa(recorder.status)).Inc()
 			g.metrics.durations.WithLabelValues(route).Observe(time.Since(began).Seconds())
 			if aborted {

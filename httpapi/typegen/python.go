@@ -1,6 +1,7 @@
 package typegen
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -175,9 +176,7 @@ func (w *pyWriter) search(v *View, document string) (filter, fields, sorts strin
 
 // alias adds a name for a type, and returns it. An empty text is the type without values.
 func (w *pyWriter) alias(document, suffix, text string) string {
-	if text == "" {
-		text = "typing.NoReturn"
-	}
+	text = cmp.Or(text, "typing.NoReturn")
 	name := w.names.take(document, suffix)
 	fmt.Fprintf(&w.body, "\n\n%s: typing.TypeAlias = %s\n", name, text)
 	return name

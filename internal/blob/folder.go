@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/disk"
 )
 
 // folder is a store whose objects are the files of a folder. A file is written under a temporary name and then renamed.
@@ -184,7 +186,7 @@ func (w *folderWriter) Close() error {
 		return errors.Join(err, os.Remove(w.Name()))
 	}
 	for dir := filepath.Dir(w.path); ; dir = filepath.Dir(dir) { // the folders may be new as well
-		if err := syncDir(dir); err != nil || dir == w.folder.dir {
+		if err := disk.SyncDir(dir); err != nil || dir == w.folder.dir {
 			return err
 		}
 	}
@@ -203,14 +205,6 @@ func (w *folderWriter) move() error {
 }
 
 func (w *folderWriter) Abort() error { return errors.Join(w.File.Close(), os.Remove(w.Name())) }
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
 
 func (f *folder) Delete(_ context.Context, key string) error {
 	path, _, err := f.stat(key)

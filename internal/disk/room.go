@@ -2,8 +2,10 @@ package disk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"syscall"
 
 	"github.com/lanternist/lanternist/internal/backoff"
@@ -39,4 +41,13 @@ func CheckRoom(dir string, bytes int64) error {
 		return nil
 	}
 	return &fs.PathError{Op: "write to", Path: dir, Err: fmt.Errorf("%d MiB are free, %d MiB are to be: %w", free>>20, bytes>>20, syscall.ENOSPC)}
+}
+
+// SyncDir makes the entries of a folder durable.
+func SyncDir(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
 }

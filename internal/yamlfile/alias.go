@@ -1,6 +1,10 @@
 package yamlfile
 
-import "go.yaml.in/yaml/v3"
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
 
 // maxAliased is how many nodes the aliases of a file may stand for. Each nodeBytes of a text count as one more.
 const maxAliased, nodeBytes = 100_000, 64
@@ -63,10 +67,5 @@ func fits(n *yaml.Node, left *int) bool {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	for _, child := range n.Content {
-		if !fits(child, left) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(n.Content, func(child *yaml.Node) bool { return !fits(child, left) })
 }

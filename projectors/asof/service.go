@@ -1,6 +1,7 @@
 package asof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -104,9 +105,7 @@ type Service struct {
 
 // New makes a service. It does no I/O.
 func New(cfg Config, parts Parts, log *slog.Logger) *Service {
-	if cfg.Patience == 0 {
-		cfg.Patience = 10 * time.Second
-	}
+	cfg.Patience = cmp.Or(cfg.Patience, 10*time.Second)
 	if cfg.Projector == nil {
 		cfg.Projector = func(string) projectors.Config { return projectors.Config{} }
 	}

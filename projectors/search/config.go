@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/outgoing"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -148,10 +149,7 @@ func (c Config) validate() error {
 func validURL(text string) error {
 	u, err := url.Parse(text)
 	if err != nil {
-		if parse, ok := errors.AsType[*url.Error](err); ok {
-			err = parse.Err // the rest repeats the URL
-		}
-		return fmt.Errorf("elasticsearch: url is not a URL: %w", err)
+		return fmt.Errorf("elasticsearch: url is not a URL: %w", outgoing.WithoutURL(err))
 	}
 	if (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return fmt.Errorf("elasticsearch: url %s: want http://host:port or https://host:port", u.Redacted())

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strings"
@@ -29,9 +30,7 @@ func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes t
 		analysis: options.Analysis,
 	}
 	d.properties = mappedProperties(fields, options.Mappings)
-	if d.dynamic == "" {
-		d.dynamic = "false" // the mapping is complete; what it leaves out is kept and not indexed
-	}
+	d.dynamic = cmp.Or(d.dynamic, "false") // the mapping is complete; what it leaves out is kept and not indexed
 	d.properties[checkpointField] = map[string]any{"type": "object", "enabled": false}
 	d.allowFields()
 	own := map[string]any{}

@@ -247,11 +247,8 @@ func (s *Store) send(ctx context.Context, body object, indices ...string) (*sear
 
 // readError classifies the error of a read, which may be a mistake of the reader.
 func readError(err error) error {
-	var status *statusError
-	if !errors.As(err, &status) {
-		return classify(err)
-	}
-	switch {
+	switch status, ok := errors.AsType[*statusError](err); {
+	case !ok:
 	case status.kind == "search_context_missing_exception":
 		return fmt.Errorf("%w: %w", query.ErrCursorExpired, err)
 	case status.kind == "index_not_found_exception":

@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -63,9 +64,7 @@ type Change struct {
 // String returns, for example, "/total: {"type":"number"} → {"type":"integer"}".
 func (c Change) String() string {
 	at := c.At
-	if at == "" {
-		at = "/"
-	}
+	at = cmp.Or(at, "/")
 	switch {
 	case c.Before == "":
 		return fmt.Sprintf("%s is new: %s", at, c.After)

@@ -3,6 +3,7 @@ package mirror
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pglogrepl"
 )
@@ -33,12 +34,7 @@ func (l formerKeys) moved(oldKey string, lsn pglogrepl.LSN) formerKeys {
 
 // stayedAt reports whether a snapshot with consistent point s has the row under key, one of its former keys.
 func (l formerKeys) stayedAt(key string, s pglogrepl.LSN) bool {
-	for _, st := range l.stays {
-		if st.key == key && st.from < s && s <= st.until {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.stays, func(st keyPeriod) bool { return st.key == key && st.from < s && s <= st.until })
 }
 
 func (l formerKeys) append(dst []byte) []byte {

@@ -19,10 +19,7 @@ func loadDocuments(ctx context.Context, url, truth string) ([]document, error) {
 		return nil, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	rows, err := conn.Query(ctx, truth)
-	if err != nil {
-		return nil, fmt.Errorf("read documents: %w", err)
-	}
+	rows, _ := conn.Query(ctx, truth) // CollectRows returns the error
 	documents, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (d document, err error) {
 		return d, row.Scan(&d.id, &d.body)
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pglogrepl"
@@ -138,12 +139,9 @@ func (d *relayDaemon) relay(ctx context.Context, to string, count int) (p phase,
 		return p, err
 	}
 	if _, err := d.until(ctx, func(s status) bool {
-		for _, one := range s.Projectors {
-			if strings.HasPrefix(one.Projector, "relay.") && pglogrepl.LSN(one.LSN) < d.mark {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(s.Projectors, func(one projector) bool {
+			return strings.HasPrefix(one.Projector, "relay.") && pglogrepl.LSN(one.LSN) < d.mark
+		})
 	}); err != nil {
 		return p, err
 	}

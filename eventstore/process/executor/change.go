@@ -71,10 +71,7 @@ func (x *Executor) CheckChange(ctx context.Context, p *process.Process) (problem
 // readPasts calls visit for the instances of pastQuery, in the order of their keys. total includes those beyond the
 // limit.
 func (x *Executor) readPasts(ctx context.Context, p *process.Process, visit func(key string, past *process.Past)) (total int64, err error) {
-	rows, err := x.pool.Query(ctx, pastQuery, pgx.QueryExecModeCacheDescribe, p.Name, p.Hash(), maxCompared)
-	if err != nil {
-		return 0, err
-	}
+	rows, _ := x.pool.Query(ctx, pastQuery, pgx.QueryExecModeCacheDescribe, p.Name, p.Hash(), maxCompared) // ForEachRow returns the error
 	var key, current string
 	var e eventstore.Event
 	var past *process.Past

@@ -228,10 +228,7 @@ func (x *Executor) readTails(ctx context.Context, all []*instance, longest int64
 		streams[n], versions[n] = i.stream, i.at.Version
 	}
 	// A plan that was cached while the tables were empty would scan them once for each stream.
-	rows, err := x.pool.Query(ctx, tailQuery, pgx.QueryExecModeCacheDescribe, streams, versions, longest)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := x.pool.Query(ctx, tailQuery, pgx.QueryExecModeCacheDescribe, streams, versions, longest) // ForEachRow returns the error
 	var n, newest, version int64
 	var e eventstore.Event
 	var now, server time.Time
@@ -240,7 +237,7 @@ func (x *Executor) readTails(ctx context.Context, all []*instance, longest int64
 		&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data),
 		&e.CausationID, &e.CorrelationID, (*[]byte)(&e.Metadata),
 	}
-	_, err = pgx.ForEachRow(rows, columns, func() error {
+	_, err := pgx.ForEachRow(rows, columns, func() error {
 		i := all[n-1]
 		if i.at.Version > 0 && !i.server.Equal(server) { // a promoted standby may lack events that were read before
 			i.at, i.snapshot, again[i] = &process.Instance{}, 0, true

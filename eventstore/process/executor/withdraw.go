@@ -46,10 +46,7 @@ func (x *Executor) advanceAndWithdraw(ctx context.Context, query string, changes
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	err = pgx.BeginFunc(ctx, x.pool, func(tx pgx.Tx) error {
-		rows, err := tx.Query(ctx, query, text)
-		if err != nil {
-			return err
-		}
+		rows, _ := tx.Query(ctx, query, text) // CollectRows returns the error
 		if skipped, err = pgx.CollectRows(rows, pgx.RowTo[string]); err != nil {
 			return err
 		}

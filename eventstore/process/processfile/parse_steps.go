@@ -1,6 +1,7 @@
 package processfile
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -55,9 +56,7 @@ func (p *parser) stepList(n *yaml.Node, what string, visit func(key, value *yaml
 func (p *parser) lead(from *process.State, to string) {
 	from.Next = to
 	for _, r := range from.Reactions() {
-		if r.To == "" {
-			r.To = to
-		}
+		r.To = cmp.Or(r.To, to)
 	}
 }
 

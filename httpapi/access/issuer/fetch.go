@@ -109,10 +109,7 @@ func download(ctx context.Context, client *http.Client, place *url.URL) ([]byte,
 	request.Header.Set("User-Agent", "lanternist")
 	response, err := client.Do(request)
 	if err != nil {
-		if withURL, ok := errors.AsType[*url.Error](err); ok {
-			return nil, withURL.Err // without the query
-		}
-		return nil, err
+		return nil, outgoing.WithoutURL(err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

@@ -74,9 +74,7 @@ type Log struct {
 
 // Open opens the stream on the server at url, creating it when it is not there.
 func Open(ctx context.Context, url string, cfg Config, log *slog.Logger) (*Log, error) {
-	if cfg.Stream == "" {
-		cfg.Stream = "LANTERNIST"
-	}
+	cfg.Stream = cmp.Or(cfg.Stream, "LANTERNIST")
 	l, err := open(ctx, url, cfg, log)
 	if err != nil {
 		return nil, fmt.Errorf("open journal stream %s: %w", cfg.Stream, err)

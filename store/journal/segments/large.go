@@ -89,7 +89,7 @@ func (c claim) write(d *disk.Disk, dir string, entry []byte) (err error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	return d.Sync(large, func() error { return syncDir(large) })
+	return d.Sync(large, func() error { return disk.SyncDir(large) })
 }
 
 // read reads the entry's file. If there is none, the error is fs.ErrNotExist. If it is not as it was
@@ -167,7 +167,7 @@ func removeLarge(dir string, needed func(largeFile) (bool, error)) (removed int,
 	if removed == 0 {
 		return 0, nil
 	}
-	return removed, syncDir(filepath.Join(dir, largeDir))
+	return removed, disk.SyncDir(filepath.Join(dir, largeDir))
 }
 
 // sweep removes the files that no entry of the log claims: what a crash left between the file and its claim check, or

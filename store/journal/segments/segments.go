@@ -131,16 +131,7 @@ func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return errors.Join(syncDir(filepath.Dir(filepath.Clean(dir))), syncDir(dir))
-}
-
-// syncDir makes the names in a folder durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return errors.Join(disk.SyncDir(filepath.Dir(filepath.Clean(dir))), disk.SyncDir(dir))
 }
 
 // Append implements journal.Log. It cannot be interrupted once it writes. Before that it waits until there is room for

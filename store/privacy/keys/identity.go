@@ -129,21 +129,12 @@ func writeFile(d *disk.Disk, path string, fill func(*os.File) error) error {
 		err = os.Rename(temporary, path)
 	}
 	if err == nil {
-		err = syncDir(filepath.Dir(path))
+		err = disk.SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
 		return fmt.Errorf("make %s: %w", path, err)
 	}
 	return nil
-}
-
-// syncDir makes the names in a folder durable.
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }
 
 // Exist reports whether a folder has been opened for keys before. If it cannot be read, Open returns the reason.
