@@ -228,5 +228,5 @@ func (j *Journal) summariesAt(ctx context.Context, sequence uint64, backward boo
 			sequence -= 2
 		}
 	}
-	return []*Summary{j.keep(m)}, 0, read, nil
+	return []*Summary{j.keep(m)}, 0, read, nil //nolint:nilerr // a later call returns the error of a later batch
 }
