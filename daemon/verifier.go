@@ -76,7 +76,9 @@ func (n verifier) verify(ctx context.Context, view string, o verify.Options, pro
 
 // comparedSink returns the live generation of a projector, for a comparison.
 func comparedSink(open *sinks.Set, r *runner) verify.Sink {
-	return verify.Sink{Name: r.sink, Projector: comparedRunner{r.Runner, r.owner.pauses}, Documents: documentsOf(open, r), Congestion: r.Congestion()}
+	return verify.Sink{
+		Name: r.sink, Projector: comparedRunner{r.Runner, r.owner.pauses}, Documents: documentsOf(open, r), Congestion: open.Find(r.sink).Congestion,
+	}
 }
 
 // copiedFolds returns the folds for a verification against the source, by OID. Each has a function that computes it in

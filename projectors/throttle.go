@@ -61,6 +61,3 @@ func (t *Throttle) End() {
 		pressure.end()
 	}
 }
-
-// Congestion returns Config.Congestion.
-func (r *Runner) Congestion() *Congestion { return r.projector.cfg.Congestion }

@@ -18,12 +18,12 @@ import (
 // OpenSink is a sink with what its users in this process share.
 type OpenSink struct {
 	Sink
-	Name    string
-	Circuit *sink.Circuit
+	Name       string
+	Circuit    *sink.Circuit
+	Congestion *projectors.Congestion
 
-	congestion *projectors.Congestion
-	memory     *projectors.Memory
-	config     *config.Config // has the section with which the sink was opened
+	memory *projectors.Memory
+	config *config.Config // has the section with which the sink was opened
 }
 
 // Set has the open sinks. It is safe for concurrent use; the zero value is empty.
@@ -61,7 +61,7 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *sink.Ci
 		}
 		one := &OpenSink{
 			Name: name, Circuit: newCircuit(c),
-			congestion: &projectors.Congestion{}, memory: projectors.NewMemory(int64(c.Projectors.Memory) / int64(len(wanted))), config: c,
+			Congestion: &projectors.Congestion{}, memory: projectors.NewMemory(int64(c.Projectors.Memory) / int64(len(wanted))), config: c,
 		}
 		var err error
 		if one.Sink, err = open(name, one.Circuit); err != nil {
@@ -176,7 +176,7 @@ func (s *Set) WithPolicy(c projectors.Config, policy config.Policy, sink string)
 	c.Backoff = backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()}
 	c.StopOnPermanent, c.RetryFatal = policy.OnPermanent == config.Stop, policy.OnFatal == config.Retry
 	if one := s.Find(sink); one != nil {
-		c.Congestion, c.Circuit, c.Memory = one.congestion, one.Circuit, one.memory
+		c.Congestion, c.Circuit, c.Memory = one.Congestion, one.Circuit, one.memory
 	}
 	return c
 }
