@@ -34,7 +34,7 @@ func (v *changingView) wantIndexed(query, column string, want bool) {
 }
 
 func copyOfStore(s *Store) *Store {
-	return &Store{client: s.client, view: s.view, layout: s.layout, hash: s.hash, sourceTypes: s.sourceTypes, section: s.section, shared: s.shared}
+	return &Store{client: s.client, view: s.view, definition: s.definition, layout: s.layout, hash: s.hash, sourceTypes: s.sourceTypes, section: s.section, shared: s.shared}
 }
 
 // asRelease makes the next generation of the store what release 0.5.0 has built.
