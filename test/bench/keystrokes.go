@@ -176,7 +176,7 @@ type shopDaemon struct {
 func (t *typist) measureDaemon(ctx context.Context, sink string, kinds []searchKind) (err error) {
 	name, what := "load-text-"+sink, textCatalog
 	if kinds[0].user {
-		name, what = "user-text-"+sink, productsOf("own_catalog", catalogTable, textSection+"access: [{rule: own, rows: {seller: user.id}}]\n")
+		name, what = "user-text-"+sink, productsOf("own_catalog", catalogTable, textSection+"access: [{rule: own, rows: {seller: user.id}, fields: all}]\n")
 	}
 	d := shopDaemon{view: what.Name}
 	if d.daemon, err = t.install(ctx, sink, name, what); err != nil {
