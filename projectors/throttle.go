@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Throttle slows down a reader of many documents while their sinks do not keep up with live changes. It is the pacer of a
-// new generation, with one piece at a time. It is not safe for concurrent use.
+// Throttle slows down a reader of many documents while their sinks do not keep up with live changes. It uses the
+// pacer of rebuilds, with one piece at a time. It is not safe for concurrent use.
 type Throttle struct {
 	pacer     *pacer
 	pressures []*fillPressure
@@ -16,11 +16,11 @@ type Throttle struct {
 	began     time.Time // of that piece; zero before the first one
 }
 
-// throttledPiece is the size of a piece, unless a low rate needs smaller ones to be even.
+// throttledPiece is the size of a piece, in documents. A low rate uses smaller pieces, to avoid bursts.
 const throttledPiece = 500
 
-// NewThrottle returns a throttle for some sinks, of which some may be nil. It allows at most perSecond documents, unless
-// that is 0. The caller must call End.
+// NewThrottle returns a throttle that watches the given sinks, and ignores nil entries. A positive perSecond also limits
+// the number of documents per second. The caller must call End.
 func NewThrottle(perSecond int, sinks ...*Congestion) *Throttle {
 	t := &Throttle{size: throttledPiece}
 	if perSecond > 0 {

@@ -14,7 +14,7 @@ import (
 const pollEvery = 250 * time.Millisecond
 
 // poll waits for pollEvery, and then replaces state with the daemon's answer for path. If ctx ends during the wait,
-// the error has its cause and the note, which says what the daemon does now.
+// poll returns the context's cause and appends note, such as "the daemon goes on with the replay".
 func poll[T any](ctx context.Context, client *remote.Client, path string, state *T, note string) error {
 	if err := backoff.Sleep(ctx, pollEvery); err != nil {
 		return fmt.Errorf("%w; %s", err, note)

@@ -78,7 +78,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
 		return nil, nothingStored(cfg, cfg.Path(cfg.Control.Dir)+" does not exist")
 	}
 	if !o.Create && cfg.Journal.URL.IsZero() && o.Parts&journalLog != 0 && !folderExists(cfg, cfg.Journal.Dir) {
-		return nil, errNoJournalYet // an empty one would be in the way of journal restore
+		return nil, errNoJournalYet // opening would create an empty journal, and journal restore would then fail
 	}
 	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks, lockWait: o.LockWait}
 	if err := attachBackend(ctx, s, o); err != nil {

@@ -16,7 +16,7 @@ import (
 // Reader reads a span of the journal as envelopes, in order. It is not safe for concurrent use.
 type Reader struct {
 	translator *Translator
-	narrowed   *Translator // for which events was narrowed last
+	narrowed   *Translator // that built the present search of events
 	journal    *journal.Journal
 	events     *stream.Reader
 	filter     Filter

@@ -35,7 +35,7 @@ func (f *Filter) search(t *Translator, j *journal.Journal) *journal.Search {
 	})
 }
 
-// rowsOfKey returns the rows that may have a key whose parts are joined by commas. text returns a part as rows have it.
+// rowsOfKey selects the rows that may have a key. Commas separate its parts, and text converts each to a column's text.
 func rowsOfKey(s *row.Schema, key string, text func(s *row.Schema, column int, part string) string) []journal.Values {
 	values, parts := journal.Values{}, strings.Split(key, ",")
 	if len(parts) < len(s.Key) && key != "" {
@@ -47,7 +47,7 @@ func rowsOfKey(s *row.Schema, key string, text func(s *row.Schema, column int, p
 	return []journal.Values{values}
 }
 
-// verbatim returns a text of JSON or CEL if only this text of a column results in it. Otherwise it returns "".
+// verbatim returns text if JSON and CEL print the column's value unchanged. Otherwise it returns "", which matches all.
 func verbatim(s *row.Schema, column int, text string) string {
 	if column < 0 || text == "null" || strings.ContainsRune(text, utf8.RuneError) {
 		return ""

@@ -125,7 +125,7 @@ func (w *walk) previous(ctx context.Context, floor event.Offset) (*journal.Part,
 	return nil, nil
 }
 
-// step is previous within one batch or summary. It returns nil if that has no further part.
+// step does the work of previous for one batch or summary. It returns nil if no part is left there.
 func (w *walk) step(ctx context.Context, floor event.Offset) (*journal.Part, error) {
 	sequence := w.at.Sequence()
 	if sequence < w.journal.First() {
@@ -232,8 +232,8 @@ func (w *walk) to(ctx context.Context, tx *transaction, offset event.Offset) err
 	}
 }
 
-// compose returns the document as it is where the walk is. If that takes rows whose changes the walk has passed over,
-// it undoes these changes and tries again.
+// compose returns the document at the walk's offset. If the document needs rows whose changes the walk has skipped,
+// compose undoes these changes and tries again.
 func (w *walk) compose(ctx context.Context) (Document, error) {
 	for {
 		d, err := w.composeKnown()
@@ -252,7 +252,7 @@ func (w *walk) compose(ctx context.Context) (Document, error) {
 	}
 }
 
-// composeKnown composes the document of the changes that are undone.
+// composeKnown composes the document from the mirror's rows and the changes that the walk has undone so far.
 func (w *walk) composeKnown() (Document, error) {
 	w.reads.Reset()
 	w.composer.Reset()

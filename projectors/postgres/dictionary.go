@@ -34,7 +34,7 @@ const sampleDocuments = 50_000
 
 func (c *Client) dictionary(r *record) string { return c.table(sideTable(r.table, dictionarySuffix)) }
 
-// prefixSum follows a prefix in the result of lookUp. The number is the sum of all entries that begin so.
+// lookUp appends prefixSum to a prefix to form its key. The value is the sum of all entries with that prefix.
 const prefixSum = " begins"
 
 // lookUp returns the numbers that the dictionary has for some entries and prefixes.

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/views/words"
 )
 
-// frequencies has entries of a dictionary. They may be outdated, so estimates only choose among ways to the same result.
+// frequencies holds counts from a dictionary. They may be outdated, so they choose a plan and never decide a match.
 type frequencies map[string]int64
 
 // frequenciesOf returns the numbers of documents and words, and the entries for a node and some further terms.
@@ -56,8 +56,8 @@ func (f frequencies) mostMatches(n *match.Node) float64 {
 	return least
 }
 
-// expanded returns about how many entries of the index of words the prefixes of a node have. The index collects them all,
-// while it can skip those of a term.
+// expanded estimates the number of index entries that the prefixes of a node match. A GIN index reads every entry of a
+// prefix, while it can skip entries of a term.
 func (f frequencies) expanded(n *match.Node) (entries float64) {
 	for leaf := range n.Leaves() {
 		if leaf.Kind == match.Prefix {
@@ -67,14 +67,14 @@ func (f frequencies) expanded(n *match.Node) (entries float64) {
 	return entries
 }
 
-// About so many entries of that index are collected in the time of reading the next row, or one that the index has found.
+// These are the costs of reading a row, in index entries: in a scan of the table, and after the index has found it.
 const (
 	entriesPerRow      = 2
 	entriesPerFoundRow = 5
 )
 
-// forIndex returns a node without the frequent prefixes that are faster to check in the matches of its other words. It
-// returns nil if there are none.
+// forIndex returns n without its frequent prefixes, if checking them in the matching rows is faster than using the
+// index. It returns nil if it removes no prefix.
 func (f frequencies) forIndex(n *match.Node) *match.Node {
 	if n == nil || n.Kind != match.And {
 		return nil
@@ -89,8 +89,8 @@ func (f frequencies) forIndex(n *match.Node) *match.Node {
 	return match.Join(match.And, kept...)
 }
 
-// rowsToFind returns among how many rows a number of matches is probably found. It returns 0 if the index is faster,
-// although that always collects all matches.
+// rowsToFind estimates how many rows a scan must read to find the wanted number of matches. It returns 0 if the index is
+// faster, although the index collects all matches.
 func (f frequencies) rowsToFind(n *match.Node, wanted int64) int64 {
 	most := f.mostMatches(n)
 	if rows := math.Ceil(2 * float64(wanted) * f.documents() / max(1, most)); rows*entriesPerRow < most {

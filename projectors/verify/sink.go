@@ -19,8 +19,8 @@ type Sink struct {
 	Congestion *projectors.Congestion
 }
 
-// Documents reads what a sink holds of a view, in its live generation. It is called from many goroutines,
-// whose reads by id it must join.
+// Documents reads what a sink holds of a view, in its live generation. Many goroutines call Get at once, so it
+// must combine their reads into few requests.
 type Documents interface {
 	Get(ctx context.Context, id string) (Held, error)
 	// IDs visits the id of every document; see sink.Generation.

@@ -22,12 +22,12 @@ type Search struct {
 	hasher  hasher
 }
 
-// sought is what a search selects of one definition of a table.
+// sought holds the hashes that a search looks for in one definition of a table.
 type sought struct {
 	all     bool
 	columns []bool
-	rows    map[uint64][][]uint64 // the hashes of each Values, by the last of them
-	lasts   []uint64              // the keys of rows, which are faster to go through
+	rows    map[uint64][][]uint64 // the hashes of each Values, keyed by its last hash
+	lasts   []uint64              // the keys of rows, because a slice is faster to iterate
 }
 
 // Search returns a search for the changes whose row has any of some Values, before or after. rows returns them for a
@@ -68,7 +68,7 @@ func (s *Search) table(schema *row.Schema) *sought {
 	return t
 }
 
-// hasRow reports whether a set has all hashes of one of the rows that end with a hash.
+// hasRow reports whether has returns true for every hash of at least one entry in t.rows[last].
 func (t *sought) hasRow(last uint64, has func(uint64) bool) bool {
 	lacks := func(hash uint64) bool { return !has(hash) }
 	return slices.ContainsFunc(t.rows[last], func(hashes []uint64) bool { return !slices.ContainsFunc(hashes, lacks) })
@@ -86,9 +86,9 @@ func (s *Search) Matches(ev *event.Event) bool {
 	return slices.ContainsFunc(h.hashes, func(hash uint64) bool { return t.hasRow(hash, has) })
 }
 
-// Excluded goes from a batch in a direction while summaries show that no event matches, but not below the batch lowest.
-// It returns the last of these summaries, or nil if the batch must be read. It makes at most one missing summary; read
-// is how many batches that took. The errors are those of Read.
+// Excluded skips the summaries without a match, beginning at the batch sequence. It skips no batch before lowest. It
+// returns the last skipped summary, or nil if the caller must read the batch. It builds at most one missing summary,
+// and read counts the batches that it has read for that. It returns the errors of Read.
 func (s *Search) Excluded(ctx context.Context, sequence, lowest uint64, backward bool) (last *Summary, read int, err error) {
 	if s.hit != nil && s.hit.First <= sequence && sequence <= s.hit.Last {
 		return nil, 0, nil

@@ -42,8 +42,8 @@ func (j *Journal) SeekTime(ctx context.Context, t time.Time) (event.Offset, erro
 	return offset, nil
 }
 
-// TransactionOf returns the transaction of a part with events, as its last part has it, and the offset of its first
-// event. The journal must have its end. The error is a TrimmedError if its beginning has been trimmed.
+// TransactionOf returns the complete transaction that p belongs to, and the offset of its first event. p must have
+// events, and the journal must contain the commit. It returns a TrimmedError if the first event has been trimmed.
 func (j *Journal) TransactionOf(ctx context.Context, p *Part) (tx event.Transaction, first event.Offset, err error) {
 	tx, first = p.Transaction, p.Events[0].Offset
 	if !p.Complete {

@@ -23,7 +23,7 @@ const (
 // Summary describes consecutive batches, so that a Search need not read them. It is immutable.
 type Summary struct {
 	First, Last uint64            // sequences
-	Oldest      event.Transaction // the CommitLSN and CommitTime of the first event; zero if there is none
+	Oldest      event.Transaction // has only the first event's CommitLSN and CommitTime; zero if the batches have no event
 
 	end     header        // of the last batch
 	schemas []*row.Schema // of the events; nil stands for messages and gaps
@@ -33,7 +33,7 @@ type Summary struct {
 // End returns the offset of the last event of the last batch, as Batch.Last does.
 func (s *Summary) End() event.Offset { return s.end.last() }
 
-// slot returns the slot that has the fingerprint of a hash, or else the free one for it.
+// slot returns the slot that contains the fingerprint of a hash. If no slot does, it returns the next free slot.
 func (s *Summary) slot(hash uint64) (slot *uint16, fingerprint uint16) {
 	fingerprint = max(uint16(hash), 1)
 	for i := int(hash >> 32 * uint64(len(s.slots)) >> 32); ; i++ {
@@ -50,7 +50,7 @@ func (s *Summary) memory() int { return summaryBytes + 2*len(s.slots) + 8*len(s.
 
 var hashSeed = maphash.MakeSeed()
 
-// unknownColumn is hashed for an event that may concern other rows than its values show.
+// unknownColumn marks an event whose values do not identify all rows that it changes, such as a truncation.
 const unknownColumn = -1
 
 func hashValue(s *row.Schema, column int, text []byte) uint64 {
@@ -195,8 +195,8 @@ func (j *Journal) summarize(b *Batch, forgets uint64) {
 	}
 }
 
-// summariesAt returns some summaries in order, and the index of the one that has a batch. It returns none if the batch
-// is too new or too old. A missing one is made of the next batches in a direction; read is their number.
+// summariesAt returns sorted summaries, and the index of the one that covers a batch. It returns nil if the batch is too
+// new or too old. If that summary is missing, summariesAt builds it, and returns the number of batches that it has read.
 func (j *Journal) summariesAt(ctx context.Context, sequence uint64, backward bool) (all []*Summary, i, read int, err error) {
 	low, high := j.First(), j.settled.Load()
 	if sequence < low || sequence > high {

@@ -50,7 +50,7 @@ func (t checkedAnswers) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// listBytesMax is far more than a page of the longest keys needs.
+// listBytesMax limits the answer to a list request. A page of the longest keys is much smaller.
 const listBytesMax = 64 << 20
 
 // checkList returns an error unless an answer of S3 is a list. The library would take any other page for an empty one.
