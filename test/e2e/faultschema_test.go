@@ -222,8 +222,9 @@ func (s *schemaRun) change(d *daemon, end func()) {
 	<-done
 	end()
 	s.write(conn, 10)
-	// The sinks may be right already, so nothing else waits for the new daemon.
-	devstack.Eventually(t, readyWithin, func() error { return s.in.get("/v1/status", nil) })
+	// The sinks may be right already, so nothing else waits for the new daemon. It answers with a status before it
+	// accepts an apply, and a paused view keeps it from being ready.
+	devstack.Eventually(t, readyWithin, func() error { return s.in.get("/v1/views", nil) })
 }
 
 func (s *schemaRun) write(conn *pgx.Conn, n int) {
