@@ -54,12 +54,9 @@ func MetMigration(err error) bool {
 }
 
 // Retryable reports whether an error of the source may be temporary: a network error, a restart of the server, or a
-// connection that was ended. An error that does not come from the source counts as temporary.
-func Retryable(err error) bool { return retryable(err) }
-
-// retryable reports whether a new connection may succeed after err. Network errors, restarts and exhausted resources
-// are temporary; refusals are not.
-func retryable(err error) bool {
+// connection that was ended. Refusals are permanent, unless resources are exhausted. An error that does not come from
+// the source counts as temporary.
+func Retryable(err error) bool {
 	if errors.Is(err, context.Canceled) {
 		return false
 	}

@@ -44,15 +44,9 @@ func explainPooler(pc *pgconn.Config, err error) error {
 	return err
 }
 
-// Pooled reports whether the session of a connection may be shared with other clients. It leaves no state in the
-// session. pc, the configuration of conn, must have an application_name.
-func Pooled(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) (bool, error) {
-	return pgconnect.Pooled(ctx, pc, conn)
-}
-
 // refusePooler returns an ErrPooler if a pooler has accepted a new connection.
 func refusePooler(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) error {
-	pooled, err := Pooled(ctx, pc, conn)
+	pooled, err := pgconnect.Pooled(ctx, pc, conn)
 	if pooled {
 		return newPoolerError(pc, "its sessions are not started for this client")
 	}

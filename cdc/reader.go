@@ -169,7 +169,7 @@ func (r *Reader) Run(ctx context.Context, from Start, deliver func(context.Conte
 		if LacksPublication(err, r.cfg) {
 			return fmt.Errorf("%s: %w\nfix: %s", slotOrderProblem(r.cfg), err, slotOrderFix(r.cfg))
 		}
-		if !retryable(err) {
+		if !Retryable(err) {
 			return fmt.Errorf("follow slot %s: %w", r.cfg.Slot, err)
 		}
 		if isBusy(err) {

@@ -63,10 +63,7 @@ func OpenSession(ctx context.Context, cfg Config) (*Session, error) {
 		return nil, err
 	}
 	var random [6]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		closeConn(conn)
-		return nil, fmt.Errorf("name a temporary slot: %w", err)
-	}
+	rand.Read(random[:]) // never fails
 	slot, err := createSlot(ctx, cfg, conn, "lanternist_snapshot_"+hex.EncodeToString(random[:]), pglogrepl.CreateReplicationSlotOptions{
 		Temporary: true, Mode: pglogrepl.LogicalReplication, SnapshotAction: "EXPORT_SNAPSHOT",
 	})

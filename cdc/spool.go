@@ -97,9 +97,7 @@ func (s *spool) write() error {
 
 func (s *spool) create() error {
 	var key [32]byte
-	if _, err := rand.Read(key[:]); err != nil {
-		return err
-	}
+	rand.Read(key[:]) // never fails
 	block, err := aes.NewCipher(key[:])
 	if err != nil {
 		return err

@@ -2,7 +2,10 @@ package cdc
 
 import (
 	"context"
+	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // waitReportKey is the key of a context's wait report.
@@ -25,21 +28,10 @@ func reportWait(ctx context.Context, cfg Config, pid uint32) (stop func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
+	var watching sync.WaitGroup
+	watching.Go(func() {
 		last := ""
-		tick := time.NewTicker(waitReportEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				if last != "" {
-					report("")
-				}
-				return
-			}
+		for backoff.Sleep(ctx, waitReportEvery) == nil {
 			transactions, err := blockingTransactions(ctx, cfg, pid)
 			if err != nil || len(transactions) == 0 {
 				continue // the next query may name them
@@ -49,9 +41,12 @@ func reportWait(ctx context.Context, cfg Config, pid uint32) (stop func()) {
 				report(reason)
 			}
 		}
-	}()
+		if last != "" {
+			report("")
+		}
+	})
 	return func() {
 		cancel()
-		<-ended
+		watching.Wait()
 	}
 }
