@@ -23,7 +23,13 @@ import (
 // A publication may leave out columns; LoadCaptured takes that into account. A pattern includes tables that cannot be
 // captured, such as those without a key; see Uncapturable.
 func LoadCatalog(ctx context.Context, conn *pgx.Conn, tables []string) ([]*row.Schema, error) {
-	return loadTables(ctx, conn, Config{}, tables, func(_ context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {
+	return LoadConfigured(ctx, conn, Config{Tables: tables})
+}
+
+// LoadConfigured is like LoadCatalog for Config.Tables, and leaves out the withheld columns. Unlike LoadCaptured, it does
+// not depend on the rights of the connection's role.
+func LoadConfigured(ctx context.Context, conn *pgx.Conn, cfg Config) ([]*row.Schema, error) {
+	return loadTables(ctx, conn, cfg, cfg.Tables, func(_ context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {
 		return all.find(names)
 	})
 }
@@ -33,11 +39,7 @@ func LoadCatalog(ctx context.Context, conn *pgx.Conn, tables []string) ([]*row.S
 // be captured. Without Config.CreatePublication, a pattern also leaves out unpublished tables.
 func LoadCaptured(ctx context.Context, conn *pgx.Conn, cfg Config, tables []string) ([]*row.Schema, error) {
 	return loadTables(ctx, conn, cfg, tables, func(ctx context.Context, all catalogRelations, names []tableName) (catalogRelations, error) {
-		selected, err := all.selectTables(ctx, conn, cfg, names)
-		if err != nil {
-			return nil, err
-		}
-		return selected.tables, nil
+		return all.selectTables(ctx, conn, cfg, names)
 	})
 }
 
@@ -77,9 +79,6 @@ type catalogRelation struct {
 	kind        string // pg_class.relkind
 	persistence string // pg_class.relpersistence
 	isPartition bool
-	rowSecurity bool
-	identity    string // pg_class.relreplident
-	owner       string
 	columnList  string // for the publication, in parentheses after a space; set by withColumnLists
 }
 
@@ -94,14 +93,13 @@ type catalogRelations []catalogRelation
 
 func listRelations(ctx context.Context, conn *pgx.Conn) (catalogRelations, error) {
 	rows, _ := conn.Query(ctx, `
-		SELECT c.oid, n.nspname, c.relname, c.relkind::text, c.relpersistence::text, c.relispartition,
-		       c.relrowsecurity, c.relreplident::text, pg_get_userbyid(c.relowner)::text
+		SELECT c.oid, n.nspname, c.relname, c.relkind::text, c.relpersistence::text, c.relispartition
 		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f')
 		   AND n.nspname NOT IN ('pg_catalog', 'information_schema') AND n.nspname NOT LIKE 'pg\_toast%' AND n.nspname NOT LIKE 'pg\_temp%'
 		 ORDER BY n.nspname COLLATE "C", c.relname COLLATE "C"`) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (c catalogRelation, err error) {
-		err = r.Scan(&c.oid, &c.name.Namespace, &c.name.Name, &c.kind, &c.persistence, &c.isPartition, &c.rowSecurity, &c.identity, &c.owner)
+		err = r.Scan(&c.oid, &c.name.Namespace, &c.name.Name, &c.kind, &c.persistence, &c.isPartition)
 		return c, err
 	})
 	if err != nil {

@@ -138,9 +138,6 @@ func (p *preflight) server(ctx context.Context) (err error) {
 	if p.provider, err = recognizeProvider(ctx, p.conn); err != nil {
 		return err
 	}
-	if p.Source.WALSenderTimeout, err = senderTimeout(ctx, p.conn); err != nil {
-		return err
-	}
 	var level string
 	var standby bool
 	err = p.conn.QueryRow(ctx, `

@@ -82,12 +82,12 @@ func planPublication(ctx context.Context, conn *pgx.Conn, cfg Config, add, remov
 	if err != nil {
 		return nil, err
 	}
-	if wanted.tables, err = withColumnLists(ctx, conn, cfg, wanted.tables); err != nil {
+	if wanted, err = withColumnLists(ctx, conn, cfg, wanted); err != nil {
 		return nil, err
 	}
 	plan := &PublicationPlan{Publication: cfg.Publication}
 	var missing, leaving catalogRelations
-	for _, r := range wanted.tables {
+	for _, r := range wanted {
 		if p == nil || !slices.Contains(p.tables, r.oid) {
 			missing = append(missing, r)
 			plan.Add = append(plan.Add, r.name.String())
@@ -204,23 +204,12 @@ func ApplyPublication(ctx context.Context, cfg Config, plan *PublicationPlan) er
 
 // FlushLSN returns the position up to which the source's log is durable. Everything that was committed durably before
 // the call is before it.
-func FlushLSN(ctx context.Context, cfg Config) (lsn pglogrepl.LSN, err error) {
-	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
-	defer cancel()
-	conn, err := Connect(ctx, cfg.withDefaults())
-	if err != nil {
-		return 0, err
-	}
-	defer closeConn(conn.PgConn())
-	if err := conn.QueryRow(ctx, `SELECT pg_current_wal_flush_lsn()::text`).Scan(&lsn); err != nil {
-		return 0, fmt.Errorf("read the end of the log: %w", err)
-	}
-	return lsn, nil
+func FlushLSN(ctx context.Context, cfg Config) (pglogrepl.LSN, error) {
+	return PositionAfter(ctx, cfg, 0)
 }
 
 // PositionAfter returns a position of the source's durable log that is after lsn, and that a reader reaches even if
-// nothing is written. If the log does not advance by itself, PositionAfter commits a transaction without changes. cfg
-// is as for FlushLSN.
+// nothing is written. If the log does not advance by itself, PositionAfter commits a transaction without changes.
 func PositionAfter(ctx context.Context, cfg Config, lsn pglogrepl.LSN) (pglogrepl.LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()

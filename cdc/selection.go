@@ -12,12 +12,6 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 )
 
-// selection has the tables that the names of Config.Tables refer to.
-type selection struct {
-	tables  catalogRelations // each once, in the order of the names
-	omitted []omission
-}
-
 // omission is a table that a pattern includes and that cannot be captured.
 type omission struct {
 	table catalogRelation
@@ -27,28 +21,29 @@ type omission struct {
 	ofRole bool // a role with more privileges could capture it
 }
 
-// selectTables resolves names and patterns. A pattern leaves out the tables that cannot be captured, unless they are
-// named as well. Otherwise a table that an application adds to its schema could keep the daemon from starting.
-func (all catalogRelations) selectTables(ctx context.Context, conn *pgx.Conn, cfg Config, names []tableName) (*selection, error) {
+// selectTables resolves names and patterns. It returns each table once, in the order of the names. A pattern leaves out
+// the tables that cannot be captured, unless they are named as well. Otherwise a table that an application adds to its
+// schema could keep the daemon from starting.
+func (all catalogRelations) selectTables(ctx context.Context, conn *pgx.Conn, cfg Config, names []tableName) (catalogRelations, error) {
 	found, err := all.find(names)
 	if err != nil {
 		return nil, err
 	}
-	s := &selection{}
-	if s.omitted, err = omissions(ctx, conn, cfg, found.onlyByPattern(names)); err != nil {
+	omitted, err := omissions(ctx, conn, cfg, found.onlyByPattern(names))
+	if err != nil {
 		return nil, err
 	}
 	var reasons []error
-	for _, o := range s.omitted {
+	for _, o := range omitted {
 		reasons = append(reasons, errors.New(o.what))
 	}
-	s.tables = slices.DeleteFunc(found, func(r catalogRelation) bool {
-		return slices.ContainsFunc(s.omitted, func(o omission) bool { return o.table.oid == r.oid })
+	found = slices.DeleteFunc(found, func(r catalogRelation) bool {
+		return slices.ContainsFunc(omitted, func(o omission) bool { return o.table.oid == r.oid })
 	})
-	if len(s.tables) == 0 && len(names) > 0 {
-		return s, fmt.Errorf("no table can be captured: %w", errors.Join(reasons...))
+	if len(found) == 0 && len(names) > 0 {
+		return nil, fmt.Errorf("no table can be captured: %w", errors.Join(reasons...))
 	}
-	return s, nil
+	return found, nil
 }
 
 // onlyByPattern returns the relations that only a pattern in names includes.

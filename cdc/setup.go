@@ -18,17 +18,16 @@ import (
 // Source is the database that a slot belongs to. SystemID and Timeline are the epoch: positions of another
 // epoch cannot be compared with this one's.
 type Source struct {
-	SystemID         string // decimal, 64 bits
-	ControlID        string // see State
-	Timeline         int32
-	Database         string
-	DatabaseOID      uint32
-	PublicationOID   uint32
-	ServerVersion    int           // 150004 for 15.4
-	WALSenderTimeout time.Duration // 0: none
-	Slot             string
-	ConfirmedFlush   pglogrepl.LSN // the slot's confirmed position; for a new slot, its consistent point
-	Created          bool          // the slot was made just now: nothing before ConfirmedFlush will ever be received
+	SystemID       string // decimal, 64 bits
+	ControlID      string // see State
+	Timeline       int32
+	Database       string
+	DatabaseOID    uint32
+	PublicationOID uint32
+	ServerVersion  int // 150004 for 15.4
+	Slot           string
+	ConfirmedFlush pglogrepl.LSN // the slot's confirmed position; for a new slot, its consistent point
+	Created        bool          // the slot was made just now: nothing before ConfirmedFlush will ever be received
 }
 
 // Setup makes sure that the publication has every table and that the slot exists, and returns the source. It creates
@@ -62,9 +61,6 @@ func Setup(ctx context.Context, cfg Config) (*Source, error) {
 	}
 	if state.Publication != nil {
 		s.PublicationOID = state.Publication.OID
-	}
-	if s.WALSenderTimeout, err = senderTimeout(ctx, conn); err != nil {
-		return nil, err
 	}
 	switch {
 	case state.Slot != nil:
@@ -116,15 +112,13 @@ func createSlotBy(ctx context.Context, cfg Config, conn *pgconn.PgConn, name str
 		result, err := command()
 		answered <- answer{result, err}
 	}()
-	timer := time.NewTimer(cfg.CreateTimeout)
-	defer timer.Stop()
 	var got answer
 	var why error
 	select {
 	case got = <-answered:
 	case <-ctx.Done():
 		why = context.Cause(ctx)
-	case <-timer.C:
+	case <-time.After(cfg.CreateTimeout):
 		why = fmt.Errorf("not done within %s: %w", cfg.CreateTimeout, waitedFor(ctx, cfg, conn.PID()))
 	}
 	if why != nil {
@@ -202,7 +196,6 @@ type publication struct {
 	oid       uint32
 	owner     string
 	ownedByUs bool
-	all       bool // FOR ALL TABLES
 	inserts, updates, deletes, truncates,
 	viaRoot bool
 	tables  []uint32 // everything that it publishes, partitions by their root when viaRoot
@@ -213,10 +206,10 @@ type publication struct {
 func readPublication(ctx context.Context, conn *pgx.Conn, name string) (*publication, error) {
 	var p publication
 	err := conn.QueryRow(ctx, `
-		SELECT oid, pg_get_userbyid(pubowner)::text, pg_has_role(pubowner, 'USAGE'), puballtables,
+		SELECT oid, pg_get_userbyid(pubowner)::text, pg_has_role(pubowner, 'USAGE'),
 		       pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot
 		  FROM pg_publication WHERE pubname = $1`, name).Scan(
-		&p.oid, &p.owner, &p.ownedByUs, &p.all, &p.inserts, &p.updates, &p.deletes, &p.truncates, &p.viaRoot)
+		&p.oid, &p.owner, &p.ownedByUs, &p.inserts, &p.updates, &p.deletes, &p.truncates, &p.viaRoot)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
@@ -258,7 +251,7 @@ func setupPublication(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 		return err
 	}
 	faultpoint.Hit("start", "selected")
-	tables, err := withoutRefused(ctx, conn, cfg.Publication, selected.tables)
+	tables, err := withoutRefused(ctx, conn, cfg.Publication, selected)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ func TestSetupCreatesWhatIsMissingAndNothingElse(t *testing.T) {
 	if second.Created || s.published() != "a b" || second.ConfirmedFlush != first.ConfirmedFlush {
 		t.Errorf("again: Setup = %+v, published %q", second, s.published())
 	}
-	if second.SystemID != first.SystemID || second.Database != s.Name() || second.ServerVersion < 130000 || second.WALSenderTimeout <= 0 {
+	if second.SystemID != first.SystemID || second.Database != s.Name() || second.ServerVersion < 130000 {
 		t.Errorf("Setup = %+v, before %+v", second, first)
 	}
 	s.cfg.Tables, s.cfg.CreatePublication = []string{"c"}, false

@@ -28,7 +28,6 @@ type Slot struct {
 	Failover       bool          // standbys keep a copy of it (Postgres 17)
 	Decoded        int64         // transactions read from it since it was created, or the statistics were reset; -1 when not known
 	Prepared       bool          // the server sends transactions at PREPARE TRANSACTION, which the reader does not understand
-	IdleTimeout    time.Duration // how long the slot may be unused before the server invalidates it (Postgres 18); 0: for ever
 	IdleSince      time.Time     // since when it is unused (Postgres 17); zero when it is in use or that is not known
 	ServerFlush    pglogrepl.LSN // how far the server's log is flushed, at the same moment
 }
@@ -40,7 +39,6 @@ func (s *Slot) Lost() bool { return s.WALStatus == "lost" || s.Invalidation != "
 func ReadSlot(ctx context.Context, conn *pgx.Conn, name string) (*Slot, error) {
 	s := Slot{Name: name}
 	// Columns that not every version has are read through to_jsonb.
-	var idleSeconds int64
 	var idleSince *time.Time
 	err := conn.QueryRow(ctx, `
 		SELECT slot_type, coalesce(plugin, ''), coalesce(database, ''), temporary, coalesce(active_pid, 0),
@@ -48,18 +46,17 @@ func ReadSlot(ctx context.Context, conn *pgx.Conn, name string) (*Slot, error) {
 		       coalesce(to_jsonb(s) ->> 'invalidation_reason', CASE WHEN (to_jsonb(s) ->> 'conflicting')::bool THEN 'conflicting' END, ''),
 		       coalesce((to_jsonb(s) ->> 'failover')::bool, false),
 		       coalesce((to_jsonb(s) ->> 'two_phase')::bool, false) AND current_setting('max_prepared_transactions')::int > 0,
-		       coalesce((SELECT setting::bigint FROM pg_settings WHERE name = 'idle_replication_slot_timeout'), 0), (to_jsonb(s) ->> 'inactive_since')::timestamptz,
+		       (to_jsonb(s) ->> 'inactive_since')::timestamptz,
 		       CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_flush_lsn() END::text
 		  FROM pg_replication_slots s WHERE slot_name = $1`, name).Scan(
 		&s.Type, &s.Plugin, &s.Database, &s.Temporary, &s.ActivePID,
-		&s.RestartLSN, &s.ConfirmedFlush, &s.WALStatus, &s.Invalidation, &s.Failover, &s.Prepared, &idleSeconds, &idleSince, &s.ServerFlush)
+		&s.RestartLSN, &s.ConfirmedFlush, &s.WALStatus, &s.Invalidation, &s.Failover, &s.Prepared, &idleSince, &s.ServerFlush)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, fmt.Errorf("slot %s: %w", name, ErrSlotMissing)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read slot %s: %w", name, err)
 	}
-	s.IdleTimeout = time.Duration(idleSeconds) * time.Second
 	if idleSince != nil {
 		s.IdleSince = *idleSince
 	}
