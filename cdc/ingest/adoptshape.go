@@ -80,8 +80,8 @@ func (w *watcher) resumeUnlessRewritten(ctx context.Context, table *row.Schema) 
 // resumeRewritten starts the comparisons of the rewrites that a check has found. So no difference of a migration comes
 // before all of its doubts are open, and WatchConfig.Rewritten has returned.
 func (w *watcher) resumeRewritten(ctx context.Context) (err error) {
-	if len(w.rewritten) > 0 && w.onRewritten != nil {
-		w.onRewritten()
+	if len(w.rewritten) > 0 && w.cfg.Rewritten != nil {
+		w.cfg.Rewritten()
 	}
 	for _, table := range w.rewritten {
 		err = errors.Join(err, w.resume(ctx, table))

@@ -50,12 +50,10 @@ func (p *Pump) SetCaptures(of func(*row.Schema) (captured bool, since pglogrepl.
 //
 // After a failed delivery there is no such moment, and Do returns an error.
 func (p *Pump) Do(ctx context.Context, f func(ctx context.Context) error) error {
-	select {
-	case p.turn <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := p.turn.take(ctx); err != nil {
+		return err
 	}
-	defer func() { <-p.turn }()
+	defer p.turn.release()
 	if p.failed != nil {
 		return fmt.Errorf("the stream has ended: %w", p.failed)
 	}
@@ -65,6 +63,20 @@ func (p *Pump) Do(ctx context.Context, f func(ctx context.Context) error) error 
 // between is like Do, for changes of the pump's own fields. It also works after the stream has ended.
 func (p *Pump) between(f func()) {
 	p.turn <- struct{}{}
-	defer func() { <-p.turn }()
+	defer p.turn.release()
 	f()
 }
+
+// turn is a lock whose wait ends with a context. It has a capacity of one, and a token while it is held.
+type turn chan struct{}
+
+func (t turn) take(ctx context.Context) error {
+	select {
+	case t <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (t turn) release() { <-t }

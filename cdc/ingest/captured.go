@@ -51,10 +51,7 @@ func openCaptured(ctx context.Context, store control.Store) (c *capturedTables, 
 
 // setKnown stores that a table without an entry is not captured.
 func (c *capturedTables) setKnown(ctx context.Context) error {
-	if err := c.store.Put(ctx, keyCapturedKnown, []byte("1")); err != nil {
-		return fmt.Errorf("write captured tables: %w", err)
-	}
-	return nil
+	return wrapped("write captured tables", c.store.Put(ctx, keyCapturedKnown, []byte("1")))
 }
 
 // put durably stores since which position a table is captured.

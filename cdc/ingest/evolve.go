@@ -57,8 +57,8 @@ type WatchConfig struct {
 // source that is unavailable.
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
-	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
-	w.adoption.Adopter, w.altered, w.followed, w.onRewritten = cfg.Adopter, map[uint32]pglogrepl.LSN{}, cfg.Followed, cfg.Rewritten
+	w := &watcher{Tables: t, cfg: cfg, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
+	w.adoption.Adopter, w.altered = cfg.Adopter, map[uint32]pglogrepl.LSN{}
 	defer w.disconnect()
 	defer t.stopRecoveries()
 	for {
@@ -66,21 +66,18 @@ func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.As(err, new(*fatal)):
+		case isFatal(err):
 			return err
 		case err != nil:
 			w.disconnect()
 			t.log.Warn("captured tables not checked", "error", err)
 		}
-		timer := time.NewTimer(every)
 		select {
 		case <-t.look:
-		case <-timer.C:
+		case <-time.After(every):
 		case <-ctx.Done():
-			timer.Stop()
 			return context.Cause(ctx)
 		}
-		timer.Stop()
 	}
 }
 
@@ -95,13 +92,11 @@ func (t *Tables) Look() {
 // watcher is the state of one call of Watch.
 type watcher struct {
 	*Tables
+	cfg     WatchConfig
 	conn    *pgx.Conn
 	catalog cdc.ShapeWatch
-	changed func([]TableState)
-	gone    func([]TableState)
-	// rewritten has the tables whose comparison the current check starts at its end, after onRewritten.
-	rewritten   []*row.Schema
-	onRewritten func()
+	// rewritten has the tables whose comparison the current check starts at its end, after cfg.Rewritten.
+	rewritten []*row.Schema
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
 	// Horizon is newer.
 	last map[uint32]*cdc.Shape
@@ -117,7 +112,6 @@ type watcher struct {
 	refused map[uint32]string
 
 	adoption adoption
-	followed bool // see WatchConfig
 }
 
 func (w *watcher) disconnect() {
@@ -129,18 +123,18 @@ func (w *watcher) disconnect() {
 
 // checkTables checks the tables once. Meanwhile no table is added or removed.
 func (w *watcher) checkTables(ctx context.Context) error {
-	if err := w.begin(ctx); err != nil {
+	if err := w.turn.take(ctx); err != nil {
 		return err
 	}
 	number := w.checks.begun.Add(1)
 	states, err := w.tables(ctx)
 	partial := len(states) < len(w.captured.since)
-	w.end()
+	w.turn.release()
 	if err != nil {
 		return err
 	}
-	if w.changed != nil {
-		w.changed(states)
+	if w.cfg.Changed != nil {
+		w.cfg.Changed(states)
 	}
 	w.publishCheck(number, states, partial)
 	return nil
@@ -173,7 +167,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		switch {
 		case err == nil:
 			delete(w.failed, oid)
-		case ctx.Err() != nil || w.conn.IsClosed() || errors.As(err, new(*fatal)) || state.Now == nil:
+		case ctx.Err() != nil || w.conn.IsClosed() || isFatal(err) || state.Now == nil:
 			return nil, err
 		case w.failed[oid] != err.Error():
 			w.failed[oid] = err.Error()
@@ -185,7 +179,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		return nil, err
 	}
 	if !slices.ContainsFunc(oids, func(oid uint32) bool { return w.failed[oid] != "" }) {
-		if err := w.checked.advance(ctx, w.pump.control, before.LSN, w.followed); err != nil {
+		if err := w.checked.advance(ctx, w.pump.control, before.LSN, w.cfg.Followed); err != nil {
 			return nil, err
 		}
 	}
@@ -342,10 +336,10 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 
 // Forget removes what is stored of a table that is no longer in the source. Nothing may need the table any more.
 func (t *Tables) Forget(ctx context.Context, oid uint32) error {
-	if err := t.begin(ctx); err != nil {
+	if err := t.turn.take(ctx); err != nil {
 		return err
 	}
-	defer t.end()
+	defer t.turn.release()
 	if err := t.loader.Remove(ctx, oid); err != nil {
 		return err
 	}

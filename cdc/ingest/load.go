@@ -169,19 +169,11 @@ func (l *Loader) Load(ctx context.Context, schemas ...*row.Schema) error {
 
 // wait waits until no load is under way.
 func (l *Loader) wait(ctx context.Context) error {
-	for {
+	return broadcast.Until(ctx, func() (bool, <-chan struct{}) {
 		l.mu.Lock()
-		loading, changed := l.loading, l.changed.Next()
-		l.mu.Unlock()
-		if !loading {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+		defer l.mu.Unlock()
+		return l.loading, l.changed.Next()
+	}, func(loading bool) bool { return !loading })
 }
 
 // Add starts the load of tables that are not complete in the mirror, from snapshots that are taken after the call. A
@@ -261,13 +253,12 @@ func (l *Loader) read(ctx context.Context, finishing *errgroup.Group) error {
 			return err
 		}
 		err := l.readSnapshot(ctx, finishing)
-		var own *fatal
 		switch {
 		case err == nil:
 			waits.Reset()
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.As(err, &own) || !cdc.Retryable(err):
+		case isFatal(err) || !cdc.Retryable(err):
 			return err
 		default:
 			l.log.Warn("load interrupted", "error", err)

@@ -210,13 +210,12 @@ func (l *Loader) release(p piece, copied bool) {
 
 // handleError handles an error of reading a table. It returns only errors that end the load.
 func (s *loadSession) handleError(ctx context.Context, t *table, err error) error {
-	var own *fatal
 	switch {
 	case err == nil || t.removed():
 		return nil
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case errors.As(err, &own) && !ofTable(err):
+	case isFatal(err) && !ofTable(err):
 		return err
 	}
 	if lost(err) {
@@ -306,8 +305,7 @@ func (s *loadSession) load(ctx, reading context.Context, p piece) error {
 		s.rangeRead()
 	}
 	read()
-	var own *fatal
-	if err != nil && !errors.As(err, &own) && errors.Is(context.Cause(reading), errSessionEnded) {
+	if err != nil && !isFatal(err) && errors.Is(context.Cause(reading), errSessionEnded) {
 		s.count(t, -count)
 		return errSessionEnded
 	}
@@ -370,9 +368,8 @@ func (s *loadSession) refill(ctx, reading context.Context, p piece) error {
 		}
 		return nil
 	})
-	var own *fatal
 	switch {
-	case err != nil && !errors.As(err, &own) && errors.Is(context.Cause(reading), errSessionEnded):
+	case err != nil && !isFatal(err) && errors.Is(context.Cause(reading), errSessionEnded):
 		return errSessionEnded
 	case err != nil:
 		return fmt.Errorf("load %s: %w", p, err)

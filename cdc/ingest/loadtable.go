@@ -98,6 +98,8 @@ type fatal struct{ error }
 
 func (e *fatal) Unwrap() error { return e.error }
 
+func isFatal(err error) bool { return errors.As(err, new(*fatal)) }
+
 // planAll determines what is left of the tables that may be read now. It holds no snapshot, because dividing large
 // tables takes long. It reports whether there is something to read.
 func (l *Loader) planAll(ctx context.Context, completing *errgroup.Group) (bool, error) {
@@ -139,13 +141,12 @@ func (l *Loader) planOne(ctx context.Context, p *cdc.Planner, t *table) (*cdc.Pl
 			p = nil
 		}
 	}
-	var own *fatal
 	switch {
 	case err == nil || t.removed():
 		return p, nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case !connected || !ofTable(err) && (errors.As(err, &own) || lost(err)):
+	case !connected || !ofTable(err) && (isFatal(err) || lost(err)):
 		return nil, err
 	}
 	l.putOff(t, err, time.Now())

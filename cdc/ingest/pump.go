@@ -60,8 +60,8 @@ type Pump struct {
 	log     *slog.Logger
 	stages  stages
 
-	turn     chan struct{} // held by a delivery, or by a function of Do
-	failed   error         // of a delivery; guarded by turn
+	turn     turn  // held by a delivery, or by a function of Do
+	failed   error // of a delivery; guarded by turn
 	captures atomic.Pointer[captures]
 	look     func() // requests a check of the catalog
 
@@ -305,8 +305,8 @@ func (p *Pump) idle(ctx context.Context, lsn pglogrepl.LSN, now bool) error {
 	if err := p.appendEmptied(ctx); err != nil {
 		return err
 	}
-	if err := p.control.Put(ctx, keyAcknowledged, []byte(lsn.String())); err != nil {
-		return fmt.Errorf("write acknowledged position %v: %w", lsn, err)
+	if err := SetAcknowledged(ctx, p.control, lsn); err != nil {
+		return err
 	}
 	faultpoint.Hit("ingest", "idle")
 	p.acknowledged = lsn

@@ -124,7 +124,7 @@ func hasGap(part *journal.Part) bool {
 type inserter struct {
 	source cdc.Config
 	pump   *Pump
-	turn   chan struct{}
+	turn   turn
 	conn   *pgx.Conn // guarded by turn; may be nil
 }
 
@@ -132,46 +132,38 @@ type inserter struct {
 const advanceAgain = time.Second
 
 // insert blocks until the transaction is in journal and mirror. The stream must be running.
-func (i *inserter) insert(ctx context.Context, in *insertion) error {
-	return i.withTurn(ctx, func() (err error) {
-		in.done = make(chan error, 1)
-		i.pump.waiting.Store(in)
-		for err == nil {
-			if _, err = i.advance(ctx); err != nil {
-				break
-			}
-			select {
-			case err := <-in.done:
-				return err
-			case <-time.After(advanceAgain):
-			case <-ctx.Done():
-				err = context.Cause(ctx)
-			}
+func (i *inserter) insert(ctx context.Context, in *insertion) (err error) {
+	if err := i.turn.take(ctx); err != nil {
+		return err
+	}
+	defer i.turn.release()
+	in.done = make(chan error, 1)
+	i.pump.waiting.Store(in)
+	for err == nil {
+		if _, err = i.advance(ctx); err != nil {
+			break
 		}
-		if i.pump.waiting.CompareAndSwap(in, nil) {
+		select {
+		case err := <-in.done:
 			return err
+		case <-time.After(advanceAgain):
+		case <-ctx.Done():
+			err = context.Cause(ctx)
 		}
-		return <-in.done
-	})
+	}
+	if i.pump.waiting.CompareAndSwap(in, nil) {
+		return err
+	}
+	return <-in.done
 }
 
 // position returns a position after all committed transactions, which the stream will pass.
-func (i *inserter) position(ctx context.Context) (lsn pglogrepl.LSN, err error) {
-	err = i.withTurn(ctx, func() error {
-		lsn, err = i.advance(ctx)
-		return err
-	})
-	return lsn, err
-}
-
-func (i *inserter) withTurn(ctx context.Context, f func() error) error {
-	select {
-	case i.turn <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+func (i *inserter) position(ctx context.Context) (pglogrepl.LSN, error) {
+	if err := i.turn.take(ctx); err != nil {
+		return 0, err
 	}
-	defer func() { <-i.turn }()
-	return f()
+	defer i.turn.release()
+	return i.advance(ctx)
 }
 
 func (i *inserter) advance(ctx context.Context) (lsn pglogrepl.LSN, err error) {
@@ -193,7 +185,7 @@ func (i *inserter) closeIdle() {
 	select {
 	case i.turn <- struct{}{}:
 		i.disconnect()
-		<-i.turn
+		i.turn.release()
 	default:
 	}
 }

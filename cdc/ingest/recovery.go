@@ -179,7 +179,7 @@ func (t *Tables) resume(ctx context.Context, table *row.Schema) error {
 // stopRecoveries ends all goroutines of recoveries. It takes the turn itself.
 func (t *Tables) stopRecoveries() {
 	t.turn <- struct{}{}
-	defer t.end()
+	defer t.turn.release()
 	for oid := range t.recoveries {
 		t.interrupt(oid)
 	}

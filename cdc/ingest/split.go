@@ -11,26 +11,25 @@ import (
 // split divides parts into batches of at most maxBytes and event.MaxBatchEvents events, in order. A transaction
 // may be divided; only the last of its parts is complete. Almost always everything fits into one batch.
 func split(parts []journal.Part, maxBytes int) [][]journal.Part {
-	var batches [][]journal.Part
-	from, bytes, count := 0, 0, 0
+	bytes, count := 0, 0
 	for i := range parts {
 		for k := 0; k < len(parts[i].Events); {
 			next, size := groupEnd(parts[i].Events, k)
 			if count > 0 && (bytes+size > maxBytes || count+next-k > event.MaxBatchEvents) {
 				head, tail := cut(parts[i], k)
-				batch := append([]journal.Part(nil), parts[from:i]...)
+				batch := append([]journal.Part(nil), parts[:i]...)
 				if k > 0 {
 					batch = append(batch, head)
 				}
 				rest := append([]journal.Part{tail}, parts[i+1:]...)
-				return append(append(batches, batch), split(rest, maxBytes)...)
+				return append([][]journal.Part{batch}, split(rest, maxBytes)...)
 			}
 			bytes += size
 			count += next - k
 			k = next
 		}
 	}
-	return append(batches, parts[from:])
+	return [][]journal.Part{parts}
 }
 
 // through returns the place of the last change that has been read when batch i of batches is durable. txs were split

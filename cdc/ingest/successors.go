@@ -87,8 +87,8 @@ func (w *watcher) replace(ctx context.Context, states []TableState) error {
 		return nil
 	}
 	// The views of a dropped table must stop before the new table could be taken for it.
-	if w.gone != nil {
-		w.gone(gone)
+	if w.cfg.Gone != nil {
+		w.cfg.Gone(gone)
 	}
 	defer w.Look()
 	err := w.captureAgain(ctx, made)

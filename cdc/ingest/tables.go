@@ -30,7 +30,7 @@ type Tables struct {
 	initial  []*row.Schema // the configured tables when the process started, for Open and Start
 
 	look     chan struct{}   // has a token when Watch is to check the catalog now
-	turn     chan struct{}   // held by the method that changes something
+	turn     turn            // held by the method that changes something
 	captured *capturedTables // guarded by turn
 	// shapes caches the stored shapes, because the control store may be in the source. It is guarded by turn.
 	shapes map[uint32]*cdc.Shape
@@ -94,7 +94,7 @@ func (t *Tables) Open(ctx context.Context) error {
 		return err
 	}
 	t.setCaptures(configured)
-	t.end()
+	t.turn.release()
 	return nil
 }
 
@@ -168,10 +168,10 @@ func (t *Tables) setNames(names []string) {
 // tables that are not complete are loaded. The publication keeps the same tables. Start is called after Open, while the
 // pump runs.
 func (t *Tables) Start(ctx context.Context) error {
-	if err := t.begin(ctx); err != nil {
+	if err := t.turn.take(ctx); err != nil {
 		return err
 	}
-	defer t.end()
+	defer t.turn.release()
 	if err := t.dropOthers(ctx, t.names); err != nil {
 		return err
 	}
@@ -297,25 +297,18 @@ func (t *Tables) forget(ctx context.Context, tables []*row.Schema) error {
 // may be called again after an error or a crash. names have the form of cdc.Config.Tables. For a pattern that is
 // already captured, Add captures the tables that it now includes.
 func (t *Tables) Add(ctx context.Context, names []string) ([]*row.Schema, error) {
-	if err := t.begin(ctx); err != nil {
+	if err := t.turn.take(ctx); err != nil {
 		return nil, err
 	}
-	defer t.end()
-	added, err := t.add(ctx, names)
-	if err != nil {
-		return nil, fmt.Errorf("add tables: %w", err)
-	}
-	return added, nil
-}
-
-func (t *Tables) add(ctx context.Context, names []string) ([]*row.Schema, error) {
+	defer t.turn.release()
 	all := slices.Clone(t.names)
 	for _, n := range names {
 		if !slices.Contains(all, n) {
 			all = append(all, n)
 		}
 	}
-	return t.addTo(ctx, names, all)
+	added, err := t.addTo(ctx, names, all)
+	return added, wrapped("add tables", err)
 }
 
 // addTo captures the tables that names refer to. all has the names of everything that is captured then.
@@ -370,14 +363,11 @@ func (t *Tables) publish(ctx context.Context, names []string, added []*row.Schem
 // If the publication may not be changed, the tables are removed all the same, and Remove returns a cdc.PublicationError
 // with the statements that are left to run.
 func (t *Tables) Remove(ctx context.Context, names []string) error {
-	if err := t.begin(ctx); err != nil {
+	if err := t.turn.take(ctx); err != nil {
 		return err
 	}
-	defer t.end()
-	if err := t.remove(ctx, names); err != nil {
-		return fmt.Errorf("remove tables: %w", err)
-	}
-	return nil
+	defer t.turn.release()
+	return wrapped("remove tables", t.remove(ctx, names))
 }
 
 func (t *Tables) remove(ctx context.Context, names []string) error {
@@ -448,10 +438,10 @@ func (t *Tables) dropOthers(ctx context.Context, names []string) error {
 // because a column with a default was added. Views that use the tables are rebuilt when these are complete. Reload
 // returns when the load has been queued.
 func (t *Tables) Reload(ctx context.Context, names []string) error {
-	if err := t.begin(ctx); err != nil {
+	if err := t.turn.take(ctx); err != nil {
 		return err
 	}
-	defer t.end()
+	defer t.turn.release()
 	tables, err := LoadCatalog(ctx, t.source, t.registry, names)
 	if err != nil {
 		return err
@@ -472,15 +462,3 @@ func (t *Tables) Reload(ctx context.Context, names []string) error {
 	}
 	return nil
 }
-
-// begin takes the turn.
-func (t *Tables) begin(ctx context.Context) error {
-	select {
-	case t.turn <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-func (t *Tables) end() { <-t.turn }
