@@ -51,7 +51,7 @@ func (s modelSink) Redefined(_ sink.Store, v *views.View) sink.Store { return s.
 
 func (s modelSink) Generations(context.Context, string) ([]sink.Info, error) { return nil, nil }
 
-func (s modelSink) Drop(_ context.Context, view string) error {
+func (s modelSink) DropUnder(_ context.Context, view string, _ sink.Lease) error {
 	m, name := s.modelDaemon.model, view+"."+s.name
 	return s.modelDaemon.write("drop", func() {
 		if s.modelDaemon.state.get().projector(name) != nil {

@@ -16,7 +16,7 @@ import (
 
 // cacheSink is Redis.
 type cacheSink struct {
-	client  *cache.Client
+	*cache.Client
 	circuit *sink.Circuit
 }
 
@@ -28,7 +28,7 @@ func openCacheSink(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (S
 	return &cacheSink{client, circuit}, nil
 }
 
-func (s *cacheSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
+func (s *cacheSink) Store(v *views.View) sink.Store { return s.Client.Store(v) }
 
 func (s *cacheSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*cache.Store).Redefined(v)
@@ -52,18 +52,6 @@ func (s *cacheSink) Serve(view *reads.View, def projectors.Definition, p Project
 	view.Cache = &reads.CacheSink{Documents: guardedDocuments{cache.NewReader(def.Store.(*cache.Store), compose), guard}, Projector: p}
 }
 
-func (s *cacheSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
-	return s.client.Generations(ctx, view)
-}
-
-func (s *cacheSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
-
-func (s *cacheSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
-
-func (s *cacheSink) WriteBytes() int { return s.client.WriteBytes() }
-
-func (s *cacheSink) Close() error { return s.client.Close() }
-
 // CacheClient returns the client of Redis, or nil if the configuration has none. circuit may be nil.
 func CacheClient(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (*cache.Client, error) {
 	r := c.Redis
@@ -81,7 +69,7 @@ func CacheClient(c *config.Config, circuit *sink.Circuit, log *slog.Logger) (*ca
 func (s *Set) Redis() *cache.Client {
 	if one := s.Find(Cache); one != nil {
 		if sink, ok := one.Sink.(*cacheSink); ok {
-			return sink.client
+			return sink.Client
 		}
 	}
 	return nil

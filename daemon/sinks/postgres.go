@@ -22,7 +22,7 @@ import (
 const PostgresWorkers = 4
 
 // postgresSink is a schema of a Postgres database.
-type postgresSink struct{ client *postgres.Client }
+type postgresSink struct{ *postgres.Client }
 
 func openPostgresSink(c *config.Config, pin postgres.Pin, circuit *sink.Circuit, log *slog.Logger) (Sink, error) {
 	client, err := pinnedClient(c, pin, circuit, log)
@@ -48,7 +48,7 @@ func pinnedClient(c *config.Config, pin postgres.Pin, circuit *sink.Circuit, log
 	return postgres.NewClient(cfg, log)
 }
 
-func (s *postgresSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
+func (s *postgresSink) Store(v *views.View) sink.Store { return s.Client.Store(v) }
 
 func (s *postgresSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*postgres.Store).Redefined(v)
@@ -78,23 +78,11 @@ func (s *postgresSink) Serve(view *reads.View, def projectors.Definition, p Proj
 	}
 }
 
-func (s *postgresSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
-	return s.client.Generations(ctx, view)
-}
-
-func (s *postgresSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
-
-func (s *postgresSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
-
-func (s *postgresSink) WriteBytes() int { return s.client.WriteBytes() }
-
-func (s *postgresSink) Close() error { return s.client.Close() }
-
 // Postgres returns the client of Postgres, or nil if that sink is not open.
 func (s *Set) Postgres() *postgres.Client {
 	if one := s.Find(Postgres); one != nil {
 		if sink, ok := one.Sink.(*postgresSink); ok {
-			return sink.client
+			return sink.Client
 		}
 	}
 	return nil

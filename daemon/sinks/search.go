@@ -17,7 +17,7 @@ import (
 
 // searchSink is Elasticsearch.
 type searchSink struct {
-	client  *search.Client
+	*search.Client
 	circuit *sink.Circuit
 }
 
@@ -32,7 +32,7 @@ func openSearchSink(c *config.Config, circuit *sink.Circuit) (Sink, error) {
 	return &searchSink{client, circuit}, nil
 }
 
-func (s *searchSink) Store(v *views.View) sink.Store { return s.client.Store(v) }
+func (s *searchSink) Store(v *views.View) sink.Store { return s.Client.Store(v) }
 
 func (s *searchSink) Redefined(store sink.Store, v *views.View) sink.Store {
 	return store.(*search.Store).Redefined(v)
@@ -51,7 +51,7 @@ func (s *searchSink) Serve(view *reads.View, def projectors.Definition, p Projec
 }
 
 func (s *searchSink) Generations(ctx context.Context, view string) ([]sink.Info, error) {
-	holdings, err := s.client.Holdings(ctx)
+	holdings, err := s.Holdings(ctx)
 	var infos []sink.Info
 	for _, h := range holdings {
 		if h.View == view {
@@ -61,16 +61,10 @@ func (s *searchSink) Generations(ctx context.Context, view string) ([]sink.Info,
 	return infos, err
 }
 
-func (s *searchSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
-
-func (s *searchSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
-
-func (s *searchSink) WriteBytes() int { return s.client.WriteBytes() }
-
 func (s *searchSink) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeSearch)
 	defer cancel()
-	return s.client.Close(ctx)
+	return s.Client.Close(ctx)
 }
 
 // SearchClient returns the client of Elasticsearch, or nil if the configuration has none. circuit may be nil.
@@ -92,7 +86,7 @@ func SearchClient(c *config.Config, circuit *sink.Circuit) (*search.Client, erro
 func (s *Set) Elasticsearch() *search.Client {
 	if one := s.Find(Search); one != nil {
 		if sink, ok := one.Sink.(*searchSink); ok {
-			return sink.client
+			return sink.Client
 		}
 	}
 	return nil

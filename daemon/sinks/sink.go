@@ -46,8 +46,9 @@ type Sink interface {
 	Serve(view *reads.View, def projectors.Definition, p Projector, compose cache.Compose)
 	// Generations returns the generations of a view by its name.
 	Generations(ctx context.Context, view string) ([]sink.Info, error)
-	// Drop removes a view by its name.
-	Drop(ctx context.Context, view string) error
+	// DropUnder removes a view by its name. With a lease it fences the sink first, and returns an error that wraps
+	// journal.ErrFenced if the lease is lost. lease may be nil.
+	DropUnder(ctx context.Context, view string, lease sink.Lease) error
 	Ping(ctx context.Context) error
 	WriteBytes() int
 	Close() error
