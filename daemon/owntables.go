@@ -49,10 +49,5 @@ func (o ownTables) Release(ctx context.Context, name string) error {
 }
 
 func (o ownTables) change(ctx context.Context, run func(context.Context) error) error {
-	select {
-	case err := <-o.reconciler.steps.Submit(schedule.Request{Step: schedule.Step{Name: "change own tables", Locks: []string{lockTables}, Run: run}}):
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return o.reconciler.steps.Do(ctx, schedule.Step{Name: "change own tables", Locks: []string{lockTables}, Run: run})
 }

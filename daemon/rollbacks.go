@@ -83,12 +83,7 @@ func (rs *runners) switchTo(ctx context.Context, p *runner, run func() error) er
 	if err := run(); err != nil || p.view().Source() == was.Source() || rs.state.get().view(was.Name()).wanted == nil {
 		return err // only the leader has wanted views
 	}
-	select {
-	case err := <-rs.steps.Submit(schedule.Request{Step: rs.wantServed(was.Name())}):
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return rs.steps.Do(ctx, rs.wantServed(was.Name()))
 }
 
 // rebuild builds another generation. After a rollback, that has the definition of the view's file.

@@ -61,19 +61,13 @@ func (r *reconciler) acknowledge(ctx context.Context, name string) (paused []str
 		}
 	}
 	users := now.filter(func(v deployedView) bool { return slices.ContainsFunc(v.projectors, uses) })
-	done := r.steps.Submit(schedule.Request{Step: schedule.Step{Name: "acknowledge", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
+	return paused, r.steps.Do(ctx, schedule.Step{Name: "acknowledge", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		if err := r.captureSuccessor(ctx, name); err != nil {
 			return err
 		}
 		r.steps.EndPauses()
 		return r.compileAgain(ctx, users, true)
-	}}})
-	select {
-	case err := <-done:
-		return paused, err
-	case <-ctx.Done():
-		return paused, context.Cause(ctx)
-	}
+	}})
 }
 
 // captureSuccessor captures the table that has a name now if another captured table had it before.

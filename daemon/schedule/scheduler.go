@@ -109,6 +109,16 @@ func (s *Scheduler) Submit(q Request) <-chan error {
 	return q.done
 }
 
+// Do submits a step, and returns its result. If ctx ends first, Do returns the cause, and the step continues.
+func (s *Scheduler) Do(ctx context.Context, st Step) error {
+	select {
+	case err := <-s.Submit(Request{Step: st}):
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
 // Run starts the steps that due returns, in their order, each time that a step has ended or Wake was called. due must
 // not block. When the context ends, Run cancels all steps and waits for them.
 func (s *Scheduler) Run(ctx context.Context, due func() []Step) error {
