@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
@@ -16,29 +17,24 @@ import (
 // Baseline is a deployment before a migration, as far as a Forecast needs it. It has no secrets, and is stored as JSON
 // by `check --save`.
 type Baseline struct {
-	Names    []string                 `json:"source_tables"`
-	Excluded []string                 `json:"exclude_columns,omitempty"`
-	Mode     string                   `json:"schema_change"`
-	Except   []string                 `json:"schema_change_except,omitempty"`
-	Sinks    sinks.Names              `json:"sinks"`
-	Models   map[string]baselineModel `json:"models,omitempty"` // by embedder
-	Files    map[string]string        `json:"view_files"`       // texts by name
-	Tables   []*row.Schema            `json:"tables"`           // also those of folds
-}
-
-type baselineModel struct {
-	Name       string `json:"name"`
-	Dimensions int    `json:"dimensions"`
+	Names    []string                `json:"source_tables"`
+	Excluded []string                `json:"exclude_columns,omitempty"`
+	Mode     string                  `json:"schema_change"`
+	Except   []string                `json:"schema_change_except,omitempty"`
+	Sinks    sinks.Names             `json:"sinks"`
+	Models   map[string]shared.Model `json:"models,omitempty"` // by embedder
+	Files    map[string]string       `json:"view_files"`       // texts by name
+	Tables   []*row.Schema           `json:"tables"`           // also those of folds
 }
 
 // NewBaseline reads the view files of a configuration, and returns them with its settings and tables.
 func NewBaseline(cfg *config.Config, tables []*row.Schema) (Baseline, error) {
 	b := Baseline{
 		Names: cfg.Source.Tables, Excluded: cfg.Source.ExcludeColumns, Mode: cfg.Source.SchemaChange, Except: cfg.Source.SchemaChangeExcept,
-		Sinks: sinks.Configured(cfg), Models: map[string]baselineModel{}, Files: map[string]string{}, Tables: tables,
+		Sinks: sinks.Configured(cfg), Models: map[string]shared.Model{}, Files: map[string]string{}, Tables: tables,
 	}
 	for name, e := range cfg.Embedders {
-		b.Models[name] = baselineModel{e.Model, e.Dimensions}
+		b.Models[name] = shared.Model{Name: e.Model, Dimensions: e.Dimensions}
 	}
 	files, err := cfg.ViewFiles()
 	if err != nil {
@@ -69,18 +65,12 @@ func (b Baseline) Validate() error {
 	return err
 }
 
-func (b Baseline) definitions() (defs []*views.Definition, err error) {
-	for file, text := range b.Files {
-		some, parsing := views.ParseStoredFile(file, text)
-		defs, err = append(defs, some...), errors.Join(err, parsing)
+func (b Baseline) definitions() ([]*views.Definition, error) {
+	t := shared.Target{Models: b.Models}
+	for name, text := range b.Files {
+		t.Files = append(t.Files, shared.File{Name: name, Text: text})
 	}
-	for _, def := range defs {
-		name, _ := def.Embedder()
-		if model, ok := b.Models[name]; ok {
-			def.UseModel(model.Name, model.Dimensions)
-		}
-	}
-	return defs, err
+	return t.Definitions()
 }
 
 // running returns a later configuration with the settings of the baseline.

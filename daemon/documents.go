@@ -56,16 +56,15 @@ func (s *sinkDocuments) IDs(ctx context.Context, visit func(id string) error) er
 	if err != nil {
 		return err
 	}
-	for _, info := range generations {
-		if info.Live {
-			g, err := s.store.Open(ctx, info.Number)
-			if err != nil {
-				return err
-			}
-			return g.IDs(ctx, visit)
-		}
+	live, ok := sinks.LiveGeneration(generations)
+	if !ok {
+		return errors.New("no generation is live")
 	}
-	return errors.New("no generation is live")
+	g, err := s.store.Open(ctx, live.Number)
+	if err != nil {
+		return err
+	}
+	return g.IDs(ctx, visit)
 }
 
 // Get implements verify.Documents.

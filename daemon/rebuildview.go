@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/internal/diag"
@@ -83,7 +81,7 @@ func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view
 func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar capture.Progress) []RebuildOutcome {
 	outcomes, dones, totals := make([]RebuildOutcome, len(targets)), make([]int64, len(targets)), make([]int64, len(targets))
 	var mu sync.Mutex
-	var g errgroup.Group
+	var running sync.WaitGroup
 	for i, r := range targets {
 		began := time.Now()
 		outcomes[i].Sink = r.Status().Sink
@@ -91,7 +89,7 @@ func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar captu
 		if rollback {
 			run = r.Rollback
 		}
-		g.Go(func() error {
+		running.Go(func() {
 			err := run(ctx, func(done, total int64) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -109,10 +107,9 @@ func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar captu
 				outcomes[i].Refused, _ = errors.AsType[*projectors.MissingError](err)
 			}
 			outcomes[i].DeadLetters = int64(r.Status().Parked)
-			return nil
 		})
 	}
-	_ = g.Wait() // each outcome has its error
+	running.Wait()
 	return outcomes
 }
 

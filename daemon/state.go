@@ -84,6 +84,14 @@ func (s *state) preparedViews() (list []*views.View) {
 	return list
 }
 
+// viewsInUse returns the definitions that are served, being built or wanted.
+func (s *state) viewsInUse() (list []*views.View) {
+	for _, p := range s.projectors() {
+		list = append(list, p.view(), p.Configured().View)
+	}
+	return slices.Concat(list, s.wantedViews(), s.preparedViews())
+}
+
 // projectors returns the projectors of all views.
 func (s *state) projectors() (list []*runner) {
 	for _, v := range s.views {

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 
@@ -23,27 +24,14 @@ func openSummaries(_ context.Context, h *host) (kind.Service, error) {
 
 // sweepSummaries deletes unused summaries until ctx ends.
 func (h *host) sweepSummaries(ctx context.Context) error {
-	tick := time.NewTicker(summarySweepInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-		if err := h.Mirror.KeepSummaries(h.state.get().summaries()); err != nil {
-			return err
-		}
-	}
+	return backoff.Every(ctx, summarySweepInterval, func() error {
+		return h.Mirror.KeepSummaries(h.state.get().summaries())
+	})
 }
 
 // summaries returns the specs of the views that are wanted, being built or served.
 func (s *state) summaries() (specs []*mirror.SummarySpec) {
-	list := append(s.wantedViews(), s.preparedViews()...)
-	for _, p := range s.projectors() {
-		list = append(list, p.view(), p.Configured().View)
-	}
-	for _, v := range list {
+	for _, v := range s.viewsInUse() {
 		specs = append(specs, v.Summaries()...)
 	}
 	return specs

@@ -92,21 +92,12 @@ func hasEmbedding(v *views.View, hash string) bool {
 	return v != nil && v.Embedding() != nil && v.Embedding().Hash() == hash
 }
 
-// inUse returns the definitions that are served, being built or wanted.
-func (l localVectors) inUse() (list []*views.View) {
-	now := l.state.get()
-	for _, p := range now.projectors() {
-		list = append(list, p.view(), p.Configured().View)
-	}
-	return slices.Concat(list, now.wantedViews(), now.preparedViews())
-}
-
 // Optional omits the vector store from the report of an erasure if it has no counts and no remaining data.
 func (localVectors) Optional() {}
 
 // Find implements erasure.Eraser. It names the embedders that receive personal data.
 func (l localVectors) Find(context.Context, privacy.Subject) (f erasure.Found, err error) {
-	for _, v := range l.inUse() {
+	for _, v := range l.state.get().viewsInUse() {
 		if len(personalPaths(l.cfg, l.stores.Registry, v)) > 0 {
 			f.Left = append(f.Left, fmt.Sprintf("embedder %s has received personal data of view %s; ask its operator whether it keeps texts",
 				v.Embedding().Embedder, v.Name()))
@@ -130,7 +121,7 @@ func (l localVectors) Erase(ctx context.Context, who privacy.Subject) (erasure.F
 		return f, err
 	}
 	var impersonal []vectors.Space
-	inUse := l.inUse()
+	inUse := l.state.get().viewsInUse()
 	for _, space := range spaces {
 		i := slices.IndexFunc(inUse, func(v *views.View) bool { return v.Name() == space.View && hasEmbedding(v, space.Hash) })
 		switch {

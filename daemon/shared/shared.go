@@ -39,18 +39,13 @@ func Read(ctx context.Context, store control.Store) (c Config, err error) {
 	if c.Target, err = ReadTarget(ctx, store); err != nil {
 		return c, err
 	}
-	c.Digest, err = ReadDigest(ctx, store)
+	c.Digest, err = read[Digest](ctx, store, keyDigest)
 	return c, err
 }
 
 // ReadTarget returns the stored target, or nil.
 func ReadTarget(ctx context.Context, store control.Store) (*Target, error) {
 	return read[*Target](ctx, store, keyTarget)
-}
-
-// ReadDigest returns the stored digest, or nil.
-func ReadDigest(ctx context.Context, store control.Store) (Digest, error) {
-	return read[Digest](ctx, store, keyDigest)
 }
 
 // Write stores the target and the digest together.
