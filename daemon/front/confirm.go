@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
 	"net/http"
 
 	"github.com/lanternist/lanternist/httpapi/reads"
@@ -46,17 +44,8 @@ func (p *peers) confirm(ctx context.Context, address string, q wire.ConfirmReque
 		return c, err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	res, err := p.RoundTrip(req)
-	if err != nil {
-		return c, err
-	}
-	defer res.Body.Close()
-	switch body, err = io.ReadAll(io.LimitReader(res.Body, confirmBytesMax)); {
-	case err != nil:
-	case res.StatusCode == http.StatusOK:
+	if body, err = p.do(req, confirmBytesMax); err == nil {
 		err = json.Unmarshal(body, &c)
-	default:
-		err = errors.New(detailOf(res.StatusCode, body))
 	}
 	return c, err
 }

@@ -104,16 +104,21 @@ func (p *peers) get(ctx context.Context, url string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return p.do(req, answerBytesMax)
+}
+
+// do sends a request, and returns the body of a successful answer that has at most limit bytes.
+func (p *peers) do(req *http.Request, limit int) ([]byte, error) {
 	res, err := p.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, answerBytesMax+1))
+	body, err := io.ReadAll(io.LimitReader(res.Body, int64(limit)+1))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(body) > answerBytesMax:
+	case len(body) > limit:
 		return nil, errors.New("the answer is too large")
 	case res.StatusCode != http.StatusOK:
 		return nil, errors.New(detailOf(res.StatusCode, body))
