@@ -123,12 +123,10 @@ func (h *Handle) Cancel() {
 func (h *Handle) Stop(ctx context.Context, limit time.Duration) error {
 	h.Cancel()
 	within := func(done <-chan struct{}) bool {
-		timer := time.NewTimer(limit)
-		defer timer.Stop()
 		select {
 		case <-done:
 			return true
-		case <-timer.C:
+		case <-time.After(limit):
 		case <-ctx.Done():
 		}
 		return false

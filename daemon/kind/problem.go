@@ -20,6 +20,22 @@ type Problem struct {
 	Shared, Own string `json:"-"`
 }
 
+// ProblemsOf returns a Problem for each error.
+func ProblemsOf[E error](where string, errs []E) (problems []Problem) {
+	for _, err := range errs {
+		problems = append(problems, Problem{Where: where, What: err.Error()})
+	}
+	return problems
+}
+
+// WarningsOf returns a warning for each error.
+func WarningsOf[E error](where string, errs []E) (warnings []Problem) {
+	for _, err := range errs {
+		warnings = append(warnings, Problem{Where: where, What: err.Error(), Warning: true})
+	}
+	return warnings
+}
+
 // CheckTimeout limits the check of each service.
 const CheckTimeout = 20 * time.Second
 

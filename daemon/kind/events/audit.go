@@ -95,17 +95,11 @@ func newAuditing(h *kind.Host, rules *Rules) (_ *auditing, err error) {
 // run writes events until the context ends.
 func (a *auditing) run(ctx context.Context) {
 	a.ServeStream(ctx, auditor, func(ctx context.Context) error {
-		if err := a.dropStaleCheckpoint(ctx); err != nil {
+		// Without its checkpoint, all events are written again, which leaves existing documents unchanged.
+		if _, err := a.DropUnusable(ctx, auditor); err != nil {
 			a.Logger.Warn("audit index not begun, it is tried again", "error", err)
 			return nil
 		}
 		return a.projector.Serve(ctx)
 	})
-}
-
-// dropStaleCheckpoint removes the checkpoint if this journal cannot continue from it. All events are then written
-// again, which leaves existing documents unchanged.
-func (a *auditing) dropStaleCheckpoint(ctx context.Context) error {
-	_, err := a.DropUnusable(ctx, auditor)
-	return err
 }

@@ -13,26 +13,19 @@ import (
 // do what was meant. It skips what cannot be read or compiled; other checks report that. Package processes has the
 // warnings of processes.
 func Warnings(cfg *config.Config, tables []*row.Schema) (problems []kind.Problem) {
-	add := func(where string, warnings []error) {
-		for _, warning := range warnings {
-			problems = append(problems, kind.Problem{Where: where, What: warning.Error(), Warning: true})
-		}
-	}
 	types, err := LoadContracts(cfg)
 	if err != nil {
 		types = nil
 	} else {
-		for _, warning := range types.Warnings() {
-			add("contracts", []error{warning})
-		}
+		problems = kind.WarningsOf("contracts", types.Warnings())
 	}
 	d, _ := DeclaredRules(cfg)
 	for _, r := range d.Rules {
-		add("events", r.Warnings(tables).Unwrap())
+		problems = append(problems, kind.WarningsOf("events", r.Warnings(tables).Unwrap())...)
 	}
 	folds, _ := DeclaredFolds(cfg, types, tables)
 	for _, f := range folds {
-		add("folds", f.Warnings().Unwrap())
+		problems = append(problems, kind.WarningsOf("folds", f.Warnings().Unwrap())...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		c := cfg.Events.Consumers[name]

@@ -123,9 +123,7 @@ func checkRoutes(cfg *config.Config, where string, names []string) (problems []k
 		_, name, _ := strings.Cut(projector, ".")
 		c := cfg.Events.Consumers[name]
 		route, err := consumerRoute(name, &c)
-		for _, one := range kind.Flatten(err) {
-			problems = append(problems, kind.Problem{Where: where, What: one.Error()})
-		}
+		problems = append(problems, kind.ProblemsOf(where, kind.Flatten(err))...)
 		if err == nil {
 			problems = append(problems, impossibleRules(where, name, &c, route)...)
 		}

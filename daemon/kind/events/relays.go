@@ -160,9 +160,7 @@ func checkRelays(ctx context.Context, cfg *config.Config) (problems []kind.Probl
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		c := cfg.Events.Consumers[name]
 		target, route, err := OpenRelay(ctx, name, &c)
-		for _, one := range kind.Flatten(err) {
-			problems = append(problems, kind.Problem{Where: "relays", What: one.Error()})
-		}
+		problems = append(problems, kind.ProblemsOf("relays", kind.Flatten(err))...)
 		if target == nil {
 			continue
 		}

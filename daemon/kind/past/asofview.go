@@ -38,10 +38,8 @@ func DropAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, name st
 	}
 	d := &kind.Host{Stores: open, Config: cfg, Logger: log}
 	s := asof.New(asofConfig(d), asof.Parts{Control: d.Control, Schemas: d.Registry, Letters: d.Letters, Stores: frozenStores(&d.Sinks)}, d.Logger)
-	if err := s.Drop(ctx, name, nil); errors.Is(err, asof.ErrUnknown) {
+	if err = s.Drop(ctx, name, nil); errors.Is(err, asof.ErrUnknown) {
 		return diag.BadInput(err)
-	} else if err != nil {
-		return err
 	}
-	return nil
+	return err
 }

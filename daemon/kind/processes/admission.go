@@ -146,9 +146,7 @@ func CheckChanges(ctx context.Context, cfg *config.Config, deployed Deployed) (p
 	}
 	defer x.Pool().Close()
 	found, err := compareProcesses(ctx, cfg, x, deployed)
-	for _, problem := range found {
-		problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
-	}
+	problems = append(problems, kind.ProblemsOf("processes", found)...)
 	if err != nil {
 		problems = append(problems, kind.Problem{Where: "processes", What: "not compared with what is deployed: " + err.Error(), Warning: true})
 	}
@@ -184,7 +182,7 @@ func (p *processObjects) checkChanged(
 	defer cancel()
 	types, _ := events.LoadContracts(t.Config)                     // the kind of rules reports the error
 	declared, _ := events.DeclaredFolds(t.Config, types, t.Tables) // the kind of folds reports the error
-	problems := slices.Concat(checkFunctions(ctx, p.executor, one), definitionWarnings(one), checkProcessTypes(t.Config, []*process.Process{one}, all),
+	problems := slices.Concat(checkFunctions(ctx, p.executor, one), kind.WarningsOf("processes", one.Warnings()), checkProcessTypes(t.Config, []*process.Process{one}, all),
 		checkTablesOf(t.Config, one, slices.Concat(t.Tables, folds.Definitions(declared))))
 	if isNew {
 		problems = append(problems, foldsOfCategory(one, declared)...)

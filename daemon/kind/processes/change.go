@@ -47,18 +47,12 @@ func (p *processObjects) admitChange(ctx context.Context, t kind.Target, next *p
 }
 
 // checkProcessChange reports what a definition would do to the open instances of other definitions.
-func checkProcessChange(ctx context.Context, x *executor.Executor, p *process.Process) (problems []kind.Problem) {
+func checkProcessChange(ctx context.Context, x *executor.Executor, p *process.Process) []kind.Problem {
 	found, warnings, err := x.CheckChange(ctx, p)
 	if err != nil {
 		found = append(found, err)
 	}
-	for _, problem := range found {
-		problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
-	}
-	for _, warning := range warnings {
-		problems = append(problems, kind.Problem{Where: "processes", What: warning.Error(), Warning: true})
-	}
-	return problems
+	return append(kind.ProblemsOf("processes", found), kind.WarningsOf("processes", warnings)...)
 }
 
 // admitChangesAtStart is the refusal of admitChange before a start empties the tables of changed processes.

@@ -39,14 +39,12 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []kind.Pr
 	}
 	defer x.Pool().Close()
 	found, unreachable := x.Check(ctx)
-	for _, err := range kind.Flatten(errors.Join(append(found, unreachable)...)) {
-		problems = append(problems, kind.Problem{Where: "processes", What: err.Error()})
-	}
+	problems = append(problems, kind.ProblemsOf("processes", kind.Flatten(errors.Join(append(found, unreachable)...)))...)
 	for _, p := range x.Processes() {
 		if unreachable == nil {
 			problems = slices.Concat(problems, checkFunctions(ctx, x, p), checkProcessChange(ctx, x, p))
 		}
-		problems = append(problems, definitionWarnings(p)...)
+		problems = append(problems, kind.WarningsOf("processes", p.Warnings())...)
 	}
 	if slices.Contains(cfg.Source.Tables, "lanternist.*") {
 		problems = append(problems, kind.Problem{Where: "processes", What: "lanternist.* also captures every timer and request of processes",
@@ -59,7 +57,7 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []kind.Pr
 func CheckDefinitions(cfg *config.Config) (problems []kind.Problem) {
 	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
 	for _, p := range all {
-		problems = append(problems, definitionWarnings(p)...)
+		problems = append(problems, kind.WarningsOf("processes", p.Warnings())...)
 	}
 	return append(problems, checkProcessTypes(cfg, all, all)...)
 }
@@ -76,13 +74,6 @@ func checkFunctions(ctx context.Context, x *executor.Executor, p *process.Proces
 		}
 	}
 	return problems
-}
-
-func definitionWarnings(p *process.Process) (warnings []kind.Problem) {
-	for _, warning := range p.Warnings() {
-		warnings = append(warnings, kind.Problem{Where: "processes", What: warning.Error(), Warning: true})
-	}
-	return warnings
 }
 
 // checkProcessTypes reports emitted types that strict contracts refuse, awaited types that nothing declares or
@@ -108,9 +99,7 @@ func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (pro
 		}
 	}
 	for _, p := range checked {
-		for _, problem := range processfile.CheckVersions(registry, p) {
-			problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
-		}
+		problems = append(problems, kind.ProblemsOf("processes", processfile.CheckVersions(registry, p))...)
 		for _, typ := range p.Types() {
 			ofTable := slices.Contains([]string{"created", "updated", "deleted"}, typ[strings.LastIndexByte(typ, '.')+1:])
 			if !ofTable && !slices.Contains(known, typ) {
@@ -133,12 +122,8 @@ func CheckTables(cfg *config.Config, tables []*row.Schema) (problems []kind.Prob
 }
 
 func checkTablesOf(cfg *config.Config, p *process.Process, tables []*row.Schema) (problems []kind.Problem) {
-	for _, problem := range slices.Concat(p.CheckRows(tables), p.Refusals(tables)) {
-		problems = append(problems, kind.Problem{Where: "processes", What: problem.Error()})
-	}
-	for _, warning := range p.CheckEvents(tables) {
-		problems = append(problems, kind.Problem{Where: "processes", What: warning.Error(), Warning: true})
-	}
+	problems = append(problems, kind.ProblemsOf("processes", slices.Concat(p.CheckRows(tables), p.Refusals(tables)))...)
+	problems = append(problems, kind.WarningsOf("processes", p.CheckEvents(tables))...)
 	if cfg.Privacy != nil {
 		problems = append(problems, personalColumns(p, cfg.Privacy)...)
 	}

@@ -2,7 +2,6 @@ package processes
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"slices"
 
@@ -10,8 +9,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
+	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/secret"
 )
 
@@ -89,7 +90,10 @@ func Open(h *kind.Host, rules *events.Rules) (s kind.Service, err error) {
 	})
 	s.Tasks = append(s.Tasks, func(ctx context.Context) { h.ServeStream(ctx, "processes", x.Run) })
 	s.Expose = func(parts *httpapi.Parts) error {
-		return errors.Join(x.Register(parts.Metrics), exposeProcesses(h, x, parts))
+		scan := inspect.ScanFolds(h.Mirror, func() []*row.Schema { return h.State().FoldTables() })
+		parts.Processes = httpapi.Processes{Executor: x, Inspector: inspect.New(x, scan)}
+		parts.Locks = inspect.NewLocks(x.Pool())
+		return x.Register(parts.Metrics)
 	}
 	return s, nil
 }
