@@ -125,11 +125,9 @@ func schemaText(schema any) string {
 
 // without returns a copy of an object without some members.
 func without(o map[string]any, names ...string) map[string]any {
-	out := map[string]any{}
-	for name, value := range o {
-		if !slices.Contains(names, name) {
-			out[name] = value
-		}
+	out := maps.Clone(o)
+	for _, name := range names {
+		delete(out, name)
 	}
 	return out
 }

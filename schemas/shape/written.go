@@ -1,7 +1,6 @@
 package shape
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -116,15 +115,7 @@ func (w writerSchema) allows(value any) bool {
 }
 
 // names returns the members that an object of w may have by their names, sorted.
-func (w writerSchema) names() []string {
-	names := map[string]bool{}
-	for _, s := range w.schemas {
-		for name := range s.Properties {
-			names[name] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(names))
-}
+func (w writerSchema) names() []string { return Shape(w.schemas).Names() }
 
 // member returns what w writes as a member of that name. A member that no schema declares is written where others may
 // be; see others.
