@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
@@ -85,16 +84,7 @@ func (x *Index) replace(ctx context.Context, who privacy.Subject, found []hit) e
 		}
 		docs[found[i].Index] = append(docs[found[i].Index], views.Document{ID: found[i].ID, Body: left})
 	}
-	for index, some := range docs {
-		failures, err := x.Client.Put(ctx, index, versionErased, some)
-		if err != nil {
-			return err
-		}
-		if err := decidingFailure(some, failures); err != nil {
-			return err
-		}
-	}
-	return nil
+	return x.put(ctx, versionErased, docs)
 }
 
 // withoutSubject returns a document without the personal data of a subject; nil if there is no such event without it. The data of
@@ -132,13 +122,11 @@ func (x *Index) recompose(ctx context.Context, h *hit) ([]byte, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	w := writes{index: x, now: time.Now(), docs: map[string][]views.Document{}}
-	for i := range events {
-		if err := w.add(ctx, &events[i]); err != nil {
-			return nil, fmt.Errorf("event %s: %w", events[i].Offset, err)
-		}
+	byIndex, err := x.documentsOf(ctx, events)
+	if err != nil {
+		return nil, err
 	}
-	for _, docs := range w.docs {
+	for _, docs := range byIndex {
 		if i := slices.IndexFunc(docs, func(d views.Document) bool { return d.ID == h.ID }); i >= 0 {
 			return docs[i].Body, nil
 		}

@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 const (
@@ -23,11 +24,11 @@ func (x *Index) Expire(ctx context.Context, now time.Time) (deleted []string, er
 	if x.cfg.Retention == 0 {
 		return nil, nil
 	}
-	var indices map[string]any
-	if err := x.Client.Send(ctx, esapi.IndicesGetAliasRequest{Index: []string{x.pattern()}}, &indices); err != nil {
-		return nil, fmt.Errorf("list %s: %w", x.pattern(), err)
+	indices, err := x.Held(ctx)
+	if err != nil {
+		return nil, err
 	}
-	for index := range indices {
+	for _, index := range indices {
 		if !x.expired(index, now) {
 			continue
 		}
@@ -36,17 +37,14 @@ func (x *Index) Expire(ctx context.Context, now time.Time) (deleted []string, er
 		}
 		deleted = append(deleted, index)
 	}
-	slices.Sort(deleted)
 	return deleted, nil
 }
 
 // Run deletes indices that have expired, and removes what was erased from Elasticsearch's files, until the context
 // ends, whose cause it returns. It logs errors, and tries again later.
 func (x *Index) Run(ctx context.Context, log *slog.Logger) error {
-	tick := time.NewTicker(x.expungeEvery)
-	defer tick.Stop()
 	var looked time.Time
-	for {
+	return backoff.Until(ctx, x.expungeEvery, func() bool {
 		if now := time.Now(); now.Sub(looked) >= expireEvery {
 			looked = now
 			deleted, err := x.Expire(ctx, now)
@@ -60,12 +58,8 @@ func (x *Index) Run(ctx context.Context, log *slog.Logger) error {
 		if err := x.settle(ctx, log); err != nil && ctx.Err() == nil {
 			log.Warn("erased events not removed from Elasticsearch's files; trying again later", "error", err)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+		return false
+	})
 }
 
 // settle makes Elasticsearch rewrite its files if they have what was erased.

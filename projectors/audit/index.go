@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -39,9 +40,8 @@ type Index struct {
 
 	expungeEvery time.Duration
 
-	mu       sync.Mutex
-	prepared bool         // the template is there
-	shown    event.Offset // up to which searches find everything
+	prepared atomic.Bool   // the template is there
+	shown    atomic.Uint64 // the offset up to which searches find everything
 }
 
 // New makes an index. It does no I/O.
@@ -93,10 +93,7 @@ func (x *Index) template() map[string]any {
 
 // prepare stores the template in Elasticsearch if this process has not done so yet.
 func (x *Index) prepare(ctx context.Context) error {
-	x.mu.Lock()
-	prepared := x.prepared
-	x.mu.Unlock()
-	if prepared {
+	if x.prepared.Load() {
 		return nil
 	}
 	err := x.Client.PutTemplate(ctx, x.name, x.template())
@@ -107,26 +104,19 @@ func (x *Index) prepare(ctx context.Context) error {
 		}
 		return err
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.prepared = true
+	x.prepared.Store(true)
 	return nil
 }
 
 // show makes searches find everything up to an offset. All of that must have been written.
 func (x *Index) show(ctx context.Context, upto event.Offset) error {
-	x.mu.Lock()
-	shown := x.shown
-	x.mu.Unlock()
-	if upto <= shown {
+	if upto <= event.Offset(x.shown.Load()) {
 		return nil
 	}
 	if err := x.refresh(ctx); err != nil {
 		return err
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.shown = max(x.shown, upto)
+	broadcast.Raise(&x.shown, uint64(upto))
 	return nil
 }
 

@@ -40,14 +40,28 @@ func (x *Index) Handle(ctx context.Context, events []event.Event) error {
 	if err := x.Journal.ReadAgain(ctx, events); err != nil && !errors.Is(err, journal.ErrTrimmed) {
 		return err
 	}
+	docs, err := x.documentsOf(ctx, events)
+	if err != nil {
+		return err
+	}
+	return x.put(ctx, versionWritten, docs)
+}
+
+// documentsOf returns the documents of events, by index.
+func (x *Index) documentsOf(ctx context.Context, events []event.Event) (map[string][]views.Document, error) {
 	w := writes{index: x, now: time.Now(), docs: map[string][]views.Document{}}
 	for i := range events {
 		if err := w.add(ctx, &events[i]); err != nil {
-			return fmt.Errorf("event %s: %w", events[i].Offset, err)
+			return nil, fmt.Errorf("event %s: %w", events[i].Offset, err)
 		}
 	}
-	for index, docs := range w.docs {
-		failures, err := x.Client.Put(ctx, index, versionWritten, docs)
+	return w.docs, nil
+}
+
+// put writes documents to their indices.
+func (x *Index) put(ctx context.Context, version event.Offset, byIndex map[string][]views.Document) error {
+	for index, docs := range byIndex {
+		failures, err := x.Client.Put(ctx, index, version, docs)
 		if err != nil {
 			return err
 		}
