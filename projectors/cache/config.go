@@ -67,18 +67,10 @@ const (
 
 func (c Config) withDefaults() Config {
 	c.Prefix = cmp.Or(c.Prefix, "lanternist:")
-	if c.TombstoneTTL <= 0 {
-		c.TombstoneTTL = time.Hour
-	}
-	if c.BatchBytes <= 0 {
-		c.BatchBytes = 256 << 10
-	}
-	if c.BatchDocuments <= 0 {
-		c.BatchDocuments = 128
-	}
-	if c.PipelineSize <= 0 {
-		c.PipelineSize = 16
-	}
+	c.TombstoneTTL = cmp.Or(c.TombstoneTTL, time.Hour)
+	c.BatchBytes = cmp.Or(c.BatchBytes, 256<<10)
+	c.BatchDocuments = cmp.Or(c.BatchDocuments, 128)
+	c.PipelineSize = cmp.Or(c.PipelineSize, 16)
 	if c.Timeout <= 0 {
 		c.Timeout = 5 * time.Second
 	}
@@ -124,7 +116,7 @@ func dialSingle(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.DisableIdentity = true
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-	o.PoolSize = c.poolSize(o.PoolSize)
+	o.PoolSize = cmp.Or(c.PoolSize, o.PoolSize)
 	l := newLogin(c, credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
 	client := redis.NewClient(o)
@@ -145,7 +137,7 @@ func dialCluster(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.DisableIdentity = true
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-	o.PoolSize = c.poolSize(o.PoolSize)
+	o.PoolSize = cmp.Or(c.PoolSize, o.PoolSize)
 	l := newLogin(c, credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
 	client := redis.NewClusterClient(o)
@@ -169,7 +161,7 @@ func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	o.ContextTimeoutEnabled = true
 	o.DisableIdentity = true
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
-	o.PoolSize = c.poolSize(o.PoolSize)
+	o.PoolSize = cmp.Or(c.PoolSize, o.PoolSize)
 	if o.SentinelPassword != "" {
 		newLogin(c, credentials{o.SentinelUsername, o.SentinelPassword}, inAuthority).takeOverSentinels(o)
 	}
@@ -178,12 +170,4 @@ func dialSentinel(c *Config, rawURL string) (redis.UniversalClient, error) {
 	client := redis.NewFailoverClient(o)
 	client.AddHook(l)
 	return client, nil
-}
-
-// poolSize returns the configured size, or the one from the URL if none is configured.
-func (c *Config) poolSize(fromURL int) int {
-	if c.PoolSize > 0 {
-		return c.PoolSize
-	}
-	return fromURL
 }

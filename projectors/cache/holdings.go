@@ -27,7 +27,7 @@ func (c *Client) Holdings(ctx context.Context) ([]Holding, error) {
 	}
 	holdings := make([]Holding, 0, len(views))
 	for _, view := range views {
-		generations, err := c.Store(named(view)).Generations(ctx)
+		generations, err := c.Generations(ctx, view)
 		if err != nil {
 			return nil, err
 		}

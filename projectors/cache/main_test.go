@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -192,4 +194,23 @@ func must(t *testing.T, err error) {
 
 func ping(c *Client) func() error {
 	return func() error { return commandsOf(c).(*redis.Client).Ping(context.Background()).Err() }
+}
+
+// Lookup returns the page of lookUp, without the documents that a Reader would compose.
+func (s *Store) Lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
+	found, err := s.lookUp(ctx, lookup, value, after, limit)
+	return found.Page, err
+}
+
+// String names the state.
+func (s State) String() string {
+	switch s {
+	case Missing:
+		return "missing"
+	case Found:
+		return "found"
+	case Deleted:
+		return "deleted"
+	}
+	return "state " + strconv.Itoa(int(s))
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/redis/go-redis/v9"
 
@@ -181,19 +180,14 @@ func (t lossCheck) check(writes any) error {
 	return fmt.Errorf("%w: %w", query.ErrUnavailable, t.g.lose())
 }
 
-// Lookup reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
-// with the id after ("" for the first).
-func (s *Store) Lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
-	found, err := s.lookUp(ctx, lookup, value, after, limit)
-	return found.Page, err
-}
-
 // lookedUp is a page and the generation that it was read from.
 type lookedUp struct {
 	query.Page
 	of *pointer
 }
 
+// lookUp reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
+// with the id after ("" for the first).
 func (s *Store) lookUp(ctx context.Context, lookup, value, after string, limit int) (lookedUp, error) {
 	for attempt := range moves {
 		page, err := s.lookup(ctx, lookup, value, after, limit, attempt > 0)
@@ -321,17 +315,4 @@ func (r *pruning) run(ctx context.Context, s *Store, p *pointer, lookup, value s
 		return nil // the page is correct without it, and a reader with the stored term prunes the lookup
 	}
 	return err
-}
-
-// String names the state.
-func (s State) String() string {
-	switch s {
-	case Missing:
-		return "missing"
-	case Found:
-		return "found"
-	case Deleted:
-		return "deleted"
-	}
-	return "state " + strconv.Itoa(int(s))
 }
