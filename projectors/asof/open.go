@@ -73,10 +73,7 @@ func (s *Service) Run(ctx context.Context) error {
 	waits := backoff.New(s.cfg.Backoff)
 	for {
 		err := errors.Join(s.upgradeAll(ctx), s.CleanUp(ctx))
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err == nil {
+		if err == nil || ctx.Err() != nil {
 			<-ctx.Done()
 			return context.Cause(ctx)
 		}

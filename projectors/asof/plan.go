@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -166,15 +167,12 @@ func (s *Service) await(ctx context.Context, m Moment) error {
 			return nil
 		}
 		s.Source.RequestKeepalive()
-		timer := time.NewTimer(20 * time.Millisecond)
 		select {
 		case <-changed:
-		case <-timer.C:
+		case <-time.After(20 * time.Millisecond):
 		case <-ctx.Done():
-			timer.Stop()
 			return fmt.Errorf("%w: only what committed before %s was received", ErrFuture, progress.LSN)
 		}
-		timer.Stop()
 	}
 }
 
@@ -203,12 +201,7 @@ func (s *Service) choose(ctx context.Context, p *Plan, list copies.Listing) erro
 	case !before:
 		return s.unavailable(ctx, p, list, "no mirror checkpoint is that old")
 	}
-	var all []string
-	for reason := range reasons {
-		all = append(all, reason)
-	}
-	slices.Sort(all)
-	return s.unavailable(ctx, p, list, strings.Join(all, "; "))
+	return s.unavailable(ctx, p, list, strings.Join(slices.Sorted(maps.Keys(reasons)), "; "))
 }
 
 // unusableReason returns the reason why a view cannot be made from a checkpoint that is not after the moment; "" if it can.

@@ -34,8 +34,7 @@ func (s *Service) restore(ctx context.Context, p *Plan, report func(Progress)) (
 	var damage []error
 	for _, m := range p.from {
 		t, err := s.restoreFrom(ctx, p, m, report)
-		damaged := new(copies.DamagedError)
-		if err == nil || ctx.Err() != nil || !errors.As(err, &damaged) {
+		if _, damaged := errors.AsType[*copies.DamagedError](err); !damaged || ctx.Err() != nil {
 			return t, err
 		}
 		s.log.Error("mirror checkpoint is damaged, an older one is tried", "error", err)
