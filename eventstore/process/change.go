@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -110,10 +111,8 @@ func (p *Process) ChangedKeys(was *Process) []string {
 
 // keyText returns the source text of the key expression for an event type. It returns "" if the type has no key.
 func (p *Process) keyText(typ string) string {
-	for _, e := range []*Expression{p.Keys[typ], p.Keys[""]} {
-		if e != nil {
-			return e.Text
-		}
+	if e := cmp.Or(p.Keys[typ], p.Keys[""]); e != nil {
+		return e.Text
 	}
 	return ""
 }

@@ -132,7 +132,7 @@ func (p *Process) checkData(e *Expression, of *tableEvent) (all []diag.Problem) 
 
 // checkKeyType reports a key that is a column whose equal values can have different texts. Equal numbers are one key.
 func (p *Process) checkKeyType(e *Expression, of *tableEvent) []diag.Problem {
-	if e != cmp.Or(p.Keys[of.typ], p.Keys[""]) || e.Root != "data" || len(e.Path) != 2 || e.Path[0] != "after" && e.Path[0] != "before" {
+	if e.Root != "data" || len(e.Path) != 2 || e.Path[0] != "after" && e.Path[0] != "before" {
 		return nil
 	}
 	at := of.table.Column(e.Path[1])

@@ -80,7 +80,7 @@ func (d *decider) transition() (t Transition, err error) {
 		if _, set := d.at.Timers[in.done()]; !set && !d.isKept() {
 			return t, nil
 		}
-		timer = timerName(in.done())
+		timer = TimerLabel(in.done())
 	case answered:
 		if in.Data, err = valueAt(in.Data, []string{"answer"}); err != nil {
 			return t, err

@@ -261,15 +261,15 @@ func (d *decider) keep(r Record) {
 // fired reacts to a timer, unless the instance has left the state that it was set in.
 func (d *decider) fired(s *State) {
 	name := d.in.done()
-	if _, set := d.at.Timers[name]; (set || d.resumed) && s.timer(timerName(name)) != nil {
+	if _, set := d.at.Timers[name]; (set || d.resumed) && s.timer(TimerLabel(name)) != nil {
 		d.react(s)
 		return
 	}
 	d.record(heard, Record{Input: fired, Done: name})
 }
 
-// timerName returns the name that a timer has in the definition: "2d" for "2d/7".
-func timerName(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
+// TimerLabel returns the name that a timer has in the definition: "2d" for "2d/7".
+func TimerLabel(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
 
 // react carries out the first reaction to the input whose condition holds.
 func (d *decider) react(s *State) {

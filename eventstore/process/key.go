@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,10 +34,7 @@ func (p *Process) keyOf(in *Input) (key, number string, err error) {
 		key, err = p.code.key(in)
 		return key, "", err
 	}
-	e := p.Keys[in.Type]
-	if e == nil {
-		e = p.Keys[""]
-	}
+	e := cmp.Or(p.Keys[in.Type], p.Keys[""])
 	if e == nil {
 		return "", "", fmt.Errorf("the process does not read %s", in.Type)
 	}

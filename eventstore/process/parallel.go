@@ -71,7 +71,7 @@ func (i *Instance) awaitsEvent(s *State) bool {
 // while it waits for its event.
 func (p *Process) reactionsTo(at *Instance, s *State, in Input) []*Reaction {
 	if in.Type == fired {
-		if t := s.timer(timerName(in.done())); t != nil {
+		if t := s.timer(TimerLabel(in.done())); t != nil {
 			return []*Reaction{&t.Reaction}
 		}
 		return nil

@@ -13,9 +13,6 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 )
 
-// TimerLabel returns the name of a timer as the definition has it: "2d" of "2d/7".
-func TimerLabel(name string) string { return timerName(name) }
-
 // Summary describes an event of an instance's stream in one line.
 func Summary(e eventstore.Event) string {
 	var r Record

@@ -45,12 +45,8 @@ func CheckKey(table *row.Schema, values int) error {
 	if values == len(table.Key) {
 		return nil
 	}
-	names := make([]string, len(table.Key))
-	for n, at := range table.Key {
-		names[n] = table.Columns[at].Name
-	}
 	return fmt.Errorf(`the key of %s is %v; give one value for each column, and several as a list: "[state.a, state.b]"`,
-		table.QualifiedName(), names)
+		table.QualifiedName(), table.KeyNames())
 }
 
 // CheckRows returns the tables, keys and columns of rows that do not agree with the captured tables.

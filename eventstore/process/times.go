@@ -121,13 +121,13 @@ func (d *decider) adaptTimes(s *State, change *Record) error {
 			continue
 		}
 		for name, at := range d.at.Fired {
-			if due != nil && timerName(name) == t.Name && !due.After(at) {
+			if due != nil && TimerLabel(name) == t.Name && !due.After(at) {
 				due = nil
 			}
 		}
 		for name, at := range d.at.Timers {
 			switch {
-			case timerName(name) != t.Name:
+			case TimerLabel(name) != t.Name:
 			case due != nil && due.Equal(at):
 				due = nil
 			default:
@@ -147,7 +147,7 @@ func (d *decider) isOvertaken(s *State) bool {
 	if d.in.Type != fired {
 		return false
 	}
-	t := s.timer(timerName(d.in.done()))
+	t := s.timer(TimerLabel(d.in.done()))
 	if t == nil || t.Time == nil {
 		return false
 	}

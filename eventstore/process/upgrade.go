@@ -60,13 +60,13 @@ func (d *decider) upgrade() {
 func (d *decider) adaptTimers(s *State, change *Record) {
 	known := map[string]bool{}
 	for name := range d.at.Fired {
-		if t := s.timer(timerName(name)); t != nil {
+		if t := s.timer(TimerLabel(name)); t != nil {
 			known[t.Name] = true
 		}
 	}
 	for name := range d.at.Timers {
-		known[timerName(name)] = true
-		if t := s.timer(timerName(name)); t == nil || t.Name != timerName(name) {
+		known[TimerLabel(name)] = true
+		if t := s.timer(TimerLabel(name)); t == nil || t.Name != TimerLabel(name) {
 			delete(change.Timers, name)
 			d.drop(name)
 		}

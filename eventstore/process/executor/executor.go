@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/eventstore/process"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // Config configures an Executor. Processes and services can also be put and removed later.
@@ -141,12 +142,8 @@ var (
 // after waits after a small batch, so that the next one is larger: a transaction costs as much as several of its
 // elements. It does not wait if work comes singly, or if batches are large already.
 func (l lingering) after(ctx context.Context, batch int) {
-	if batch < 3 || batch >= l.large {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(l.pause):
+	if batch >= 3 && batch < l.large {
+		_ = backoff.Sleep(ctx, l.pause) // the caller notices the end of ctx
 	}
 }
 

@@ -169,14 +169,8 @@ func (p *parser) connect() {
 	}
 	for _, s := range p.process.States {
 		s.Later = map[string]bool{}
-		seen := map[*process.State]bool{}
-		for open := following[s]; len(open) > 0; open = open[1:] {
-			if seen[open[0]] {
-				continue
-			}
-			seen[open[0]] = true
-			open = append(open, following[open[0]]...)
-			for typ := range open[0].On {
+		for later := range reachable(following, following[s]) {
+			for typ := range later.On {
 				s.Later[typ] = true
 			}
 		}
@@ -184,16 +178,22 @@ func (p *parser) connect() {
 	if len(p.process.States) == 0 {
 		return
 	}
-	reached := map[*process.State]bool{}
-	for open := []*process.State{p.process.States[0]}; len(open) > 0; open = open[1:] {
-		if !reached[open[0]] {
-			reached[open[0]] = true
-			open = append(open, following[open[0]]...)
-		}
-	}
+	reached := reachable(following, p.process.States[:1])
 	for _, s := range p.process.States {
 		if !reached[s] {
 			p.Addf(s.Line, "no transition leads to %q; remove it, or name it in a \"to\"", s.Name)
 		}
 	}
+}
+
+// reachable returns the given states, and all that can follow them.
+func reachable(following map[*process.State][]*process.State, from []*process.State) map[*process.State]bool {
+	reached := map[*process.State]bool{}
+	for open := slices.Clone(from); len(open) > 0; open = open[1:] {
+		if !reached[open[0]] {
+			reached[open[0]] = true
+			open = append(open, following[open[0]]...)
+		}
+	}
+	return reached
 }
