@@ -30,19 +30,15 @@ func (gs *generationSet) waitForLoad(ctx context.Context, def *definition, asked
 	unready := func(v *views.View) bool { return !gs.hasRows(v) || gs.doubted(v, gs.mirror.Position()) != nil }
 	for slices.ContainsFunc(branchesWithout(def.View, gs.omittable(def.View)), unready) {
 		// A table can become complete without a change of the mirror's progress, so this also polls.
-		timer := time.NewTimer(50 * time.Millisecond)
 		_, changed := gs.mirror.Progress()
 		select {
-		case <-timer.C:
+		case <-time.After(50 * time.Millisecond):
 		case <-changed:
 		case request := <-asked:
-			timer.Stop()
 			return errAsked{request}
 		case <-ctx.Done():
-			timer.Stop()
 			return context.Cause(ctx)
 		}
-		timer.Stop()
 	}
 	return nil
 }
@@ -163,11 +159,7 @@ func (u *updater) fill(ctx context.Context, progress Progress) error {
 	if err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
-	defer func() {
-		if err := snapshot.Close(); err != nil {
-			r.log.Error("snapshot not closed", "error", err)
-		}
-	}()
+	defer r.closeSnapshot(snapshot)
 	if err := u.checkRows(); err != nil {
 		return err
 	}

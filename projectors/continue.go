@@ -52,10 +52,7 @@ func (u *updater) continueWith(ctx context.Context, request switchRequest) (err 
 
 // relabel calls Store.Relabel on the store of def.
 func (gs *generationSet) relabel(ctx context.Context, was, def *definition, info sink.Info) error {
-	return gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
+	return gs.askConfirmed(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
 		return def.Store.Relabel(ctx, was.Store, info)
 	})
 }

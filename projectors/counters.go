@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -98,11 +99,8 @@ func (h *histogram) observe(d time.Duration) {
 	seconds := d.Seconds()
 	h.count++
 	h.sum += seconds
-	for i, bound := range output.DurationBuckets {
-		if seconds <= bound {
-			h.counts[i]++
-			return
-		}
+	if i, _ := slices.BinarySearch(output.DurationBuckets[:], seconds); i < len(h.counts) {
+		h.counts[i]++
 	}
 }
 

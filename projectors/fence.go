@@ -79,3 +79,13 @@ func (gs *generationSet) fence(ctx context.Context) error {
 	gs.fenced.Store(err == nil)
 	return err
 }
+
+// askConfirmed is ask for a change of the sink. It calls confirm before each attempt.
+func (p *projector) askConfirmed(ctx context.Context, operation string, do func() error) error {
+	return p.ask(ctx, operation, func() error {
+		if err := p.confirm(ctx); err != nil {
+			return err
+		}
+		return do()
+	})
+}

@@ -56,10 +56,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	}
 	info := gs.cfg.newInfo(def.View)
 	u := &updater{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
-	err = gs.ask(ctx, "create generation", func() (err error) {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
+	err = gs.askConfirmed(ctx, "create generation", func() (err error) {
 		u.generation, err = def.Store.Create(ctx, info)
 		return err
 	})
@@ -67,11 +64,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 		return filled, err
 	}
 	faultpoint.Hit(gs.cfg.Name, "fill", "created")
-	workers := make([]*worker, gs.cfg.Workers)
-	for i := range workers {
-		workers[i] = u.newWorker()
-	}
-	u.pool = newPool(workers)
+	u.pool = newPool(u)
 	if filled, err = u.writeAll(ctx, snapshot, progress); err != nil {
 		return filled, err
 	}
@@ -81,10 +74,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 		return filled, err
 	}
 	faultpoint.Hit(gs.cfg.Name, "fill", "saved")
-	return filled, gs.ask(ctx, "promote", func() error {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
+	return filled, gs.askConfirmed(ctx, "promote", func() error {
 		return def.Store.Promote(ctx, info.Number)
 	})
 }

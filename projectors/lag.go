@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // stall is a position at which the live generation has stopped, although the journal has later events.
@@ -19,14 +20,8 @@ const stallInterval = time.Second
 // watchStalls records each stall until the context ends. Rounds report their own lag, but no rounds run while a runner
 // is paused, is stopped, or rebuilds a lost generation. watchStalls also reviews the claims on the journal.
 func (p *projector) watchStalls(ctx context.Context) {
-	tick := time.NewTicker(stallInterval)
-	defer tick.Stop()
-	for last := event.Offset(0); ; {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	var last event.Offset
+	_ = backoff.Every(ctx, stallInterval, func() error { // its only error is the end of ctx
 		p.reviewClaims()
 		head, at := p.journal.Head(), event.Offset(p.status.position.Load())
 		if known := p.status.stall.Load(); at == last && at != 0 && at < head.Offset && (known == nil || known.at != at) {
@@ -37,7 +32,8 @@ func (p *projector) watchStalls(ctx context.Context) {
 			p.status.stall.Store(found)
 		}
 		last = at
-	}
+		return nil
+	})
 }
 
 // lag fills in how far the runner is behind the journal's end.

@@ -19,23 +19,17 @@ type maintained interface {
 
 // maintain calls the store's Maintain at once and then every watchEvery, in any state of the runner, until ctx ends.
 func (gs *generationSet) maintain(ctx context.Context) {
-	ticks := time.NewTicker(watchEvery)
-	defer ticks.Stop()
-	for {
+	_ = backoff.Until(ctx, watchEvery, func() bool { // its only error is the end of ctx
 		store, ok := gs.served.Load().Store.(maintained)
 		if !ok {
-			return
+			return true
 		}
 		// Debug level is enough: the store warns of a lasting error, and the runner warns of a sink that is down.
 		if err := store.Maintain(ctx, gs.admit); err != nil && ctx.Err() == nil {
 			gs.log.Debug("maintenance failed and will be repeated", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-		}
-	}
+		return false
+	})
 }
 
 // indexer is implemented by a Store that changes the indexes of the live generation after Store.Relabel.

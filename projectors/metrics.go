@@ -115,10 +115,6 @@ func (s *Status) collect(out chan<- prometheus.Metric, sourceLag float64) {
 		out <- prometheus.MustNewConstMetric(m.desc, m.kind, m.value(s), s.Projector, s.Sink)
 	}
 	for _, state := range states {
-		value := 0.0
-		if state == s.State {
-			value = 1
-		}
-		out <- prometheus.MustNewConstMetric(stateDesc, prometheus.GaugeValue, value, s.Projector, s.Sink, string(state))
+		out <- prometheus.MustNewConstMetric(stateDesc, prometheus.GaugeValue, oneIf(state == s.State), s.Projector, s.Sink, string(state))
 	}
 }

@@ -126,10 +126,7 @@ func (gs *generationSet) reinstate(ctx context.Context, infos []sink.Info) (sink
 		return found, nil
 	}
 	gs.log.Warn("no generation is live; the last one that was is promoted again", "generation", found.Number)
-	err := gs.ask(ctx, fmt.Sprintf("promote generation %d again", found.Number), func() error {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
+	err := gs.askConfirmed(ctx, fmt.Sprintf("promote generation %d again", found.Number), func() error {
 		return gs.wanted.Load().Store.Promote(ctx, found.Number)
 	})
 	found.Live = err == nil

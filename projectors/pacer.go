@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -76,13 +77,11 @@ func (p *pacer) enter(ctx context.Context, documents int) error {
 		if wait <= 0 || wait > paceInterval {
 			wait = paceInterval // look again
 		}
-		timer := time.NewTimer(wait)
 		select {
 		case <-ended:
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
 		}
-		timer.Stop()
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -94,10 +93,7 @@ func (p *pacer) await(ctx context.Context, documents int) error {
 	for p.bucket != nil && documents > 0 {
 		n := min(documents, p.bucket.Burst())
 		if err := p.bucket.WaitN(ctx, n); err != nil {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			return err
+			return cmp.Or(context.Cause(ctx), err)
 		}
 		documents -= n
 	}

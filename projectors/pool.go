@@ -31,12 +31,15 @@ type pool struct {
 	piecesInProgress []pieceInProgress // pieces of rows that were handed to workers and may not be written yet
 }
 
-func newPool(workers []*worker) *pool {
-	p := &pool{workers: workers, idle: make(chan *worker, len(workers))}
-	for _, w := range workers {
-		p.idle <- w
+// newPool returns the pool of an updater, with Config.Workers idle workers.
+func newPool(u *updater) *pool {
+	cfg := &u.set.cfg
+	p := &pool{workers: make([]*worker, cfg.Workers), idle: make(chan *worker, cfg.Workers)}
+	for i := range p.workers {
+		p.workers[i] = u.newWorker()
+		p.idle <- p.workers[i]
 	}
-	p.waiting.room.account = workers[0].projector.cfg.Memory.keys
+	p.waiting.room.account = cfg.Memory.keys
 	return p
 }
 

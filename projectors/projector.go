@@ -54,3 +54,10 @@ func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *dea
 func (p *projector) generationName(number int) string {
 	return fmt.Sprintf("%s-g%d", p.cfg.Name, number)
 }
+
+// closeSnapshot closes a snapshot of the mirror, and logs a failure.
+func (p *projector) closeSnapshot(s *mirror.Snapshot) {
+	if err := s.Close(); err != nil {
+		p.log.Error("snapshot not closed", "error", err)
+	}
+}

@@ -94,10 +94,7 @@ func (r *repair) begin(ctx context.Context) error {
 		Offset: at.Offset, Round: at.Offset, Repaired: at.Offset, LSN: min(mark.LSN, at.LSN), JournalID: gs.journalID,
 		Served: true, Time: time.Now().UTC(), Stale: r.stale(),
 	}
-	err := gs.ask(ctx, "save checkpoint", func() error {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
+	err := gs.askConfirmed(ctx, "save checkpoint", func() error {
 		return r.generation.SaveCheckpoint(ctx, r.cp)
 	})
 	if err != nil {

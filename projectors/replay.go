@@ -140,23 +140,24 @@ func (p *replay) begin(ctx context.Context, what ReplayRange) error {
 		return fmt.Errorf("the range from %s ends before it begins, at %s", what.From, what.To)
 	}
 	if err := r.journal.Retains(what.From); err != nil {
-		return p.notRetained(ctx, err)
+		return NotRetained(ctx, r.journal, what.From, err)
 	}
 	p.next = max(what.From.Sequence(), r.journal.First())
 	p.result.BatchesTotal = max(0, int64(what.To.Sequence()+1)-int64(p.next))
 	return nil
 }
 
-// notRetained replaces journal.ErrTrimmed by a NotRetainedError. It returns other errors unchanged.
-func (p *replay) notRetained(ctx context.Context, err error) error {
+// NotRetained replaces journal.ErrTrimmed by a NotRetainedError, which names the oldest stored event. It returns other
+// errors unchanged. from is the requested offset, or 0 if there is none.
+func NotRetained(ctx context.Context, j *journal.Journal, from event.Offset, err error) error {
 	if !errors.Is(err, journal.ErrTrimmed) {
 		return err
 	}
-	oldest, _, finding := p.set.journal.Oldest(ctx)
+	oldest, _, finding := j.Oldest(ctx)
 	if finding != nil {
 		return errors.Join(err, finding)
 	}
-	return &NotRetainedError{From: p.result.From, Oldest: oldest}
+	return &NotRetainedError{From: from, Oldest: oldest}
 }
 
 // run processes the range. If the sink stalls, run continues from the last mark with a new snapshot, because a snapshot
@@ -192,7 +193,7 @@ func (p *replay) read(ctx context.Context) error {
 		p.report()
 		batch, err := p.batch(ctx, p.next)
 		if err != nil {
-			return p.notRetained(ctx, err)
+			return NotRetained(ctx, p.set.journal, p.result.From, err)
 		}
 		whole, err := p.events(ctx, batch)
 		if err != nil {
@@ -286,13 +287,10 @@ func (p *replay) ensureSnapshot(ctx context.Context) error {
 }
 
 func (p *replay) release() {
-	if p.snapshot == nil {
-		return
+	if p.snapshot != nil {
+		p.set.closeSnapshot(p.snapshot)
+		p.snapshot = nil
 	}
-	if err := p.snapshot.Close(); err != nil {
-		p.set.log.Error("snapshot not closed", "error", err)
-	}
-	p.snapshot = nil
 }
 
 // add adds the document of a key; a full piece is written.

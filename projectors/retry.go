@@ -149,14 +149,13 @@ func (p *projector) askUnlessBlocked(ctx context.Context, operation string, do f
 			}
 			return context.Cause(ctx)
 		}
+		if err != nil {
+			err = fmt.Errorf("%s: %w", operation, err)
+		}
 		if err == nil || !repeatable(err) || errors.Is(err, sink.ErrBlocked) {
 			p.cfg.Circuit.Leave(p.cfg.Name, probe, nil)
-			if err != nil {
-				return fmt.Errorf("%s: %w", operation, err)
-			}
-			return nil
+			return err
 		}
-		err = fmt.Errorf("%s: %w", operation, err)
 		p.cfg.Circuit.Leave(p.cfg.Name, probe, err)
 		if err := attempts.again(ctx, err); err != nil {
 			return err

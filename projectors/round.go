@@ -93,11 +93,8 @@ func (r *round) close() {
 	}
 	r.seen.close()
 	r.joins.close()
-	if r.callerSnapshot != nil {
-		return
-	}
-	if err := r.snapshot.Close(); err != nil {
-		r.u.set.log.Error("snapshot not closed", "error", err)
+	if r.callerSnapshot == nil {
+		r.u.set.closeSnapshot(r.snapshot)
 	}
 }
 

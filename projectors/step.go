@@ -140,6 +140,5 @@ func (c *changeProgress) progress() *BuildProgress {
 	if c.now == nil {
 		return nil
 	}
-	now := *c.now
-	return &now
+	return new(*c.now)
 }

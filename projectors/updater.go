@@ -76,11 +76,7 @@ func (gs *generationSet) newUpdater(def *definition, g sink.Generation, info sin
 	if u.served && !cp.Served { // as when the process died between the promotion and the next checkpoint
 		u.saver.offer(u.checkpoint(cp.LSN), 0, true)
 	}
-	workers := make([]*worker, gs.cfg.Workers)
-	for i := range workers {
-		workers[i] = u.newWorker()
-	}
-	u.pool = newPool(workers)
+	u.pool = newPool(u)
 	return u
 }
 

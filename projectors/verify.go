@@ -39,11 +39,7 @@ func (u *updater) verify(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
-	defer func() {
-		if err := snapshot.Close(); err != nil {
-			r.log.Error("snapshot not closed", "error", err)
-		}
-	}()
+	defer r.closeSnapshot(snapshot)
 	if err := u.handleRoundError(ctx, u.runRoundTo(ctx, snapshot.Progress(), snapshot)); err != nil {
 		return err
 	}

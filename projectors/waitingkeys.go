@@ -43,7 +43,6 @@ func (w *waitingKeys) handOver(add func(key []byte) error) error {
 }
 
 func (w *waitingKeys) forget() {
-	account := w.room.account
 	w.room.release()
-	*w = waitingKeys{room: reservation{account: account}}
+	w.keys, w.bytes = nil, 0
 }

@@ -222,9 +222,7 @@ func (c *Circuit) Enter(ctx context.Context, projector string, blocked func(erro
 func (c *Circuit) await(ctx context.Context, wait time.Duration, probing bool, changed <-chan struct{}) error {
 	var due <-chan time.Time
 	if !probing {
-		timer := time.NewTimer(wait)
-		defer timer.Stop()
-		due = timer.C
+		due = time.After(wait)
 	}
 	select {
 	case <-due:
