@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
 )
@@ -78,7 +79,7 @@ func (p *Projector) resume(ctx context.Context) (Checkpoint, error) {
 			"the journal ends at %s, before the checkpoint at %s: it is an older copy", head, cp.Offset)
 	}
 	if err := j.Retains(cp.Offset + 1); err != nil && !p.cfg.GapAtExpiry {
-		return Checkpoint{}, notRetained(ctx, j, cp.Offset+1, err)
+		return Checkpoint{}, projectors.NotRetained(ctx, j, cp.Offset+1, err)
 	}
 	return cp, nil
 }

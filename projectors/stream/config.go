@@ -61,13 +61,9 @@ type Config struct {
 	// HoldEvents is how many events may be held at once: those that were refused, and those that wait behind them. At
 	// this number the projector stops until some are redriven or discarded. Default 10,000.
 	HoldEvents int
-	// Key returns the key of what an event concerns. Events with the same key are handed on in order, also if one is
-	// refused. An event with the key "" is independent of all others. Default: the row, before and after the change;
+	// Order returns what an event concerns. Events that concern the same thing are handed on in order, also if one is
+	// refused. An event with an empty Order is independent of all others. Default: the row, before and after the change;
 	// for a TRUNCATE, and for events of tables without a key, the whole table.
-	Key func(*event.Event) string
-	// Keys is Key for events that concern several things. It replaces Key. Default: none.
-	Keys func(context.Context, *event.Event) ([]string, error)
-	// Order is Keys for events that may also concern a whole group of others. It replaces Keys. Default: none.
 	Order func(context.Context, *event.Event) (Order, error)
 	// Source names the database in the payloads of dead letters.
 	Source event.Source

@@ -165,12 +165,11 @@ func (p *Projector) offer(ctx context.Context, attempts int, handle func() error
 
 // handle calls the handler. It first waits for the end of any other call.
 func (p *Projector) handle(ctx context.Context, events []event.Event) error {
-	select {
-	case p.handling <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	done, err := acquire(ctx, p.handling)
+	if err != nil {
+		return err
 	}
-	defer func() { <-p.handling }()
+	defer done()
 	if p.cfg.Confirm != nil {
 		if err := p.cfg.Confirm(ctx); err != nil {
 			return err

@@ -3,6 +3,7 @@ package stream
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
@@ -82,15 +83,13 @@ func (f *Filter) wants(ev *event.Event) bool {
 	return len(f.Types) == 0 || among(f.Types, ev.Type())
 }
 
-// among reports whether a name matches one of the patterns. A pattern that ends in .* matches everything under a name.
+// among reports whether a name matches one of the patterns.
 func among(patterns []string, name string) bool {
-	for _, p := range patterns {
-		if p == name {
-			return true
-		}
-		if all, ok := strings.CutSuffix(p, "*"); ok && strings.HasSuffix(all, ".") && strings.HasPrefix(name, all) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return Matches(pattern, name) })
+}
+
+// Matches reports whether a name is the pattern, or is under a pattern that ends in ".*".
+func Matches(pattern, name string) bool {
+	all, ok := strings.CutSuffix(pattern, "*")
+	return pattern == name || ok && strings.HasSuffix(all, ".") && strings.HasPrefix(name, all)
 }

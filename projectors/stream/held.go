@@ -37,16 +37,12 @@ const (
 
 // keysOf returns the keys of what an event concerns.
 func (p *Projector) keysOf(ctx context.Context, ev *event.Event) (keys []string, err error) {
-	if p.cfg.Keys == nil && p.cfg.Order == nil {
-		return p.keys(ev), nil
+	if p.cfg.Order == nil {
+		return defaultKeys(ev), nil
 	}
 	var order Order
 	err = p.repeat(ctx, func() (err error) {
-		if p.cfg.Order != nil {
-			order, err = p.cfg.Order(ctx, ev)
-		} else {
-			order.Keys, err = p.cfg.Keys(ctx, ev)
-		}
+		order, err = p.cfg.Order(ctx, ev)
 		return err
 	})
 	add := func(prefix string, names []string) {
@@ -113,14 +109,8 @@ func wholeOf(key string) (name string, ok bool) {
 	return strings.CutSuffix(key, wholeTable)
 }
 
-// keys is keysOf without Config.Keys.
-func (p *Projector) keys(ev *event.Event) []string {
-	if p.cfg.Key != nil {
-		if key := p.cfg.Key(ev); key != "" {
-			return []string{"key:" + key}
-		}
-		return nil
-	}
+// defaultKeys is keysOf without Config.Order.
+func defaultKeys(ev *event.Event) []string {
 	if ev.Schema == nil {
 		return []string{"message:" + ev.Prefix}
 	}
@@ -204,7 +194,7 @@ func acquire(ctx context.Context, lock chan struct{}) (done func(), err error) {
 
 // load reads the held events from the dead letters.
 func (p *Projector) load(ctx context.Context) error {
-	h := held{loaded: true}
+	var h held
 	err := p.repeat(ctx, func() error {
 		if err := p.findNewKeys(ctx); err != nil {
 			return err

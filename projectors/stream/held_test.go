@@ -28,7 +28,10 @@ func byIndex(ev *event.Event) string { return fmt.Sprint(ev.Ordinal % 3) }
 // holding returns a projector that holds refused events and those that wait for them.
 func (w *world) holding(f Handler, adjust ...func(*Config)) *Projector {
 	w.t.Helper()
-	cfg := Config{Name: "file", BatchEvents: 4, CheckpointInterval: time.Millisecond, OnRefusal: Hold, MaxAttempts: 2, Key: byIndex}
+	cfg := Config{Name: "file", BatchEvents: 4, CheckpointInterval: time.Millisecond, OnRefusal: Hold, MaxAttempts: 2}
+	cfg.Order = func(_ context.Context, ev *event.Event) (Order, error) {
+		return Order{Keys: []string{byIndex(ev)}}, nil
+	}
 	cfg.Backoff.Min, cfg.Backoff.Max = time.Microsecond, time.Millisecond
 	for _, change := range adjust {
 		change(&cfg)
@@ -357,7 +360,6 @@ func TestParkedEventIsRedriven(t *testing.T) {
 }
 
 func TestKeysOfEvents(t *testing.T) {
-	p := &Projector{cfg: Config{Name: "p"}}
 	r := func(id string) row.Row { return row.New(row.Value{Kind: row.Text, Text: []byte(id)}) }
 	keyless := table(3, 103, "public", "log")
 	keyless.Key = nil
@@ -373,7 +375,7 @@ func TestKeysOfEvents(t *testing.T) {
 		{event.Event{Op: event.Insert, Schema: keyless, After: r("1")}, []string{"public.log/*"}},
 		{event.Event{Op: event.Message, Prefix: "m"}, []string{"message:m"}},
 	} {
-		if got := p.keys(&c.ev); !slices.Equal(got, c.want) {
+		if got := defaultKeys(&c.ev); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %q, want %q", c.ev, got, c.want)
 		}
 	}

@@ -170,7 +170,8 @@ func (p *Projector) run(ctx context.Context) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		err = cause // an error of watchLetters
 	}
-	return errors.Join(err, p.saveLast(ctx))
+	p.saveLast(ctx)
+	return err
 }
 
 // reader returns a reader of the events of a span that the projector selects.
@@ -297,13 +298,12 @@ func (p *Projector) bounds() Bounds {
 
 // saveLast saves the checkpoint when the projector stops, also if the context is done. It takes at most
 // Config.StopTimeout.
-func (p *Projector) saveLast(ctx context.Context) error {
+func (p *Projector) saveLast(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.cfg.StopTimeout)
 	defer cancel()
 	if err := p.save(ctx); err != nil && !errors.Is(err, journal.ErrFenced) {
 		p.log.Warn("last checkpoint not saved; what came after it will be handed on again", "error", err)
 	}
-	return nil
 }
 
 // lasting makes an error of the journal fatal if repeating the operation cannot succeed.

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
@@ -174,7 +176,7 @@ func (p *Projector) eventOf(ctx context.Context, l *deadletter.Letter) (event.Ev
 		return ev, nil
 	}
 	if err := p.parts.Journal.Retains(l.Offset); err != nil {
-		return event.Event{}, fmt.Errorf("%w; discard it: lanternist deadletters discard %s", lasting(notRetained(ctx, p.parts.Journal, l.Offset, err)), l.ID)
+		return event.Event{}, fmt.Errorf("%w; discard it: lanternist deadletters discard %s", lasting(projectors.NotRetained(ctx, p.parts.Journal, l.Offset, err)), l.ID)
 	}
 	events, err := NewReader(p.parts.Journal, Span{After: l.Offset - 1, Last: l.Offset}, Filter{}).Read(ctx, Bounds{})
 	if err != nil {
@@ -197,16 +199,15 @@ func (p *Projector) beginHolding(ctx context.Context) (_ context.Context, ended 
 		return ctx, nil, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	stopped := make(chan struct{})
-	go func() {
-		defer close(stopped)
+	var watching sync.WaitGroup
+	watching.Go(func() {
 		if err := p.watchLetters(ctx, seen); ctx.Err() == nil {
 			cancel(err)
 		}
-	}()
+	})
 	return ctx, func() {
 		cancel(nil)
-		<-stopped
+		watching.Wait()
 	}, nil
 }
 

@@ -60,7 +60,7 @@ func (p *Projector) replay(ctx context.Context, what projectors.ReplayRange, res
 		progress(*result)
 		ended, err := p.replaySome(ctx, r, what.DryRun, result)
 		if err != nil {
-			return notRetained(ctx, p.parts.Journal, r.At()+1, err)
+			return projectors.NotRetained(ctx, p.parts.Journal, r.At()+1, err)
 		}
 		if ended {
 			result.Batches = result.BatchesTotal

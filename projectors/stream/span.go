@@ -81,16 +81,16 @@ func begin(ctx context.Context, j *journal.Journal, p Position) (event.Offset, e
 		return j.Head().Offset, nil
 	case atLSN:
 		after, err := j.SeekLSN(ctx, p.lsn)
-		return after, notRetained(ctx, j, 0, err)
+		return after, projectors.NotRetained(ctx, j, 0, err)
 	case atTime:
 		after, err := j.SeekTime(ctx, p.time)
-		return after, notRetained(ctx, j, 0, err)
+		return after, projectors.NotRetained(ctx, j, 0, err)
 	case atOffset:
 		if head := j.Head().Offset; p.offset > head+1 {
 			return 0, fmt.Errorf("%w: it ends at offset %d", journal.ErrBehind, uint64(head))
 		}
 		if err := j.Retains(p.offset); err != nil {
-			return 0, notRetained(ctx, j, p.offset, err)
+			return 0, projectors.NotRetained(ctx, j, p.offset, err)
 		}
 		return beginOf(ctx, j, p.offset)
 	default:
@@ -111,7 +111,7 @@ func end(ctx context.Context, j *journal.Journal, p Position) (last event.Offset
 		last = j.Head().Offset
 	}
 	if err != nil {
-		return 0, notRetained(ctx, j, 0, err)
+		return 0, projectors.NotRetained(ctx, j, 0, err)
 	}
 	unended, err := unended(ctx, j)
 	return min(last, unended), err
@@ -137,7 +137,7 @@ func beginOf(ctx context.Context, j *journal.Journal, offset event.Offset) (even
 		return head, nil // one past the end
 	}
 	if err != nil {
-		return 0, notRetained(ctx, j, offset, err)
+		return 0, projectors.NotRetained(ctx, j, offset, err)
 	}
 	index := 0
 	for i := range batch.Parts {
@@ -162,7 +162,7 @@ func beginOfPart(ctx context.Context, j *journal.Journal, batch *journal.Batch, 
 			sequence := batch.Sequence - 1
 			var err error
 			if batch, err = j.Read(ctx, sequence); err != nil {
-				return 0, notRetained(ctx, j, event.NewOffset(sequence, 0), err)
+				return 0, projectors.NotRetained(ctx, j, event.NewOffset(sequence, 0), err)
 			}
 			part, index = len(batch.Parts), batch.Len()
 		}
@@ -210,7 +210,7 @@ func oldestWhole(ctx context.Context, j *journal.Journal) (event.Offset, error) 
 	for sequence := first; sequence <= head.Sequence(); sequence++ {
 		batch, err := j.Read(ctx, sequence)
 		if err != nil {
-			return 0, notRetained(ctx, j, event.NewOffset(sequence, 0), err)
+			return 0, projectors.NotRetained(ctx, j, event.NewOffset(sequence, 0), err)
 		}
 		index := 0
 		for i := range batch.Parts {
@@ -221,17 +221,4 @@ func oldestWhole(ctx context.Context, j *journal.Journal) (event.Offset, error) 
 		}
 	}
 	return head, nil
-}
-
-// notRetained replaces journal.ErrTrimmed by an error that names the oldest stored event. It returns other errors
-// unchanged. from is the requested offset, or 0 if there is none.
-func notRetained(ctx context.Context, j *journal.Journal, from event.Offset, err error) error {
-	if !errors.Is(err, journal.ErrTrimmed) {
-		return err
-	}
-	oldest, _, finding := j.Oldest(ctx)
-	if finding != nil {
-		return errors.Join(err, finding)
-	}
-	return &projectors.NotRetainedError{From: from, Oldest: oldest}
 }
