@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -95,7 +95,7 @@ func (c *Consumer) version(name string) (version int, wanted bool) {
 		return version, true
 	}
 	for pattern := range c.cfg.Types {
-		if all, ok := strings.CutSuffix(pattern, "*"); ok && strings.HasSuffix(all, ".") && strings.HasPrefix(name, all) {
+		if stream.Matches(pattern, name) {
 			return 0, true
 		}
 	}

@@ -116,7 +116,7 @@ func (s *Sender) Start(ctx context.Context, tables []string) error {
 	if s.run.Load().running() {
 		return ErrRunning
 	}
-	return s.begin(ctx, chosen)
+	return s.begin(ctx, chosen, "")
 }
 
 // Restart begins a run with all tables that the consumer reads, and ends the present one.
@@ -127,7 +127,7 @@ func (s *Sender) Restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.begin(ctx, chosen)
+	return s.begin(ctx, chosen, "")
 }
 
 // Covers reports whether the latest run was for a table, and not for an earlier one of the same name.
@@ -138,13 +138,8 @@ func (s *Sender) Covers(table *row.Schema) bool {
 	})
 }
 
-// begin stores a new run. The caller holds storing.
-func (s *Sender) begin(ctx context.Context, chosen []*row.Schema) error {
-	return s.beginAfter(ctx, chosen, "")
-}
-
-// beginAfter is begin with run.Earlier.
-func (s *Sender) beginAfter(ctx context.Context, chosen []*row.Schema, earlier string) error {
+// begin stores a new run, with earlier as its run.Earlier. The caller holds storing.
+func (s *Sender) begin(ctx context.Context, chosen []*row.Schema, earlier string) error {
 	last := s.run.Load()
 	r := &run{Format: runFormat, State: RunRunning, Started: time.Now().UTC().Truncate(time.Microsecond), Filter: s.cfg.Selection.Filter, Earlier: earlier}
 	if last != nil && !r.Started.After(last.Started) { // the clock was set back

@@ -25,7 +25,7 @@ func (s *Sender) Refilter(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.beginAfter(ctx, chosen, earlier)
+	return s.begin(ctx, chosen, earlier)
 }
 
 // leavesRemovals reports whether the consumer may have documents that a filter does not select, if this run ends now.

@@ -21,7 +21,7 @@ import (
 func (s *Sender) StartHistory(ctx context.Context, store *row.Schema) error {
 	s.storing.Lock()
 	defer s.storing.Unlock()
-	return s.begin(ctx, []*row.Schema{store})
+	return s.begin(ctx, []*row.Schema{store}, "")
 }
 
 // SendsRows reports whether rows of tables were ever requested.

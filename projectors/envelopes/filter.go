@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -52,11 +51,5 @@ func (f *Filter) wants(t *Translator, e *event.Envelope) bool {
 }
 
 func (f *Filter) wantsType(name string) bool {
-	return len(f.Types) == 0 || slices.ContainsFunc(f.Types, func(pattern string) bool { return matches(pattern, name) })
-}
-
-// matches reports whether a type is the pattern, or is under it when that ends in ".*".
-func matches(pattern, name string) bool {
-	all, ok := strings.CutSuffix(pattern, "*")
-	return pattern == name || ok && strings.HasSuffix(all, ".") && strings.HasPrefix(name, all)
+	return len(f.Types) == 0 || slices.ContainsFunc(f.Types, func(pattern string) bool { return stream.Matches(pattern, name) })
 }

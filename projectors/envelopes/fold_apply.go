@@ -130,9 +130,7 @@ const maxFailure = 500
 func (f *Fold) Failed(state row.Row, e *StoredEvent, err error) row.Row {
 	values := f.values(state, e)
 	text := fmt.Sprintf("event %d (%s): %v", e.Version, e.Type, err)
-	if len(text) > maxFailure {
-		text = text[:maxFailure]
-	}
+	text = text[:min(len(text), maxFailure)]
 	text = strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", ""), "")
 	values[foldVersion], values[len(values)-1] = e.values[storedVersion], row.Value{Kind: row.Text, Text: []byte(text)}
 	return row.New(values...)
@@ -218,9 +216,7 @@ func valueAt(data json.RawMessage, path []string) (json.RawMessage, error) {
 		if err := json.Unmarshal(data, &members); err != nil {
 			return nil, errors.New("its data is no JSON")
 		}
-		if data = members[name]; data == nil {
-			return nil, nil
-		}
+		data = members[name]
 	}
 	return data, nil
 }

@@ -78,10 +78,7 @@ func (f *Fold) assignment(s *scope, typ string, a *assignment) []ruleMistake {
 	what := "on." + typ + "." + a.column
 	at := slices.IndexFunc(f.columns, func(c row.Column) bool { return c.Name == a.column })
 	if at < 0 {
-		names := make([]string, len(f.columns))
-		for i := range f.columns {
-			names[i] = f.columns[i].Name
-		}
+		names := columnNames(&row.Schema{Columns: f.columns})
 		return []ruleMistake{{a.line, fmt.Sprintf("%s: columns has no %q%s", what, a.column, diag.Suggestion(a.column, names))}}
 	}
 	a.at = len(foldHead) + at

@@ -27,9 +27,8 @@ func (t *Translator) derive(ctx context.Context, dst []event.Envelope, ev *event
 			variables = variablesOf(ev)
 		}
 		e, by, err := t.applyBound(ctx, r, ev, variables)
-		var passing *passingError
-		switch {
-		case errors.As(err, &passing):
+		switch passing, isPassing := errors.AsType[*passingError](err); {
+		case isPassing:
 			return dst, nil, fmt.Errorf("%v: event %s: %w", r.rule, ev.Offset, passing.cause)
 		case err != nil:
 			t.problems.add(&dst[base], r.rule.String(), err)

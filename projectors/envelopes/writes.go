@@ -67,8 +67,7 @@ func (w *writes) rows(ctx context.Context, t *Translator, of *withRows, key stri
 	if !tx.read {
 		tx.tables, tx.joined = map[uint32]*tableWrites{}, map[*withRows]map[string][]writtenRow{}
 		err := tx.gather(ctx, t, ev)
-		var lasting *lastingError
-		if err != nil && !errors.As(err, &lasting) {
+		if _, lasting := errors.AsType[*lastingError](err); err != nil && !lasting {
 			return nil, &passingError{err}
 		}
 		tx.read, tx.err = true, err
