@@ -98,7 +98,7 @@ func (d *daemon) readNotes(ctx context.Context, view string) (p phase, err error
 	if err != nil {
 		return p, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	p.usage = used.usage
 	return p, err
 }

@@ -76,7 +76,7 @@ func (b *backfill) run(ctx context.Context, name, about string, pid int, wait fu
 	if _, err := b.conn.Exec(ctx, "UPDATE bench_backfilled SET revision = revision + 1"); err != nil {
 		return nil, fmt.Errorf("update %d rows: %w", rows, err)
 	}
-	updated, err := watch.stop("", rows)
+	updated, err := watch.stop(rows)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (b *backfill) run(ctx context.Context, name, about string, pid int, wait fu
 	if err := wait(mark, after); err != nil {
 		return nil, err
 	}
-	waited, err := watch.stop("", rows)
+	waited, err := watch.stop(rows)
 	if err != nil {
 		return nil, err
 	}

@@ -46,16 +46,10 @@ func produce(ctx context.Context, t task) (r report, err error) {
 		if err := checkOrder(bodies, t.Writers); err != nil || t.To == "" {
 			return r, err
 		}
-		watch, err := startWatch()
-		if err != nil {
-			return r, err
-		}
-		if err := send(ctx, t.To); err != nil {
+		if r, err = timeWorker(t.Operations, func() error { return send(ctx, t.To) }); err != nil {
 			return r, fmt.Errorf("send to %s: %w", t.To, err)
 		}
-		p, err := watch.stop("", t.Operations)
-		r.Phases = []phase{p}
-		return r, err
+		return r, nil
 	}
 	return r, fmt.Errorf("there is no broker %q", t.Kind)
 }

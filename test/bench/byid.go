@@ -80,7 +80,7 @@ func (d *daemon) measureReads(ctx context.Context, name string, path func(n int)
 	if err != nil {
 		return nil, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	own.usage, own.Latency = used.usage, nil // rates are compared
 	ofSink, ofServer := sample{phase: stored}.rate(), sample{phase: served}.rate()
 	return []sample{

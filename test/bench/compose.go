@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/lanternist/lanternist/projectors"
@@ -17,9 +16,6 @@ func measureCompose(ctx context.Context, r *round) ([]sample, error) {
 	t := task{
 		Source: r.database.url, Slot: r.slot("compose"), Dir: filepath.Join(r.dir, "compose"), Subject: orders, Kind: copyTruth,
 		Operations: r.options.orders,
-	}
-	if err := os.Mkdir(t.Dir, 0o700); err != nil {
-		return nil, err
 	}
 	queried, err := r.worker(ctx, "copy", t)
 	if err != nil {
@@ -43,12 +39,7 @@ func measureCompose(ctx context.Context, r *round) ([]sample, error) {
 
 // compose loads the tables and composes every document from a snapshot of the mirror, as a rebuild does. The sink drops
 // the documents.
-func compose(ctx context.Context, t task) (r report, err error) {
-	p, err := openPath(ctx, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, p.close()) }()
+func compose(ctx context.Context, t task, p *path) (r report, err error) {
 	view, err := p.compile(t.Subject)
 	if err != nil {
 		return r, err
@@ -56,7 +47,7 @@ func compose(ctx context.Context, t task) (r report, err error) {
 	if err := p.mirror.EnsureIndexes(ctx, view.Indexes()); err != nil {
 		return r, err
 	}
-	if err := p.during(ctx, func(ctx context.Context) error { return p.loader.Load(ctx, p.tables...) }); err != nil {
+	if err := p.load(ctx); err != nil {
 		return r, err
 	}
 	snapshot, err := p.mirror.Snapshot(ctx)
@@ -69,18 +60,11 @@ func compose(ctx context.Context, t task) (r report, err error) {
 		return r, err
 	}
 	cfg.Name = t.Subject.Name + ".nowhere"
-	watch, err := startWatch()
-	if err != nil {
-		return r, err
-	}
-	filled, err := projectors.Fill(ctx, cfg, view, &discardStore{}, snapshot, sink.Checkpoint{JournalID: p.journal.Identity()}, p.journal, letters, p.log, nil)
-	if err != nil {
-		return r, err
-	}
-	if filled.Documents != int64(t.Operations) {
-		return r, fmt.Errorf("composed %d documents, want %d", filled.Documents, t.Operations)
-	}
-	measured, err := watch.stop("", t.Operations)
-	r.Phases = []phase{measured}
-	return r, err
+	return timeWorker(t.Operations, func() error {
+		filled, err := projectors.Fill(ctx, cfg, view, &discardStore{}, snapshot, sink.Checkpoint{JournalID: p.journal.Identity()}, p.journal, letters, p.log, nil)
+		if err == nil && filled.Documents != int64(t.Operations) {
+			return fmt.Errorf("composed %d documents, want %d", filled.Documents, t.Operations)
+		}
+		return err
+	})
 }

@@ -142,7 +142,7 @@ func (c contest) load(ctx context.Context, p *program) (measured phase, err erro
 	if err := p.loaded(ctx); err != nil {
 		return measured, err
 	}
-	return stopwatch{pid: p.process.PID(), began: began, source: source}.stop("", c.documents)
+	return stopwatch{pid: p.process.PID(), began: began, source: source}.stop(c.documents)
 }
 
 // drain pauses the program while the backlog is committed, and measures from its continuation. Unlike a restart, a
@@ -172,7 +172,7 @@ func (c contest) drain(ctx context.Context, p *program) (measured phase, err err
 	if err := p.catchUp(ctx, c.what); err != nil {
 		return measured, err
 	}
-	return watch.stop("", changes)
+	return watch.stop(changes)
 }
 
 // warmSingle calls single twice, and returns the second result.
@@ -199,7 +199,7 @@ func (c contest) single(ctx context.Context, p *program) (measured phase, err er
 	if err := p.catchUp(ctx, c.what); err != nil { // not every change was looked for
 		return measured, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	measured.usage = used.usage
 	return measured, err
 }

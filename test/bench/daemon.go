@@ -111,7 +111,7 @@ func (d *daemon) drain(ctx context.Context, mark pglogrepl.LSN, operations int) 
 	if s, err = d.reached(ctx, mark); err != nil {
 		return p, s, err
 	}
-	p, err = watch.stop("", operations)
+	p, err = watch.stop(operations)
 	return p, s, err
 }
 

@@ -174,7 +174,7 @@ func (s *sales) inView(ctx context.Context, d *daemon) error {
 	if _, err := d.applied(ctx, s.conns[0]); err != nil {
 		return err
 	}
-	p, err := watch.stop("", inserted.Operations)
+	p, err := watch.stop(inserted.Operations)
 	if err != nil {
 		return err
 	}

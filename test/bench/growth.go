@@ -100,9 +100,6 @@ func measureGrowth(ctx context.Context, r *round) ([]sample, error) {
 // measures until they are applied.
 func (r *round) grow(ctx context.Context, g grown) (s sample, err error) {
 	t := task{Source: r.database.url, Slot: r.slot(g.what.Name), Dir: filepath.Join(r.dir, g.what.Name), Subject: g.what, Views: 1}
-	if err := os.Mkdir(t.Dir, 0o700); err != nil {
-		return s, err
-	}
 	for _, table := range g.what.Tables {
 		g.fill = append(g.fill, "ALTER PUBLICATION "+publication+" ADD TABLE "+table, "VACUUM (FREEZE, ANALYZE) "+table)
 	}

@@ -79,7 +79,7 @@ func (d *ordersDaemon) itemUpdates(ctx context.Context, name string, until <-cha
 	if err != nil {
 		return s, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	p.usage = used.usage
 	s = p.sample(name, "from COMMIT until the order is readable by id; mixed transactions")
 	s.Sink, s.Apart = itemUpdate, true
@@ -111,7 +111,7 @@ func (d *ordersDaemon) bigChange(ctx context.Context, statement string, document
 	if n := after.Projectors[0].Documents - before.Projectors[0].Documents; n < documents {
 		return s, fmt.Errorf("%d documents were written, want at least %d", n, documents)
 	}
-	p, err := watch.stop("", documents)
+	p, err := watch.stop(documents)
 	s = p.sample(name, about)
 	s.Documents = documents
 	return s, err

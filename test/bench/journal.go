@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
@@ -25,11 +26,7 @@ func (r *round) journalTask() task {
 }
 
 func prepareJournal(ctx context.Context, r *round) error {
-	t := r.journalTask()
-	if err := os.Mkdir(t.Dir, 0o700); err != nil {
-		return err
-	}
-	_, err := r.worker(ctx, "journal-load", t)
+	_, err := r.worker(ctx, "journal-load", r.journalTask())
 	return err
 }
 
@@ -57,6 +54,21 @@ type path struct {
 	pump    *ingest.Pump
 	loader  *ingest.Loader
 	closers []func() error
+}
+
+// onPath returns a worker that opens a path in the task's folder, calls work, and closes the path.
+func onPath(work func(context.Context, task, *path) (report, error)) func(context.Context, task) (report, error) {
+	return func(ctx context.Context, t task) (r report, err error) {
+		if err := os.MkdirAll(t.Dir, 0o700); err != nil {
+			return r, err
+		}
+		p, err := openPath(ctx, t)
+		if err != nil {
+			return r, err
+		}
+		defer func() { err = errors.Join(err, p.close()) }()
+		return work(ctx, t, p)
+	}
 }
 
 // openPath opens a path with the defaults of the configuration.
@@ -152,61 +164,55 @@ var errDone = errors.New("done")
 
 // during runs the pump until f returns.
 func (p *path) during(ctx context.Context, f func(context.Context) error) error {
+	return running(ctx, []*ingest.Pump{p.pump}, f)
+}
+
+// running runs components until f returns.
+func running[T interface{ Run(context.Context) error }](ctx context.Context, components []T, f func(context.Context) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	pumped := make(chan error, 1)
-	go func() {
-		err := p.pump.Run(ctx)
-		stop(err) // f must also end if the pump has ended by itself
-		pumped <- err
-	}()
+	ended := make(chan error, len(components))
+	for _, c := range components {
+		go func() {
+			err := c.Run(ctx)
+			stop(err) // f must also end if a component has ended by itself
+			ended <- err
+		}()
+	}
 	err := f(ctx)
 	stop(errDone)
-	if pumpErr := <-pumped; !errors.Is(pumpErr, errDone) {
-		err = errors.Join(err, pumpErr)
+	for range components {
+		if runErr := <-ended; !errors.Is(runErr, errDone) {
+			err = errors.Join(err, runErr)
+		}
 	}
 	return err
 }
 
+// load loads the tables into the mirror.
+func (p *path) load(ctx context.Context) error {
+	return p.during(ctx, func(ctx context.Context) error { return p.loader.Load(ctx, p.tables...) })
+}
+
 // loadJournal creates the slot and loads the table into the mirror.
-func loadJournal(ctx context.Context, t task) (r report, err error) {
-	p, err := openPath(ctx, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, p.close()) }()
-	return r, p.during(ctx, func(ctx context.Context) error { return p.loader.Load(ctx, p.tables...) })
+func loadJournal(ctx context.Context, _ task, p *path) (report, error) {
+	return report{}, p.load(ctx)
 }
 
 // drainJournal follows the stream until the mirror, and durably the journal, have everything before the mark.
-func drainJournal(ctx context.Context, t task) (r report, err error) {
-	p, err := openPath(ctx, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, p.close()) }()
+func drainJournal(ctx context.Context, t task, p *path) (r report, err error) {
 	watch, err := startWatch()
 	if err != nil {
 		return r, err
 	}
-	err = p.during(ctx, func(ctx context.Context) error {
-		for {
-			progress, moved := p.mirror.Progress()
-			if progress.LSN >= t.Mark {
-				phase, err := watch.stop("", 0)
-				r.Phases = append(r.Phases, phase)
-				return err
-			}
-			select {
-			case <-moved:
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
+	var measured phase
+	err = p.during(ctx, func(ctx context.Context) (err error) {
+		if err := broadcast.Until(ctx, p.mirror.Progress, func(at mirror.Progress) bool { return at.LSN >= t.Mark }); err != nil {
+			return err
 		}
+		measured, err = watch.stop(0)
+		return err
 	})
-	if err != nil {
-		return r, err
-	}
-	r.Phases[0].Operations = int(p.pump.Events()) // the pump counts a batch after the mirror shows it
-	return r, nil
+	measured.Operations = int(p.pump.Events()) // the pump counts a batch after the mirror shows it
+	return report{Phases: []phase{measured}}, err
 }

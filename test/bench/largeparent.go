@@ -102,7 +102,7 @@ func (d *daemon) addOrders(ctx context.Context, conn *pgx.Conn, shop, size int) 
 	if err != nil {
 		return phase{}, err
 	}
-	p, err := watch.stop("", asked.Operations)
+	p, err := watch.stop(asked.Operations)
 	p.Latency = asked.Latency
 	return p, err
 }

@@ -179,7 +179,7 @@ func (d *daemon) live(ctx context.Context, c changes, name string) (s sample, er
 	if err != nil {
 		return s, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	p.usage = used.usage
 	s = p.sample(fmt.Sprintf("%s %s %d/s", name, d.sink, c.rate), "")
 	s.Sink, s.Apart = liveLimit(d.sink, c.rate), true

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/jackc/pgx/v5"
@@ -37,9 +36,6 @@ func fillLoad(ctx context.Context, r *round) error {
 // measureLoad measures COPY of the table without storing it, and then the table's first load into the mirror.
 func measureLoad(ctx context.Context, r *round) ([]sample, error) {
 	t := task{Source: r.database.url, Slot: r.slot("load"), Dir: filepath.Join(r.dir, "load"), Subject: loaded, Operations: r.options.loadRows}
-	if err := os.Mkdir(t.Dir, 0o700); err != nil {
-		return nil, err
-	}
 	raw, err := r.worker(ctx, "copy", t)
 	if err != nil {
 		return nil, err
@@ -62,48 +58,30 @@ func copyToNothing(ctx context.Context, t task) (r report, err error) {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, conn.Close(context.WithoutCancel(ctx))) }()
-	watch, err := startWatch()
-	if err != nil {
-		return r, err
-	}
 	from := t.Subject.Tables[0]
 	if t.Kind == copyTruth {
 		from = "(" + t.Subject.Truth + ")"
 	}
-	tag, err := conn.PgConn().CopyTo(ctx, io.Discard, "COPY "+from+" TO STDOUT")
-	if err != nil {
-		return r, fmt.Errorf("copy: %w", err)
-	}
-	if n := tag.RowsAffected(); n != int64(t.Operations) {
-		return r, fmt.Errorf("copied %d rows, want %d", n, t.Operations)
-	}
-	p, err := watch.stop("", t.Operations)
-	r.Phases = []phase{p}
-	return r, err
+	return timeWorker(t.Operations, func() error {
+		tag, err := conn.PgConn().CopyTo(ctx, io.Discard, "COPY "+from+" TO STDOUT")
+		if err != nil {
+			return fmt.Errorf("copy: %w", err)
+		}
+		if n := tag.RowsAffected(); n != int64(t.Operations) {
+			return fmt.Errorf("copied %d rows, want %d", n, t.Operations)
+		}
+		return nil
+	})
 }
 
 // load loads the table into an empty mirror. Its time begins when slot and folders exist. It includes the snapshot and
 // the division into ranges. It ends when the stream has reached the snapshot and the table is complete.
-func load(ctx context.Context, t task) (r report, err error) {
-	p, err := openPath(ctx, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, p.close()) }()
-	watch, err := startWatch()
-	if err != nil {
-		return r, err
-	}
-	if err := p.during(ctx, func(ctx context.Context) error { return p.loader.Load(ctx, p.tables...) }); err != nil {
-		return r, err
-	}
-	measured, err := watch.stop("", t.Operations)
-	if err != nil {
+func load(ctx context.Context, t task, p *path) (r report, err error) {
+	if r, err = timeWorker(t.Operations, func() error { return p.load(ctx) }); err != nil {
 		return r, err
 	}
 	if rows := p.loader.Progress().Rows; rows != int64(t.Operations) {
 		return r, fmt.Errorf("loaded %d rows, the table has %d", rows, t.Operations)
 	}
-	r.Phases = []phase{measured}
 	return r, nil
 }

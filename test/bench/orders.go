@@ -112,7 +112,7 @@ func (r *round) ordersIn(ctx context.Context, sink string) (*ordersDaemon, error
 	if err := d.ready(ctx); err != nil {
 		return nil, err
 	}
-	r.ordersDaemons[sink].loaded, err = watch.stop("", r.options.orders)
+	r.ordersDaemons[sink].loaded, err = watch.stop(r.options.orders)
 	return r.ordersDaemons[sink], err
 }
 

@@ -87,7 +87,7 @@ func (r *round) changeOneView(ctx context.Context, views int) (p phase, err erro
 	if err != nil {
 		return p, err
 	}
-	if p, err = watch.stop("", count); err != nil {
+	if p, err = watch.stop(count); err != nil {
 		return p, err
 	}
 	return p, errors.Join(d.awaitDocuments(ctx, changed), d.awaitDocuments(ctx, thingsOf(schema, views)), d.awaitAllViews(ctx))

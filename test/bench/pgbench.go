@@ -154,7 +154,7 @@ func (b *bank) project(ctx context.Context, d *daemon) (alone, all phase, err er
 	if all, err = b.transact(ctx, b.options.transactions(pgbenchRate), b.viewsURL, changed); err != nil {
 		return alone, all, err
 	}
-	if alone, err = watch.stop("", all.Operations); err != nil {
+	if alone, err = watch.stop(all.Operations); err != nil {
 		return alone, all, err
 	}
 	if all.CPUSeconds, err = sessions(); err != nil {

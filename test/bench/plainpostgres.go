@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 )
@@ -124,12 +122,7 @@ func createCopy(ctx context.Context, conn *pgx.Conn, from string, filled bool) e
 	if filled { // as after a promotion
 		statements = append(statements, "INSERT INTO plain SELECT * FROM "+from+" WHERE _deleted IS NULL", "VACUUM (ANALYZE) plain", "CHECKPOINT")
 	}
-	for _, sql := range statements {
-		if _, err := conn.Exec(ctx, sql); err != nil {
-			return err
-		}
-	}
-	return nil
+	return execEach(ctx, conn, statements...)
 }
 
 // replacements returns n rows that visit the ids by a stride. Each has the other values of another row, because
@@ -156,7 +149,7 @@ func plainStatement(columns []string, kind string) string {
 	return sql
 }
 
-// sendRows writes batches on several connections. Each takes the next batch that is not sent yet.
+// sendRows writes batches on several connections.
 func sendRows(ctx context.Context, t task, sql string, rows []plainRow) (p phase, err error) {
 	batches := slices.Collect(slices.Chunk(rows, upsertBatch))
 	for _, batch := range batches { // two transactions that lock rows in different orders could wait for each other
@@ -172,28 +165,14 @@ func sendRows(ctx context.Context, t task, sql string, rows []plainRow) (p phase
 			return p, err
 		}
 	}
-	watch, err := startWatch()
-	if err != nil {
-		return p, err
-	}
-	var next atomic.Int64
-	g, sending := errgroup.WithContext(ctx)
-	for _, conn := range conns {
-		g.Go(func() error {
-			for i := int(next.Add(1)) - 1; i < len(batches); i = int(next.Add(1)) - 1 {
-				var batch pgconn.Batch
-				for _, row := range batches[i] {
-					batch.ExecPrepared("write", row, nil, nil)
-				}
-				if err := conn.ExecBatch(sending, &batch).Close(); err != nil {
-					return fmt.Errorf("write rows: %w", err)
-				}
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return p, err
-	}
-	return watch.stop(t.Kind, len(rows))
+	return timeWriters(ctx, len(conns), len(batches), len(rows), func(ctx context.Context, writer, i int) error {
+		var batch pgconn.Batch
+		for _, row := range batches[i] {
+			batch.ExecPrepared("write", row, nil, nil)
+		}
+		if err := conns[writer].ExecBatch(ctx, &batch).Close(); err != nil {
+			return fmt.Errorf("write rows: %w", err)
+		}
+		return nil
+	})
 }

@@ -147,7 +147,7 @@ func (d *processDaemon) measure(ctx context.Context, kind string) ([]sample, err
 	if err := d.complete(ctx, kind, instances); err != nil {
 		return nil, err
 	}
-	p, err := watch.stop("", instances*processSteps)
+	p, err := watch.stop(instances*processSteps)
 	samples := []sample{{Name: kind + " steps", About: fmt.Sprintf("%d instances at once", instances), Sink: "steps", Apart: true, phase: p}}
 	if err != nil || kind == "timer" {
 		return samples, err

@@ -92,7 +92,7 @@ func (r *round) measureSearches(ctx context.Context) ([]sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	used, err := watch.stop("", 0)
+	used, err := watch.stop(0)
 	p.usage = used.usage
 	limit := direct.sample("sink search", fmt.Sprintf("requests of %d clients to %s", queryClients, sinkElasticsearch))
 	own := p.sample("query search", "the same through the API")

@@ -136,7 +136,7 @@ func (d *daemon) firstStart(ctx context.Context, tables, documents int) (mirrore
 	if err := d.follows(ctx); err != nil {
 		return mirrored, all, err
 	}
-	if mirrored, err = watch.stop("", documents); err != nil {
+	if mirrored, err = watch.stop(documents); err != nil {
 		return mirrored, all, err
 	}
 	s, err := d.until(ctx, func(s status) bool { return s.Ready })
@@ -146,7 +146,7 @@ func (d *daemon) firstStart(ctx context.Context, tables, documents int) (mirrore
 	if n := s.Projectors[0].Documents; n < documents {
 		return mirrored, all, fmt.Errorf("%d documents were written, want %d", n, documents)
 	}
-	all, err = watch.stop("", documents)
+	all, err = watch.stop(documents)
 	return mirrored, all, err
 }
 
@@ -213,7 +213,7 @@ func (d *daemon) restartAndRead(ctx context.Context) (out sample, err error) {
 	if err := d.awaitMark(ctx, randomOrders.Name+"/"+id, token, mark); err != nil {
 		return out, err
 	}
-	p, err := watch.stop("", 1)
+	p, err := watch.stop(1)
 	if err != nil {
 		return out, err
 	}

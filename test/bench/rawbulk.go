@@ -7,9 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync/atomic"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -129,33 +126,18 @@ func bulkBodies(documents []document, version int) [][]byte {
 	return bodies
 }
 
-// sendBulks sends requests from several writers. Each takes the next request that is not sent yet.
+// sendBulks sends requests from several writers.
 func sendBulks(ctx context.Context, t task, kind string, bodies [][]byte, operations int) (phase, error) {
 	url := t.Elasticsearch + "/" + t.Prefix + t.Subject.Name + "/_bulk?filter_path=errors,items.*.error.type"
-	watch, err := startWatch()
-	if err != nil {
-		return phase{}, err
-	}
-	var next atomic.Int64
-	g, ctx := errgroup.WithContext(ctx)
-	for range t.Writers {
-		g.Go(func() error {
-			for i := int(next.Add(1)) - 1; i < len(bodies); i = int(next.Add(1)) - 1 {
-				answer, code, err := exchange(ctx, http.MethodPost, url, bytes.NewReader(bodies[i]))
-				if err != nil {
-					return fmt.Errorf("bulk: %w", err)
-				}
-				if err := checkBulk(answer, code); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return phase{}, err
-	}
-	return watch.stop(kind, operations)
+	p, err := timeWriters(ctx, t.Writers, len(bodies), operations, func(ctx context.Context, _, i int) error {
+		answer, code, err := exchange(ctx, http.MethodPost, url, bytes.NewReader(bodies[i]))
+		if err != nil {
+			return fmt.Errorf("bulk: %w", err)
+		}
+		return checkBulk(answer, code)
+	})
+	p.Name = kind
+	return p, err
 }
 
 // checkBulk returns the error of a bulk request. It ignores documents that have a newer version already, because

@@ -66,23 +66,17 @@ func writeRedis(ctx context.Context, t task) (r report, err error) {
 		return r, err
 	}
 	todo := operations(documents, t.Operations)
-	watch, err := startWatch()
+	r, err = timeWorker(len(todo), func() error {
+		g, ctx := errgroup.WithContext(ctx)
+		for w := range t.Writers {
+			from, to := share(len(todo), w, t.Writers)
+			g.Go(func() error { return pipelines(ctx, client, t, todo[from:to], from) })
+		}
+		return g.Wait()
+	})
 	if err != nil {
 		return r, err
 	}
-	g, gctx := errgroup.WithContext(ctx)
-	for w := range t.Writers {
-		from, to := share(len(todo), w, t.Writers)
-		g.Go(func() error { return pipelines(gctx, client, t, todo[from:to], from) })
-	}
-	if err := g.Wait(); err != nil {
-		return r, err
-	}
-	p, err := watch.stop(t.Kind, len(todo))
-	if err != nil {
-		return r, err
-	}
-	r.Phases = []phase{p}
 	return r, deleteKeys(ctx, t.Redis, t.Prefix)
 }
 

@@ -108,7 +108,7 @@ func (d *ordersDaemon) rebuild(ctx context.Context) (p phase, err error) {
 		}
 		switch job.State {
 		case "done":
-			return watch.stop("", d.options.orders)
+			return watch.stop(d.options.orders)
 		case "failed":
 			return p, fmt.Errorf("the rebuild failed: %s", answer)
 		}

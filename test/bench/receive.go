@@ -70,7 +70,7 @@ func receive(ctx context.Context, t task) (r report, err error) {
 			end = max(end, commit)
 		}
 	}
-	p, err := watch.stop("", changes)
+	p, err := watch.stop(changes)
 	if err != nil {
 		return r, err
 	}

@@ -88,7 +88,7 @@ func (d *daemon) startAndCatchUp(ctx context.Context, conn *pgx.Conn) (p phase, 
 			return p, err
 		}
 		if time.Since(began) < caughtUp {
-			p, err = watch.stop("", 1)
+			p, err = watch.stop(1)
 			p.Latency = latencyOf([]time.Duration{time.Duration(p.Seconds * float64(time.Second))})
 			return p, err
 		}

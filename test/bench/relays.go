@@ -145,7 +145,7 @@ func (d *relayDaemon) relay(ctx context.Context, to string, count int) (p phase,
 	}); err != nil {
 		return p, err
 	}
-	return watch.stop("", d.options.changes)
+	return watch.stop(d.options.changes)
 }
 
 // consumers returns the configuration of some relays. Together they send each event once. Their names are new, so that

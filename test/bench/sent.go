@@ -112,7 +112,7 @@ func (s sending) backlog(ctx context.Context) (phase, error) {
 	if err = errors.Join(err, s.takeAll(ctx)); err != nil {
 		return phase{}, err
 	}
-	return watch.stop("", s.rows)
+	return watch.stop(s.rows)
 }
 
 // takeAll waits for the sink, or acknowledges a message for each document.

@@ -112,7 +112,7 @@ func (a *audience) subscribeOthers(ctx context.Context) (phase, error) {
 	if err := g.Wait(); err != nil {
 		return phase{}, err
 	}
-	p, err := watch.stop("", len(took))
+	p, err := watch.stop(len(took))
 	p.Latency = latencyOf(took)
 	return p, err
 }
@@ -162,7 +162,7 @@ func (a *audience) change(ctx context.Context, count, users int, pick func(n int
 			took = append(took, at.Sub(c.at))
 		}
 	}
-	p, err := watch.stop("", count)
+	p, err := watch.stop(count)
 	p.Seconds, p.Latency = seconds, latencyOf(took)
 	return p, err
 }

@@ -157,7 +157,7 @@ func (d *productsDaemon) write(ctx context.Context, change string, started time.
 		if err != nil || code != http.StatusOK || json.Unmarshal(body, &answer) != nil || answer.Pending > 0 {
 			return p, refused("wait for all documents", body, code, err)
 		}
-		return watch.stop("", d.count)
+		return watch.stop(d.count)
 	}
 }
 

@@ -2,12 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -24,11 +23,7 @@ func (r *round) viewsTask(count int) task {
 
 func prepareViews(ctx context.Context, r *round) error {
 	for _, count := range viewCounts {
-		t := r.viewsTask(count)
-		if err := os.Mkdir(t.Dir, 0o700); err != nil {
-			return err
-		}
-		if _, err := r.worker(ctx, "journal-load", t); err != nil {
+		if _, err := r.worker(ctx, "journal-load", r.viewsTask(count)); err != nil {
 			return err
 		}
 	}
@@ -57,12 +52,7 @@ func measureViews(ctx context.Context, r *round) ([]sample, error) {
 }
 
 // drainViews follows the stream until every view has applied everything before the mark.
-func drainViews(ctx context.Context, t task) (r report, err error) {
-	p, err := openPath(ctx, t)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, p.close()) }()
+func drainViews(ctx context.Context, t task, p *path) (r report, err error) {
 	runners, err := p.runners(ctx, t.Subject, t.Views)
 	if err != nil {
 		return r, err
@@ -81,7 +71,7 @@ func drainViews(ctx context.Context, t task) (r report, err error) {
 					return err
 				}
 			}
-			phase, err := watch.stop("", 0)
+			phase, err := watch.stop(0)
 			r.Phases = append(r.Phases, phase)
 			return err
 		})
@@ -90,38 +80,10 @@ func drainViews(ctx context.Context, t task) (r report, err error) {
 
 // built waits until every projector has built its documents and follows the journal.
 func built(ctx context.Context, runners []*projectors.Runner) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
 	for _, runner := range runners {
-		for runner.Status().State != projectors.StateRunning {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
+		if err := backoff.Until(ctx, 10*time.Millisecond, func() bool { return runner.Status().State == projectors.StateRunning }); err != nil {
+			return err
 		}
 	}
 	return nil
-}
-
-// running runs projectors until f returns.
-func running(ctx context.Context, runners []*projectors.Runner, f func(context.Context) error) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	ended := make(chan error, len(runners))
-	for _, runner := range runners {
-		go func() {
-			err := runner.Run(ctx)
-			stop(err) // f must also end if a projector has ended by itself
-			ended <- err
-		}()
-	}
-	err := f(ctx)
-	stop(errDone)
-	for range runners {
-		if runErr := <-ended; !errors.Is(runErr, errDone) {
-			err = errors.Join(err, runErr)
-		}
-	}
-	return err
 }

@@ -10,10 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/jackc/pglogrepl"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/daemon/resources"
 )
@@ -25,12 +27,12 @@ const workerFlag = "-worker"
 // workers has the functions of workers by name.
 var workers = map[string]func(context.Context, task) (report, error){
 	"receive":       receive,
-	"journal-load":  loadJournal,
-	"journal-drain": drainJournal,
+	"journal-load":  onPath(loadJournal),
+	"journal-drain": onPath(drainJournal),
 	"copy":          copyToNothing,
-	"load":          load,
-	"views":         drainViews,
-	"compose":       compose,
+	"load":          onPath(load),
+	"views":         onPath(drainViews),
+	"compose":       onPath(compose),
 	"redis":         writeRedis,
 	"upsert":        writePostgres,
 	"bulk":          writeBulk,
@@ -89,13 +91,50 @@ func watchProcess(pid int) (stopwatch, error) {
 	return stopwatch{pid: pid, began: time.Now(), before: before}, err
 }
 
-func (w stopwatch) stop(name string, operations int) (phase, error) {
+func (w stopwatch) stop(operations int) (phase, error) {
 	seconds := time.Since(w.began).Seconds()
 	now, err := usageOf(w.pid)
 	if err == nil {
 		now.SourceCPUSeconds, err = w.source.seconds()
 	}
-	return phase{Name: name, Seconds: seconds, Operations: operations, usage: now.since(w.before)}, err
+	return phase{Seconds: seconds, Operations: operations, usage: now.since(w.before)}, err
+}
+
+// timeProcess measures a process while work runs.
+func timeProcess(pid, operations int, work func() error) (phase, error) {
+	watch, err := watchProcess(pid)
+	if err != nil {
+		return phase{}, err
+	}
+	if err := work(); err != nil {
+		return phase{}, err
+	}
+	return watch.stop(operations)
+}
+
+// timeWorker measures this process while work runs, and returns a report with that phase.
+func timeWorker(operations int, work func() error) (report, error) {
+	p, err := timeProcess(os.Getpid(), operations, work)
+	return report{Phases: []phase{p}}, err
+}
+
+// timeWriters measures this process while concurrent writers send batches. Each takes the next one that is not sent yet.
+func timeWriters(ctx context.Context, writers, batches, operations int, send func(ctx context.Context, writer, batch int) error) (phase, error) {
+	return timeProcess(os.Getpid(), operations, func() error {
+		var next atomic.Int64
+		g, ctx := errgroup.WithContext(ctx)
+		for writer := range writers {
+			g.Go(func() error {
+				for i := int(next.Add(1)) - 1; i < batches; i = int(next.Add(1)) - 1 {
+					if err := send(ctx, writer, i); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
+		}
+		return g.Wait()
+	})
 }
 
 // work is the main function of a worker.
