@@ -84,23 +84,15 @@ func (d *daemon) readNotes(ctx context.Context, view string) (p phase, err error
 			return p, err
 		}
 	}
-	watch, err := d.watch()
-	if err != nil {
-		return p, err
-	}
 	notes := d.options.users * notesOfUser
 	stride := strideFor(notes)
-	p, err = d.ask(ctx, queryClients, func(_ context.Context, n int) (time.Duration, error) {
-		return timed(func() error {
-			return d.readNote(connections[n%queryClients], &bodies[n%queryClients], view, n*stride%notes)
+	return d.withUsage(func() (phase, error) {
+		return d.ask(ctx, queryClients, func(_ context.Context, n int) (time.Duration, error) {
+			return timed(func() error {
+				return d.readNote(connections[n%queryClients], &bodies[n%queryClients], view, n*stride%notes)
+			})
 		})
 	})
-	if err != nil {
-		return p, err
-	}
-	used, err := watch.stop(0)
-	p.usage = used.usage
-	return p, err
 }
 
 // readNote reads a note into body, and checks that it has the hidden field only without a rule.

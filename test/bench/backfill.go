@@ -69,30 +69,22 @@ type backfill struct {
 // It returns the time of the large update, and of the wait after its commit. pid is the process that reads the stream.
 func (b *backfill) run(ctx context.Context, name, about string, pid int, wait func(mark string, after pglogrepl.LSN) error) ([]sample, error) {
 	rows := b.options.transactionRows
-	watch, err := watchProcess(pid)
+	updated, err := timeProcess(pid, rows, func() error {
+		_, err := b.conn.Exec(ctx, "UPDATE bench_backfilled SET revision = revision + 1")
+		return err
+	})
 	if err != nil {
-		return nil, err
-	}
-	if _, err := b.conn.Exec(ctx, "UPDATE bench_backfilled SET revision = revision + 1"); err != nil {
 		return nil, fmt.Errorf("update %d rows: %w", rows, err)
-	}
-	updated, err := watch.stop(rows)
-	if err != nil {
-		return nil, err
-	}
-	if watch, err = watchProcess(pid); err != nil {
-		return nil, err
 	}
 	b.updates++
 	mark := fmt.Sprintf("own %d.", b.updates)
-	after, err := b.writeOwn(ctx, mark)
-	if err != nil {
-		return nil, err
-	}
-	if err := wait(mark, after); err != nil {
-		return nil, err
-	}
-	waited, err := watch.stop(rows)
+	waited, err := timeProcess(pid, rows, func() error {
+		after, err := b.writeOwn(ctx, mark)
+		if err != nil {
+			return err
+		}
+		return wait(mark, after)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -72,16 +72,14 @@ func (d *daemon) measureReads(ctx context.Context, name string, path func(n int)
 	}
 	stored, sinkErr := d.ask(ctx, idClients, func(_ context.Context, n int) (time.Duration, error) { return 0, read(n) })
 	served, bareErr := d.getOrders(ctx, bare.URL, path)
-	watch, err := d.watch()
-	if err := errors.Join(sinkErr, bareErr, err); err != nil {
+	if err := errors.Join(sinkErr, bareErr); err != nil {
 		return nil, err
 	}
-	own, err := d.getOrders(ctx, d.base, path)
+	own, err := d.withUsage(func() (phase, error) { return d.getOrders(ctx, d.base, path) })
 	if err != nil {
 		return nil, err
 	}
-	used, err := watch.stop(0)
-	own.usage, own.Latency = used.usage, nil // rates are compared
+	own.Latency = nil // rates are compared
 	ofSink, ofServer := sample{phase: stored}.rate(), sample{phase: served}.rate()
 	return []sample{
 		{
@@ -89,7 +87,7 @@ func (d *daemon) measureReads(ctx context.Context, name string, path func(n int)
 			About: fmt.Sprintf("%d clients: the sink %s/s, a bare HTTP server %s/s", idClients, thousands(ofSink), thousands(ofServer)),
 		},
 		{Name: "query " + name, Sink: name, Apart: true, phase: own, About: "the same through the API"},
-	}, err
+	}, nil
 }
 
 // getOrders reads orders from an HTTP server as fast as possible.

@@ -131,18 +131,14 @@ func (c contest) run(ctx context.Context, r *round, who contender) (samples []sa
 
 // load starts the program and measures its first load.
 func (c contest) load(ctx context.Context, p *program) (measured phase, err error) {
-	source, err := p.database.watchSource(ctx)
+	watch, err := p.startWatched(ctx, p.begin)
 	if err != nil {
-		return measured, err
-	}
-	began := time.Now()
-	if err := p.begin(ctx); err != nil {
 		return measured, err
 	}
 	if err := p.loaded(ctx); err != nil {
 		return measured, err
 	}
-	return stopwatch{pid: p.process.PID(), began: began, source: source}.stop(c.documents)
+	return watch.stop(c.documents)
 }
 
 // drain pauses the program while the backlog is committed, and measures from its continuation. Unlike a restart, a

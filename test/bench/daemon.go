@@ -58,12 +58,11 @@ func prepareDaemon(sink string) func(context.Context, *round) error {
 }
 
 // once runs the daemon until its view can be read.
-func (d *daemon) once(ctx context.Context) (err error) {
-	if err := d.start(ctx); err != nil {
+func (d *daemon) once(ctx context.Context) error {
+	if err := d.startReady(ctx); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, d.stop()) }()
-	return d.ready(ctx)
+	return d.stop()
 }
 
 // ready waits until the view can be read.
@@ -104,19 +103,42 @@ func (d *daemon) drain(ctx context.Context, mark pglogrepl.LSN, operations int) 
 	if err := d.follows(ctx); err != nil {
 		return p, s, err
 	}
-	watch, err := d.watch()
-	if err != nil {
-		return p, s, err
-	}
-	if s, err = d.reached(ctx, mark); err != nil {
-		return p, s, err
-	}
-	p, err = watch.stop(operations)
+	p, err = d.timeWork(operations, func() (err error) {
+		s, err = d.reached(ctx, mark)
+		return err
+	})
 	return p, s, err
 }
 
 // watch starts to measure the daemon's process.
 func (d *daemon) watch() (stopwatch, error) { return watchProcess(d.process.PID()) }
+
+// timeWork measures the daemon's process while work runs.
+func (d *daemon) timeWork(operations int, work func() error) (phase, error) {
+	return timeProcess(d.process.PID(), operations, work)
+}
+
+// withUsage returns the phase that measure returns, with the resources that the daemon has used meanwhile.
+func (d *daemon) withUsage(measure func() (phase, error)) (p phase, err error) {
+	used, err := d.timeWork(0, func() (err error) {
+		p, err = measure()
+		return err
+	})
+	p.usage = used.usage
+	return p, err
+}
+
+// timeStart starts the daemon and measures until wait returns.
+func (d *daemon) timeStart(ctx context.Context, operations int, wait func(context.Context) error) (phase, error) {
+	began := time.Now()
+	if err := d.start(ctx); err != nil {
+		return phase{}, err
+	}
+	if err := wait(ctx); err != nil {
+		return phase{}, err
+	}
+	return stopwatch{pid: d.process.PID(), began: began}.stop(operations)
+}
 
 // install writes the configuration for one view in one sink, unless it exists already. name is the name of the folder
 // and the slot.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -71,7 +70,7 @@ func measureGap(ctx context.Context, r *round) (_ []sample, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	recovery, err := d.timeStart(ctx, func(ctx context.Context) error { return d.awaitMark(ctx, gapView+"/1", token, gapMark) })
+	recovery, err := d.timeStart(ctx, r.options.orders, func(ctx context.Context) error { return d.awaitMark(ctx, gapView+"/1", token, gapMark) })
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +81,7 @@ func measureGap(ctx context.Context, r *round) (_ []sample, err error) {
 	if err != nil {
 		return nil, err
 	}
+	load.Latency, recovery.Latency = load.asLatency(), recovery.asLatency()
 	limit := load.sample("gap mirror load", "from the daemon's start until the mirror has the tables of the orders; no view")
 	out := recovery.sample(lineGap, fmt.Sprintf("from the daemon's start until a token works; %d missed changes, %d changed documents",
 		len(gapChanges)*gapPlaces, len(changed)))
@@ -98,7 +98,7 @@ func (r *round) loadMirror(ctx context.Context) (p phase, err error) {
 	}
 	d.begins = fmt.Sprintf(`msg="load finished" tables=%d `, len(orders.Tables))
 	defer func() { err = errors.Join(err, d.stop()) }()
-	return d.timeStart(ctx, d.follows)
+	return d.timeStart(ctx, r.options.orders, d.follows)
 }
 
 // installGap installs the orders in Redis. edits has pairs of a text of the configuration and its replacement.
@@ -110,21 +110,6 @@ func (r *round) installGap(ctx context.Context, name string, edits ...string) (*
 		return nil, err
 	}
 	return d, d.editConfig("", edits...)
-}
-
-// timeStart starts the daemon and measures until wait returns. The time is also the phase's latency.
-func (d *daemon) timeStart(ctx context.Context, wait func(context.Context) error) (p phase, err error) {
-	began := time.Now()
-	if err := d.start(ctx); err != nil {
-		return p, err
-	}
-	if err := wait(ctx); err != nil {
-		return p, err
-	}
-	took := time.Since(began)
-	p = phase{Seconds: took.Seconds(), Operations: d.options.orders, Latency: latencyOf([]time.Duration{took})}
-	p.usage, err = usageOf(d.process.PID())
-	return p, err
 }
 
 // makeGap drops the slot and commits gapChanges. It returns a token after them, and the documents that have changed

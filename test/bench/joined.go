@@ -71,16 +71,8 @@ func (r *round) rawOrders(ctx context.Context) ([]sample, error) {
 // itemUpdates changes items in mixed traffic, and measures the time from COMMIT until the order can be read by its id.
 // If until is not nil, it continues until the channel is closed.
 func (d *ordersDaemon) itemUpdates(ctx context.Context, name string, until <-chan struct{}) (s sample, err error) {
-	watch, err := d.watch()
-	if err != nil {
-		return s, err
-	}
-	p, err := d.changes(ctx, changes{what: orders, to: d.place(d.sink, orders), keys: d.options.orders, rate: joinedRate, besides: ordersBesides, until: until})
-	if err != nil {
-		return s, err
-	}
-	used, err := watch.stop(0)
-	p.usage = used.usage
+	c := changes{what: orders, to: d.place(d.sink, orders), keys: d.options.orders, rate: joinedRate, besides: ordersBesides, until: until}
+	p, err := d.withUsage(func() (phase, error) { return d.changes(ctx, c) })
 	s = p.sample(name, "from COMMIT until the order is readable by id; mixed transactions")
 	s.Sink, s.Apart = itemUpdate, true
 	return s, err
@@ -100,18 +92,16 @@ func (d *ordersDaemon) bigChange(ctx context.Context, statement string, document
 	if _, err := conn.Exec(ctx, statement); err != nil {
 		return s, fmt.Errorf("%s: %w", statement, err)
 	}
-	watch, err := d.watch()
-	if err != nil {
-		return s, err
-	}
-	after, err := d.applied(ctx, conn)
-	if err != nil {
-		return s, err
-	}
-	if n := after.Projectors[0].Documents - before.Projectors[0].Documents; n < documents {
-		return s, fmt.Errorf("%d documents were written, want at least %d", n, documents)
-	}
-	p, err := watch.stop(documents)
+	p, err := d.timeWork(documents, func() error {
+		after, err := d.applied(ctx, conn)
+		if err != nil {
+			return err
+		}
+		if n := after.Projectors[0].Documents - before.Projectors[0].Documents; n < documents {
+			return fmt.Errorf("%d documents were written, want at least %d", n, documents)
+		}
+		return nil
+	})
 	s = p.sample(name, about)
 	s.Documents = documents
 	return s, err

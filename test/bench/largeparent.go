@@ -94,17 +94,7 @@ func (d *daemon) addOrders(ctx context.Context, conn *pgx.Conn, shop, size int) 
 	if _, err := d.ask(ctx, 1, add); err != nil {
 		return phase{}, err
 	}
-	watch, err := d.watch()
-	if err != nil {
-		return phase{}, err
-	}
-	asked, err := d.ask(ctx, 1, add)
-	if err != nil {
-		return phase{}, err
-	}
-	p, err := watch.stop(asked.Operations)
-	p.Latency = asked.Latency
-	return p, err
+	return d.withUsage(func() (phase, error) { return d.ask(ctx, 1, add) })
 }
 
 // startOwn creates the tables of a view, and runs a daemon until the view can be read from Redis. The caller stops the

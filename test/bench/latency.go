@@ -26,6 +26,11 @@ func latencyOf(all []time.Duration) *latency {
 	return &latency{P50: at(.5), P95: at(.95), P99: at(.99), Max: at(1), P50Min: at(.5), P50Max: at(.5)}
 }
 
+// asLatency returns the time of the whole phase as its only latency.
+func (p phase) asLatency() *latency {
+	return latencyOf([]time.Duration{time.Duration(p.Seconds * float64(time.Second))})
+}
+
 // text returns the latency as a cell of the table.
 func (l *latency) text() string {
 	if l == nil {

@@ -171,16 +171,7 @@ func (r *round) liveOrders(ctx context.Context, sink string) (samples []sample, 
 
 // live measures changes, and the resources that the daemon uses meanwhile. Their limit is the relay.
 func (d *daemon) live(ctx context.Context, c changes, name string) (s sample, err error) {
-	watch, err := d.watch()
-	if err != nil {
-		return s, err
-	}
-	p, err := d.changes(ctx, c)
-	if err != nil {
-		return s, err
-	}
-	used, err := watch.stop(0)
-	p.usage = used.usage
+	p, err := d.withUsage(func() (phase, error) { return d.changes(ctx, c) })
 	s = p.sample(fmt.Sprintf("%s %s %d/s", name, d.sink, c.rate), "")
 	s.Sink, s.Apart = liveLimit(d.sink, c.rate), true
 	return s, err

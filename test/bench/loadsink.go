@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 )
 
 // loadMemory is the largest resident memory of a first load, in bytes. More is an error.
@@ -31,17 +30,13 @@ func (r *round) loadView(ctx context.Context, sink, name string, what subject) (
 	if err != nil {
 		return out, err
 	}
-	began := time.Now()
-	if err := d.start(ctx); err != nil {
-		return out, err
-	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	s, err := d.until(ctx, func(s status) bool { return s.Ready })
+	var s status
+	p, err := d.timeStart(ctx, r.options.loadRows, func(ctx context.Context) (err error) {
+		s, err = d.until(ctx, func(s status) bool { return s.Ready })
+		return err
+	})
 	if err != nil {
-		return out, err
-	}
-	p := phase{Seconds: time.Since(began).Seconds(), Operations: r.options.loadRows}
-	if p.usage, err = usageOf(d.process.PID()); err != nil {
 		return out, err
 	}
 	if n := s.Projectors[0].Documents; n < r.options.loadRows {

@@ -83,16 +83,11 @@ func (r *round) startManyViews(ctx context.Context) (s sample, err error) {
 	if err := d.initViews(ctx); err != nil {
 		return s, err
 	}
-	began := time.Now()
-	if err := d.start(ctx); err != nil {
-		return s, err
-	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	if _, err := d.until(ctx, status.live); err != nil {
-		return s, err
-	}
-	p := phase{Seconds: time.Since(began).Seconds(), Operations: d.views}
-	p.usage, err = usageOf(d.process.PID())
+	p, err := d.timeStart(ctx, d.views, func(ctx context.Context) error {
+		_, err := d.until(ctx, status.live)
+		return err
+	})
 	s = p.sample("many-views", "views, from the daemon's start until all can be read")
 	s.Sink, s.Apart = rawIndex, true
 	return s, err

@@ -92,10 +92,7 @@ func (r *round) ordersIn(ctx context.Context, sink string) (*ordersDaemon, error
 		if !d.dead {
 			return d, nil
 		}
-		if err := d.start(ctx); err != nil {
-			return nil, err
-		}
-		return d, d.ready(ctx)
+		return d, d.startReady(ctx)
 	}
 	d, err := r.install(ctx, sink, "orders-"+sink, orders)
 	if err != nil {
@@ -105,14 +102,7 @@ func (r *round) ordersIn(ctx context.Context, sink string) (*ordersDaemon, error
 		return nil, err
 	}
 	r.ordersDaemons[sink] = &ordersDaemon{daemon: d}
-	watch, err := d.watch()
-	if err != nil {
-		return nil, err
-	}
-	if err := d.ready(ctx); err != nil {
-		return nil, err
-	}
-	r.ordersDaemons[sink].loaded, err = watch.stop(r.options.orders)
+	r.ordersDaemons[sink].loaded, err = d.timeWork(r.options.orders, func() error { return d.ready(ctx) })
 	return r.ordersDaemons[sink], err
 }
 

@@ -79,15 +79,11 @@ func (r *round) changeOneView(ctx context.Context, views int) (p phase, err erro
 		_, err := conn.Exec(ctx, changed.Change, 1+n%rows, fmt.Sprint("change ", n))
 		return err
 	}}
-	watch, err := d.watch()
+	p, err = d.timeWork(t.count, func() error {
+		_, _, err := t.run(ctx, r.database.url)
+		return err
+	})
 	if err != nil {
-		return p, err
-	}
-	count, _, err := t.run(ctx, r.database.url)
-	if err != nil {
-		return p, err
-	}
-	if p, err = watch.stop(count); err != nil {
 		return p, err
 	}
 	return p, errors.Join(d.awaitDocuments(ctx, changed), d.awaitDocuments(ctx, thingsOf(schema, views)), d.awaitAllViews(ctx))

@@ -147,20 +147,16 @@ func (b *bank) project(ctx context.Context, d *daemon) (alone, all phase, err er
 	if err != nil {
 		return alone, all, err
 	}
-	watch, err := d.watch()
+	alone, err = d.withUsage(func() (phase, error) {
+		return b.transact(ctx, b.options.transactions(pgbenchRate), b.viewsURL, changed)
+	})
 	if err != nil {
 		return alone, all, err
 	}
-	if all, err = b.transact(ctx, b.options.transactions(pgbenchRate), b.viewsURL, changed); err != nil {
-		return alone, all, err
-	}
-	if alone, err = watch.stop(all.Operations); err != nil {
-		return alone, all, err
-	}
+	all = phase{Seconds: alone.Seconds, Operations: alone.Operations, Latency: alone.Latency}
 	if all.CPUSeconds, err = sessions(); err != nil {
 		return alone, all, err
 	}
-	alone.Seconds, alone.Latency = all.Seconds, all.Latency
 	all.CPUSeconds += alone.CPUSeconds
 	return alone, all, d.awaitDocuments(ctx, accounts)
 }

@@ -140,14 +140,7 @@ func (d *processDaemon) measure(ctx context.Context, kind string) ([]sample, err
 		return nil, err
 	}
 	instances := max(1, d.options.changes/100)
-	watch, err := d.watch()
-	if err != nil {
-		return nil, err
-	}
-	if err := d.complete(ctx, kind, instances); err != nil {
-		return nil, err
-	}
-	p, err := watch.stop(instances*processSteps)
+	p, err := d.timeWork(instances*processSteps, func() error { return d.complete(ctx, kind, instances) })
 	samples := []sample{{Name: kind + " steps", About: fmt.Sprintf("%d instances at once", instances), Sink: "steps", Apart: true, phase: p}}
 	if err != nil || kind == "timer" {
 		return samples, err

@@ -78,24 +78,22 @@ func (r *round) measureSearches(ctx context.Context) ([]sample, error) {
 			})
 		})
 	}
-	direct, directErr := search(func(status string) ([]byte, int, error) {
+	direct, err := search(func(status string) ([]byte, int, error) {
 		return exchange(ctx, http.MethodPost, r.place(sinkElasticsearch, orders).at+"/_search", strings.NewReader(fmt.Sprintf(
 			`{"size":10,"query":{"bool":{"filter":[{"term":{"status":%q}}]}},"sort":[{"placed_at":"desc"}]}`, status)))
-	})
-	watch, err := d.watch()
-	if err := errors.Join(directErr, err); err != nil {
-		return nil, err
-	}
-	p, err := search(func(status string) ([]byte, int, error) {
-		return get(ctx, d.base+"/v1/views/"+orders.Name+"/search?sort=-placed_at&size=10&single_page=true&filter=status:"+status)
 	})
 	if err != nil {
 		return nil, err
 	}
-	used, err := watch.stop(0)
-	p.usage = used.usage
+	p, err := d.withUsage(func() (phase, error) {
+		return search(func(status string) ([]byte, int, error) {
+			return get(ctx, d.base+"/v1/views/"+orders.Name+"/search?sort=-placed_at&size=10&single_page=true&filter=status:"+status)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
 	limit := direct.sample("sink search", fmt.Sprintf("requests of %d clients to %s", queryClients, sinkElasticsearch))
 	own := p.sample("query search", "the same through the API")
-	limit.Limit, limit.Sink, limit.Apart, own.Sink, own.Apart = "sink", own.Name, true, own.Name, true
-	return []sample{limit, own}, err
+	return pair("sink", limit, own), nil
 }

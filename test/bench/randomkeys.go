@@ -129,7 +129,7 @@ func (d *database) timeQuery(ctx context.Context, query string, rows int) (p pha
 func (d *daemon) firstStart(ctx context.Context, tables, documents int) (mirrored, all phase, err error) {
 	d.begins = fmt.Sprintf(`msg="load finished" tables=%d `, tables)
 	defer func() { d.begins, err = "", errors.Join(err, d.stop()) }()
-	watch, err := d.startWatched(ctx)
+	watch, err := d.startWatched(ctx, d.start)
 	if err != nil {
 		return mirrored, all, err
 	}
@@ -150,14 +150,14 @@ func (d *daemon) firstStart(ctx context.Context, tables, documents int) (mirrore
 	return mirrored, all, err
 }
 
-// startWatched starts the daemon, and measures it and the source from then on.
-func (d *daemon) startWatched(ctx context.Context) (stopwatch, error) {
+// startWatched calls start, and measures the daemon and the source from then on.
+func (d *daemon) startWatched(ctx context.Context, start func(context.Context) error) (stopwatch, error) {
 	source, err := d.database.watchSource(ctx)
 	if err != nil {
 		return stopwatch{}, err
 	}
 	began := time.Now()
-	if err := d.start(ctx); err != nil {
+	if err := start(ctx); err != nil {
 		return stopwatch{}, err
 	}
 	return stopwatch{pid: d.process.PID(), began: began, source: source}, nil
@@ -170,7 +170,7 @@ func (d *daemon) changeRandomItems(ctx context.Context) (out sample, err error) 
 		return out, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	watch, err := d.startWatched(ctx)
+	watch, err := d.startWatched(ctx, d.start)
 	if err != nil {
 		return out, err
 	}
@@ -206,7 +206,7 @@ func (d *daemon) restartAndRead(ctx context.Context) (out sample, err error) {
 		return out, fmt.Errorf("read a token: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	watch, err := d.startWatched(ctx)
+	watch, err := d.startWatched(ctx, d.start)
 	if err != nil {
 		return out, err
 	}

@@ -89,7 +89,7 @@ func (d *daemon) startAndCatchUp(ctx context.Context, conn *pgx.Conn) (p phase, 
 		}
 		if time.Since(began) < caughtUp {
 			p, err = watch.stop(1)
-			p.Latency = latencyOf([]time.Duration{time.Duration(p.Seconds * float64(time.Second))})
+			p.Latency = p.asLatency()
 			return p, err
 		}
 	}

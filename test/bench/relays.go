@@ -134,18 +134,14 @@ func (d *relayDaemon) relay(ctx context.Context, to string, count int) (p phase,
 	if err := d.follows(ctx); err != nil {
 		return p, err
 	}
-	watch, err := d.watch()
-	if err != nil {
-		return p, err
-	}
-	if _, err := d.until(ctx, func(s status) bool {
-		return !slices.ContainsFunc(s.Projectors, func(one projector) bool {
-			return strings.HasPrefix(one.Projector, "relay.") && pglogrepl.LSN(one.LSN) < d.mark
+	return d.timeWork(d.options.changes, func() error {
+		_, err := d.until(ctx, func(s status) bool {
+			return !slices.ContainsFunc(s.Projectors, func(one projector) bool {
+				return strings.HasPrefix(one.Projector, "relay.") && pglogrepl.LSN(one.LSN) < d.mark
+			})
 		})
-	}); err != nil {
-		return p, err
-	}
-	return watch.stop(d.options.changes)
+		return err
+	})
 }
 
 // consumers returns the configuration of some relays. Together they send each event once. Their names are new, so that

@@ -60,9 +60,5 @@ func measureSearchPostgres(ctx context.Context, r *round) (_ []sample, err error
 	}
 	const line = "search postgres"
 	limit, through := direct.sample("sink "+line, "page, total and facet by SQL, one search after the other"), own.sample(line, "the same through the API")
-	limit.Limit = "sink"
-	for _, s := range []*sample{&limit, &through} {
-		s.Sink, s.Apart = line, true
-	}
-	return []sample{limit, through}, nil
+	return pair("sink", limit, through), nil
 }

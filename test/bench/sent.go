@@ -108,11 +108,7 @@ func (s sending) backlog(ctx context.Context) (phase, error) {
 	if err := execAll(ctx, s.database.url, "UPDATE "+s.what.Tables[1]+" SET name = name || '.'"); err != nil {
 		return phase{}, err
 	}
-	watch, err := s.watch()
-	if err = errors.Join(err, s.takeAll(ctx)); err != nil {
-		return phase{}, err
-	}
-	return watch.stop(s.rows)
+	return s.timeWork(s.rows, func() error { return s.takeAll(ctx) })
 }
 
 // takeAll waits for the sink, or acknowledges a message for each document.
