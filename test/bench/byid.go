@@ -31,11 +31,8 @@ func (r *round) measureByID(ctx context.Context, sink string, server *redis.Clie
 	switch sink {
 	case sinkElasticsearch:
 		read = func(n int) error {
-			answer, code, err := exchange(ctx, http.MethodPost, from.at+"/_mget", strings.NewReader(`{"ids":["`+id(n)+`"]}`))
-			if err != nil || code != http.StatusOK {
-				return refused("read by id", answer, code, err)
-			}
-			return nil
+			_, err := fetch(ctx, "read by id", http.MethodPost, from.at+"/_mget", strings.NewReader(`{"ids":["`+id(n)+`"]}`))
+			return err
 		}
 	case sinkPostgres:
 		cfg, err := pgxpool.ParseConfig(from.url)

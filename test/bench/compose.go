@@ -40,7 +40,7 @@ func measureCompose(ctx context.Context, r *round) ([]sample, error) {
 // compose loads the tables and composes every document from a snapshot of the mirror, as a rebuild does. The sink drops
 // the documents.
 func compose(ctx context.Context, t task, p *path) (r report, err error) {
-	view, err := p.compile(t.Subject)
+	view, err := t.Subject.compile(sinkRedis, p.tables)
 	if err != nil {
 		return r, err
 	}

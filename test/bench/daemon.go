@@ -329,6 +329,27 @@ func get(ctx context.Context, url string) (body []byte, code int, err error) {
 	return exchange(ctx, http.MethodGet, url, nil)
 }
 
+// fetch performs a request and returns the answer. Any status but 200 is an error that begins with what.
+func fetch(ctx context.Context, what, method, url string, body io.Reader) ([]byte, error) {
+	answer, code, err := exchange(ctx, method, url, body)
+	if err != nil || code != http.StatusOK {
+		return nil, refused(what, answer, code, err)
+	}
+	return answer, nil
+}
+
+// fetchJSON reads a URL as fetch does, and also decodes the answer.
+func fetchJSON(ctx context.Context, what, url string, into any) ([]byte, error) {
+	answer, err := fetch(ctx, what, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(answer, into); err != nil {
+		return nil, fmt.Errorf("%s: %w", what, err)
+	}
+	return answer, nil
+}
+
 // refused returns the error for an unexpected answer.
 func refused(what string, answer []byte, code int, err error) error {
 	return errors.Join(fmt.Errorf("%s: %d %s", what, code, answer), err)

@@ -95,10 +95,8 @@ func createDatabase(ctx context.Context, server, name string, o options) (*datab
 		return nil, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	for _, sql := range []string{createTable, createBacklog, createRepeat} {
-		if _, err := conn.Exec(ctx, sql); err != nil {
-			return nil, fmt.Errorf("create table: %w", err)
-		}
+	if err := execEach(ctx, conn, createTable, createBacklog, createRepeat); err != nil {
+		return nil, fmt.Errorf("create table: %w", err)
 	}
 	if _, err := conn.Exec(ctx, fillTable, o.rows); err != nil {
 		return nil, fmt.Errorf("fill table: %w", err)
@@ -143,16 +141,7 @@ func (d *database) makeBacklog(ctx context.Context, o options) (b backlog, err e
 	}
 	updatable := o.rows - o.changes/backlogCycle
 	call := fmt.Sprintf("CALL bench_backlog(%d, %d, %d, %d)", o.changes, updatable, strideFor(updatable), o.rows)
-	for _, sql := range []string{"SET synchronous_commit = off", call, "SET synchronous_commit = on"} {
-		if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
-			return b, fmt.Errorf("make backlog: %w", err)
-		}
-	}
-	var mark string
-	if err := conn.QueryRow(ctx, "SELECT pg_current_wal_insert_lsn()::text").Scan(&mark); err != nil {
-		return b, fmt.Errorf("make backlog: %w", err)
-	}
-	if b.mark, err = pglogrepl.ParseLSN(mark); err != nil {
+	if b.mark, err = callQuickly(ctx, conn, call); err != nil {
 		return b, fmt.Errorf("make backlog: %w", err)
 	}
 	if _, err := conn.Exec(ctx, "UPDATE bench_items SET status = 'last' WHERE id = $1", lastKey); err != nil {
@@ -174,16 +163,21 @@ func (d *database) commitEach(ctx context.Context, statement string, times int) 
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	call := fmt.Sprintf("CALL bench_repeat($statement$%s$statement$, %d)", statement, times)
-	for _, sql := range []string{"SET synchronous_commit = off", call, "SET synchronous_commit = on"} {
-		if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
-			return 0, fmt.Errorf("commit changes: %w", err)
-		}
-	}
-	if mark, err = currentPosition(ctx, conn); err != nil {
-		return 0, err
+	if mark, err = callQuickly(ctx, conn, call); err != nil {
+		return 0, fmt.Errorf("commit changes: %w", err)
 	}
 	_, err = conn.Exec(ctx, "SELECT pg_logical_emit_message(true, 'bench', '')")
 	return mark, err
+}
+
+// callQuickly calls a procedure whose commits do not wait for the disk. It returns the position after them.
+func callQuickly(ctx context.Context, conn *pgx.Conn, call string) (pglogrepl.LSN, error) {
+	for _, sql := range []string{"SET synchronous_commit = off", call, "SET synchronous_commit = on"} {
+		if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
+			return 0, err
+		}
+	}
+	return currentPosition(ctx, conn)
 }
 
 // lastKey is the id of the row that the backlog's last transaction changes.

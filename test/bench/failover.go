@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/backoff"
@@ -168,12 +167,10 @@ type changeWatch struct {
 
 // run reads the key until over is closed.
 func (w *changeWatch) run(ctx context.Context, url, key string, over <-chan struct{}) error {
-	options, err := redis.ParseURL(url)
+	db, err := openRedis(url)
 	if err != nil {
-		return fmt.Errorf("url of Redis: %w", err)
+		return err
 	}
-	options.DisableIdentity = true
-	db := redis.NewClient(options)
 	defer db.Close()
 	for last, changed := "", time.Now(); ; {
 		value, err := db.Get(ctx, key).Result()

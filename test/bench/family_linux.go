@@ -22,6 +22,11 @@ func readStat(pid int) (s processStat, err error) {
 	if err != nil {
 		return s, fmt.Errorf("read CPU time: %w", err)
 	}
+	return parseStat(string(text))
+}
+
+// parseStat parses "pid (name) state …". The name may contain anything, also parentheses.
+func parseStat(text string) (s processStat, err error) {
 	var skipped string
 	var user, system, childUser, childSystem int
 	fields := []any{&skipped, &s.parent} // fields 3 to 17 of proc_pid_stat(5)
@@ -29,8 +34,8 @@ func readStat(pid int) (s processStat, err error) {
 		fields = append(fields, &skipped)
 	}
 	fields = append(fields, &user, &system, &childUser, &childSystem)
-	if _, err := fmt.Sscan(string(text[strings.LastIndexByte(string(text), ')')+1:]), fields...); err != nil {
-		return s, fmt.Errorf("read CPU time of process %d: %w", pid, err)
+	if _, err := fmt.Sscan(text[strings.LastIndexByte(text, ')')+1:], fields...); err != nil {
+		return s, fmt.Errorf("read CPU time from %q: %w", text, err)
 	}
 	s.own, s.reaped = user+system, childUser+childSystem
 	return s, nil

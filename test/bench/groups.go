@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -180,13 +179,9 @@ func (s *sales) inView(ctx context.Context, d *daemon) error {
 	}
 	s.writes = append(s.writes, salesSample(p, salesWrites, "", "sales inserts, view", "the same, until a view with group_by has them"))
 	p, err = s.insertAndRead(ctx, "view", func(ctx context.Context, conn *pgx.Conn) (int, error) {
-		var position string
-		if err := conn.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&position); err != nil {
+		answer, _, err := d.readAfterCommit(ctx, conn, "daily_sales/"+salesLastDay, "sink")
+		if err != nil {
 			return 0, err
-		}
-		answer, code, err := get(ctx, d.base+"/v1/views/daily_sales/"+salesLastDay+"?wait=30s&wait_for=sink&after="+position)
-		if err != nil || code != http.StatusOK {
-			return 0, refused("read the day's totals", answer, code, err)
 		}
 		var totals struct{ Orders int }
 		err = json.Unmarshal(answer, &totals)

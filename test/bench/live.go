@@ -7,7 +7,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/redis/go-redis/v9"
 )
 
 // liveRates are the rates at which latencies are measured, in transactions per second.
@@ -98,12 +97,10 @@ func (r *round) liveRelay(ctx context.Context, sink string) (samples []sample, e
 		}
 		to.at, write = "SELECT doc::text FROM raw WHERE id = $1", relayToPostgres(pool)
 	default:
-		options, err := redis.ParseURL(r.stack.Redis())
+		client, err := openRedis(r.stack.Redis())
 		if err != nil {
-			return nil, fmt.Errorf("url of Redis: %w", err)
+			return nil, err
 		}
-		options.DisableIdentity = true
-		client := redis.NewClient(options)
 		defer func() { err = errors.Join(err, client.Close()) }()
 		write = relayToRedis(client, to.at)
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/servers"
 )
@@ -85,12 +84,10 @@ func cpuModel() string {
 }
 
 func redisVersion(ctx context.Context, url string) (version string, err error) {
-	options, err := redis.ParseURL(url)
+	client, err := openRedis(url)
 	if err != nil {
 		return "", err
 	}
-	options.DisableIdentity = true
-	client := redis.NewClient(options)
 	defer func() { err = errors.Join(err, client.Close()) }()
 	info, err := client.Info(ctx, "server").Result()
 	if err != nil {

@@ -20,6 +20,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/output"
 )
 
 // options are the flags.
@@ -89,7 +91,7 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 		}
 	}
 	if o.json {
-		return result.printJSON(stdout)
+		return output.JSON(stdout, result)
 	}
 	return result.print(stdout)
 }
@@ -135,46 +137,25 @@ func (o options) transactions(rate int) int { return int(o.traffic.Seconds() * f
 
 func (o options) validate(rest []string) error {
 	var errs []error
-	if len(rest) > 0 {
-		errs = append(errs, fmt.Errorf("unexpected arguments: %s", strings.Join(rest, " ")))
-	}
-	if o.changes < backlogCycle || o.changes%backlogCycle != 0 {
-		errs = append(errs, fmt.Errorf("-changes %d: want a multiple of %d", o.changes, backlogCycle))
-	}
-	if o.rows < 2+o.changes/backlogCycle {
-		errs = append(errs, fmt.Errorf("-rows %d: the backlog deletes %d rows, and updates others", o.rows, o.changes/backlogCycle))
-	}
-	if o.loadRows < 1 {
-		errs = append(errs, fmt.Errorf("-load-rows %d: want at least 1", o.loadRows))
-	}
-	if o.orders < 100 {
-		errs = append(errs, fmt.Errorf("-orders %d: want at least 100", o.orders))
-	}
-	if o.transactionRows < 1 {
-		errs = append(errs, fmt.Errorf("-transaction-rows %d: want at least 1", o.transactionRows))
-	}
-	if o.views < 2 {
-		errs = append(errs, fmt.Errorf("-views %d: want at least 2", o.views))
-	}
-	if o.users < stalledEvery {
-		errs = append(errs, fmt.Errorf("-users %d: want at least %d", o.users, stalledEvery))
-	}
-	if o.failovers < 1 {
-		errs = append(errs, fmt.Errorf("-failovers %d: want at least 1", o.failovers))
-	}
-	if !(o.nodeCPU >= 0.01 && o.nodeCPU <= 1) {
-		errs = append(errs, fmt.Errorf("-node-cpu %v: want 0.01 to 1", o.nodeCPU))
-	}
-	if o.traffic < 10*time.Millisecond {
-		errs = append(errs, fmt.Errorf("-traffic %s: want at least 10ms", o.traffic))
-	}
-	if o.runs < 1 {
-		errs = append(errs, fmt.Errorf("-runs %d: want at least 1", o.runs))
-	}
-	for _, name := range o.only {
-		if !slices.Contains(allNames(), name) {
-			errs = append(errs, fmt.Errorf("-only: there is no workload %q; there are %s", name, strings.Join(allNames(), ", ")))
+	require := func(ok bool, format string, args ...any) {
+		if !ok {
+			errs = append(errs, fmt.Errorf(format, args...))
 		}
+	}
+	require(len(rest) == 0, "unexpected arguments: %s", strings.Join(rest, " "))
+	require(o.changes >= backlogCycle && o.changes%backlogCycle == 0, "-changes %d: want a multiple of %d", o.changes, backlogCycle)
+	require(o.rows >= 2+o.changes/backlogCycle, "-rows %d: the backlog deletes %d rows, and updates others", o.rows, o.changes/backlogCycle)
+	require(o.loadRows >= 1, "-load-rows %d: want at least 1", o.loadRows)
+	require(o.orders >= 100, "-orders %d: want at least 100", o.orders)
+	require(o.transactionRows >= 1, "-transaction-rows %d: want at least 1", o.transactionRows)
+	require(o.views >= 2, "-views %d: want at least 2", o.views)
+	require(o.users >= stalledEvery, "-users %d: want at least %d", o.users, stalledEvery)
+	require(o.failovers >= 1, "-failovers %d: want at least 1", o.failovers)
+	require(o.nodeCPU >= 0.01 && o.nodeCPU <= 1, "-node-cpu %v: want 0.01 to 1", o.nodeCPU)
+	require(o.traffic >= 10*time.Millisecond, "-traffic %s: want at least 10ms", o.traffic)
+	require(o.runs >= 1, "-runs %d: want at least 1", o.runs)
+	for _, name := range o.only {
+		require(slices.Contains(allNames(), name), "-only: there is no workload %q; there are %s", name, strings.Join(allNames(), ", "))
 	}
 	return errors.Join(errs...)
 }

@@ -52,11 +52,8 @@ func (r *round) rawIndices(ctx context.Context) (s sample, err error) {
 		err = errors.Join(err, deleteIndices(context.WithoutCancel(ctx), r.stack.Elasticsearch(), prefix))
 	}()
 	create := func(name string) error {
-		answer, code, err := exchange(ctx, http.MethodPut, r.stack.Elasticsearch()+"/"+prefix+name, nil)
-		if err != nil || code != http.StatusOK {
-			return refused("create index "+name, answer, code, err)
-		}
-		return nil
+		_, err := fetch(ctx, "create index "+name, http.MethodPut, r.stack.Elasticsearch()+"/"+prefix+name, nil)
+		return err
 	}
 	for n := range 5 { // the first are slower
 		if err := create(fmt.Sprint("first-", n)); err != nil {

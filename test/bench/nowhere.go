@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -81,13 +82,13 @@ func (*discardStore) Documents(_ context.Context, ids []string) ([]sink.Held, er
 	return make([]sink.Held, len(ids)), nil
 }
 
-// compile compiles the view of a subject with the table definitions of the mirror.
-func (p *path) compile(what subject) (*views.View, error) {
-	definitions, err := views.Parse(what.Name, what.in(sinkRedis))
+// compile compiles the view for a sink, with the given definitions of its tables.
+func (s subject) compile(sink string, tables []*row.Schema) (*views.View, error) {
+	definitions, err := views.Parse(s.Name, s.in(sink))
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := views.Compile(definitions, p.tables)
+	compiled, err := views.Compile(definitions, tables)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func (p *path) runners(ctx context.Context, what subject, count int) ([]*project
 	}
 	runners := make([]*projectors.Runner, count)
 	for i := range runners {
-		view, err := p.compile(what)
+		view, err := what.compile(sinkRedis, p.tables)
 		if err != nil {
 			return nil, err
 		}

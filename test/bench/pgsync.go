@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	_ "embed"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -103,10 +102,8 @@ func installPGSync(ctx context.Context, r *round, c contest) (_ *program, err er
 			return err
 		}
 		// PGSync finds the documents of a changed row by a search.
-		if answer, code, err := exchange(ctx, http.MethodPost, p.to.at+"/_refresh", nil); err != nil || code != http.StatusOK {
-			return refused("refresh "+index, answer, code, err)
-		}
-		return nil
+		_, err := fetch(ctx, "refresh "+index, http.MethodPost, p.to.at+"/_refresh", nil)
+		return err
 	}
 	queue := "queue:" + r.database.name + "_" + strings.ReplaceAll(index, "-", "")
 	p.end = func() error {
@@ -118,10 +115,6 @@ func installPGSync(ctx context.Context, r *round, c contest) (_ *program, err er
 
 // hasIndexed reports whether the index at a URL has accepted so many documents. It causes no refresh.
 func hasIndexed(ctx context.Context, url string, documents int) (bool, error) {
-	answer, code, err := get(ctx, url+"/_stats/indexing?filter_path=_all.primaries.indexing.index_total")
-	if err != nil || code != http.StatusOK {
-		return false, refused("count documents", answer, code, err)
-	}
 	var stats struct {
 		All struct {
 			Primaries struct {
@@ -131,6 +124,6 @@ func hasIndexed(ctx context.Context, url string, documents int) (bool, error) {
 			}
 		} `json:"_all"`
 	}
-	err = json.Unmarshal(answer, &stats)
+	_, err := fetchJSON(ctx, "count documents", url+"/_stats/indexing?filter_path=_all.primaries.indexing.index_total", &stats)
 	return stats.All.Primaries.Indexing.Total >= documents, err
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,10 +10,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // program is an installed contender. A peer uses daemon only for its process and its log.
@@ -93,18 +95,12 @@ func (p *program) whileRunning(ctx context.Context, wait func(context.Context) e
 // poll calls done until it returns true, as often as the daemon's status is read.
 func (p *program) poll(ctx context.Context, done func() (bool, error)) error {
 	return p.whileRunning(ctx, func(ctx context.Context) error {
-		tick := time.NewTicker(statusEvery)
-		defer tick.Stop()
-		for {
-			if ok, err := done(); ok || err != nil {
-				return err
-			}
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-		}
+		var failed error
+		err := backoff.Until(ctx, statusEvery, func() (ok bool) {
+			ok, failed = done()
+			return ok || failed != nil
+		})
+		return cmp.Or(failed, err)
 	})
 }
 

@@ -68,26 +68,24 @@ func (r *round) measureSearches(ctx context.Context) ([]sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	search := func(request func(status string) ([]byte, int, error)) (phase, error) {
+	search := func(request func(status string) ([]byte, error)) (phase, error) {
 		return r.ask(ctx, queryClients, func(_ context.Context, n int) (time.Duration, error) {
 			return timed(func() error {
-				if answer, code, err := request([]string{"new", "packed", "shipped"}[n%3]); err != nil || code != http.StatusOK {
-					return refused("search", answer, code, err)
-				}
-				return nil
+				_, err := request([]string{"new", "packed", "shipped"}[n%3])
+				return err
 			})
 		})
 	}
-	direct, err := search(func(status string) ([]byte, int, error) {
-		return exchange(ctx, http.MethodPost, r.place(sinkElasticsearch, orders).at+"/_search", strings.NewReader(fmt.Sprintf(
+	direct, err := search(func(status string) ([]byte, error) {
+		return fetch(ctx, "search", http.MethodPost, r.place(sinkElasticsearch, orders).at+"/_search", strings.NewReader(fmt.Sprintf(
 			`{"size":10,"query":{"bool":{"filter":[{"term":{"status":%q}}]}},"sort":[{"placed_at":"desc"}]}`, status)))
 	})
 	if err != nil {
 		return nil, err
 	}
 	p, err := d.withUsage(func() (phase, error) {
-		return search(func(status string) ([]byte, int, error) {
-			return get(ctx, d.base+"/v1/views/"+orders.Name+"/search?sort=-placed_at&size=10&single_page=true&filter=status:"+status)
+		return search(func(status string) ([]byte, error) {
+			return fetch(ctx, "search", http.MethodGet, d.base+"/v1/views/"+orders.Name+"/search?sort=-placed_at&size=10&single_page=true&filter=status:"+status, nil)
 		})
 	})
 	if err != nil {

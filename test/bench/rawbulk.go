@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/views"
 )
 
 // Kinds of raw bulk requests.
@@ -89,11 +88,7 @@ func openIndex(ctx context.Context, t task) (sink.Generation, *search.Client, er
 	if err != nil {
 		return nil, nil, err
 	}
-	definitions, err := views.Parse(t.Subject.Name, t.Subject.in(sinkElasticsearch))
-	if err != nil {
-		return nil, nil, err
-	}
-	compiled, err := views.Compile(definitions, tables)
+	view, err := t.Subject.compile(sinkElasticsearch, tables)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -101,7 +96,7 @@ func openIndex(ctx context.Context, t task) (sink.Generation, *search.Client, er
 	if err != nil {
 		return nil, nil, err
 	}
-	store := client.Store(compiled[0])
+	store := client.Store(view)
 	generation, err := store.Create(ctx, sink.Info{Number: 1})
 	if err == nil {
 		err = store.Promote(ctx, 1)
@@ -171,17 +166,14 @@ func settleIndices(ctx context.Context, url, prefix string) error {
 		return refused("flush indices "+prefix+"*", answer, code, err)
 	}
 	for {
-		answer, code, err := get(ctx, url+"/"+prefix+"*/_stats/merge")
-		if err != nil || code != http.StatusOK {
-			return refused("ask for merges of indices "+prefix+"*", answer, code, err)
-		}
 		var stats struct {
 			All struct {
 				Total struct{ Merges struct{ Current *int } }
 			} `json:"_all"`
 		}
-		if err := json.Unmarshal(answer, &stats); err != nil {
-			return fmt.Errorf("ask for merges of indices %s*: %w", prefix, err)
+		answer, err := fetchJSON(ctx, "ask for merges of indices "+prefix+"*", url+"/"+prefix+"*/_stats/merge", &stats)
+		if err != nil {
+			return err
 		}
 		switch current := stats.All.Total.Merges.Current; {
 		case current == nil:
@@ -197,17 +189,13 @@ func settleIndices(ctx context.Context, url, prefix string) error {
 
 // deleteIndices removes all indices with a prefix.
 func deleteIndices(ctx context.Context, url, prefix string) error {
-	answer, code, err := get(ctx, url+"/"+prefix+"*?features=aliases&expand_wildcards=all")
-	if err != nil || code != http.StatusOK {
-		return errors.Join(fmt.Errorf("list indices %s*: %d %s", prefix, code, answer), err)
-	}
 	var indices map[string]any
-	if err := json.Unmarshal(answer, &indices); err != nil {
-		return fmt.Errorf("list indices %s*: %w", prefix, err)
+	if _, err := fetchJSON(ctx, "list indices "+prefix+"*", url+"/"+prefix+"*?features=aliases&expand_wildcards=all", &indices); err != nil {
+		return err
 	}
 	for name := range indices {
-		if answer, code, err := exchange(ctx, http.MethodDelete, url+"/"+name, nil); err != nil || code != http.StatusOK {
-			return errors.Join(fmt.Errorf("delete index %s: %d %s", name, code, answer), err)
+		if _, err := fetch(ctx, "delete index "+name, http.MethodDelete, url+"/"+name, nil); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -55,12 +55,10 @@ func writeRedis(ctx context.Context, t task) (r report, err error) {
 	if err != nil {
 		return r, err
 	}
-	options, err := redis.ParseURL(t.Redis)
+	client, err := openRedis(t.Redis)
 	if err != nil {
-		return r, fmt.Errorf("url of Redis: %w", err)
+		return r, err
 	}
-	options.DisableIdentity = true
-	client := redis.NewClient(options)
 	defer func() { err = errors.Join(err, client.Close()) }()
 	if err := casScript.Load(ctx, client).Err(); err != nil {
 		return r, err

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -98,13 +97,10 @@ func (d *ordersDaemon) rebuild(ctx context.Context) (p phase, err error) {
 		return p, refused("start a rebuild", answer, code, err)
 	}
 	for {
-		answer, code, err := get(ctx, url)
-		if err != nil || code != http.StatusOK {
-			return p, refused("ask for the rebuild", answer, code, err)
-		}
 		var job struct{ State string }
-		if err := json.Unmarshal(answer, &job); err != nil {
-			return p, fmt.Errorf("ask for the rebuild: %w", err)
+		answer, err := fetchJSON(ctx, "ask for the rebuild", url, &job)
+		if err != nil {
+			return p, err
 		}
 		switch job.State {
 		case "done":

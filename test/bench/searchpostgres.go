@@ -48,11 +48,8 @@ func measureSearchPostgres(ctx context.Context, r *round) (_ []sample, err error
 	own, err := r.ask(ctx, 1, func(ctx context.Context, n int) (time.Duration, error) {
 		url := fmt.Sprintf("%s/v1/views/%s/search?filter=status:%s,%s&facets=status&sort=-updated_at&size=20", d.base, loaded.Name, statuses[n%3][0], statuses[n%3][1])
 		return timed(func() error {
-			answer, code, err := get(ctx, url)
-			if err != nil || code != http.StatusOK {
-				return refused("search", answer, code, err)
-			}
-			return nil
+			_, err := fetch(ctx, "search", http.MethodGet, url, nil)
+			return err
 		})
 	})
 	if err != nil {

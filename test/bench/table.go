@@ -1,20 +1,15 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
 	"strconv"
 	"strings"
 	"unicode/utf8"
-)
 
-func (r *result) printJSON(w io.Writer) error {
-	e := json.NewEncoder(w)
-	e.SetIndent("", "  ")
-	return e.Encode(r)
-}
+	"github.com/lanternist/lanternist/internal/output"
+)
 
 // print prints the lines as a table, and describes the machine.
 func (r *result) print(w io.Writer) error {
@@ -109,14 +104,4 @@ func rateText(v float64) string {
 }
 
 // thousands returns a whole number with commas.
-func thousands(v float64) string {
-	digits := strconv.FormatInt(int64(math.Round(v)), 10)
-	var b strings.Builder
-	for i, d := range digits {
-		if i > 0 && (len(digits)-i)%3 == 0 {
-			b.WriteByte(',')
-		}
-		b.WriteRune(d)
-	}
-	return b.String()
-}
+func thousands(v float64) string { return output.Thousands(int64(math.Round(v))) }

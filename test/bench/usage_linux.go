@@ -14,17 +14,15 @@ const ticksPerSecond = 100
 // usageOf returns the usage of a running process. It reads /proc instead of the result of wait4, whose peak for a child
 // includes the memory of its parent at the start.
 func usageOf(pid int) (u usage, err error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	stat, err := readStat(pid)
 	if err != nil {
-		return u, fmt.Errorf("read CPU time: %w", err)
+		return u, err
 	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return u, fmt.Errorf("read peak memory: %w", err)
 	}
-	if u.CPUSeconds, err = parseStat(string(stat)); err != nil {
-		return u, err
-	}
+	u.CPUSeconds = float64(stat.own) / ticksPerSecond
 	// Some kernels do not count this, and some users may not read it.
 	if counted, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)); err == nil {
 		if u.DiskBytes, err = parseIO(string(counted)); err != nil {
@@ -39,25 +37,6 @@ func usageOf(pid int) (u usage, err error) {
 	}
 	u.PeakBytes, err = parseStatus(string(status))
 	return u, err
-}
-
-// parseStat returns user and system time from /proc/<pid>/stat, in seconds.
-func parseStat(text string) (float64, error) {
-	// pid (name) state …: the name may contain anything, also parentheses.
-	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
-	const user, system = 11, 12 // fields 14 and 15 of proc_pid_stat(5)
-	if len(fields) <= system {
-		return 0, fmt.Errorf("read CPU time: %q", text)
-	}
-	ticks := 0
-	for _, field := range fields[user : system+1] {
-		n, err := strconv.Atoi(field)
-		if err != nil {
-			return 0, fmt.Errorf("read CPU time: %w", err)
-		}
-		ticks += n
-	}
-	return float64(ticks) / ticksPerSecond, nil
 }
 
 // parseStatus returns VmHWM from /proc/<pid>/status, in bytes.

@@ -7,9 +7,9 @@ import (
 )
 
 func TestUsage(t *testing.T) {
-	seconds, err := parseStat("42 (a (b) c) S 1 42 42 0 -1 4194560 1 2 3 4 150 25 7 8 20 0 9 0 100 200 300")
-	if err != nil || seconds != 1.75 {
-		t.Errorf("CPU time %v, %v", seconds, err)
+	stat, err := parseStat("42 (a (b) c) S 1 42 42 0 -1 4194560 1 2 3 4 150 25 7 8 20 0 9 0 100 200 300")
+	if err != nil || stat != (processStat{parent: 1, own: 175, reaped: 15}) {
+		t.Errorf("CPU time %v, %v", stat, err)
 	}
 	peak, err := parseStatus("Name:\tx\nVmPeak:\t  999 kB\nVmHWM:\t   2048 kB\nVmRSS:\t 1 kB\n")
 	if err != nil || peak != 2<<20 {
