@@ -60,10 +60,6 @@ var errApplyReplaced = errors.New("replaced by a later apply")
 // errPartlyApplied is wrapped by an error of Change.Begin, which may have changed something before it failed.
 var errPartlyApplied = errors.New("a part of the change may be in force; apply again")
 
-type deploymentOutput struct {
-	Body *plan.Deployment
-}
-
 type applyInput struct {
 	DryRun   bool `query:"dry_run" doc:"Only return the plan, and change nothing."`
 	Prepare  bool `query:"prepare" doc:"Only build what a later apply needs, and change nothing for readers."`
@@ -88,11 +84,11 @@ func (s *changeRoutes) registerApply(api huma.API) {
 	huma.Register(api, route.Get("get-apply", "/v1/apply", "operation", "Read the progress of the latest change", 404), s.getApply)
 }
 
-func (s *changeRoutes) getDeployment(context.Context, *struct{}) (*deploymentOutput, error) {
+func (s *changeRoutes) getDeployment(context.Context, *struct{}) (*response[*plan.Deployment], error) {
 	if s.changes == nil {
 		return nil, route.NewProblem(route.CodeNotConfigured, "this server does not support changes of its configuration")
 	}
-	return &deploymentOutput{Body: s.changes.Deployed()}, nil
+	return &response[*plan.Deployment]{Body: s.changes.Deployed()}, nil
 }
 
 func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOutput, error) {

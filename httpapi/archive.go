@@ -19,29 +19,24 @@ type Archiver interface {
 	Status() archive.Status
 }
 
-type archiveOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     wire.ArchiveStatus
-}
-
 func (s *Server) registerArchive(api huma.API) {
 	const path = "/v1/journal/archive"
 	start := route.Get("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
-	huma.Register(api, start, func(context.Context, *struct{}) (*archiveOutput, error) {
+	huma.Register(api, start, func(context.Context, *struct{}) (*jobResponse[wire.ArchiveStatus], error) {
 		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
 		wanted := s.archiver.Request()
-		out := &archiveOutput{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}
+		out := &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}
 		out.Body.Wanted = wanted // also when it is archived already
 		return out, nil
 	})
-	huma.Register(api, route.Get("get-archive", path, "operation", "Read the state of the journal's archive", 501), func(context.Context, *struct{}) (*archiveOutput, error) {
+	huma.Register(api, route.Get("get-archive", path, "operation", "Read the state of the journal's archive", 501), func(context.Context, *struct{}) (*jobResponse[wire.ArchiveStatus], error) {
 		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
-		return &archiveOutput{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}, nil
+		return &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}, nil
 	})
 }
 

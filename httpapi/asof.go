@@ -30,11 +30,6 @@ type asofInput struct {
 	Into string `query:"into" format:"name" required:"true" maxLength:"63" doc:"Name of the new view." example:"orders_last_tuesday"`
 }
 
-type asofOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     asofBody
-}
-
 // asofBody is the progress of making a view as of a moment.
 type asofBody struct {
 	View       string             `json:"view" doc:"The view that the new one is made from."`
@@ -76,7 +71,7 @@ type asofDetail struct {
 	result               *wire.FrozenStatus
 }
 
-func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput, error) {
+func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*jobResponse[asofBody], error) {
 	v, err := s.views.Following(in.View, "read as of another moment")
 	if err != nil {
 		return nil, err
@@ -99,7 +94,7 @@ func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput,
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.Name(), v.Name())
 	}
-	return &asofOutput{Location: "/v1/views/" + v.Name() + "/asof", Body: asofState(j)}, nil
+	return &jobResponse[asofBody]{Location: "/v1/views/" + v.Name() + "/asof", Body: asofState(j)}, nil
 }
 
 // asofPlan returns the job that makes a view and serves it when it is complete.
@@ -139,7 +134,7 @@ func asofState(j *job) asofBody {
 	}
 }
 
-func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*asofOutput, error) {
+func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*jobResponse[asofBody], error) {
 	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
@@ -148,7 +143,7 @@ func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*asofOutpu
 	if j == nil {
 		return nil, route.NewProblem(route.CodeJobNotFound, "no view as of a moment was made of view %s since the daemon was started", v.Name())
 	}
-	return &asofOutput{Body: asofState(j)}, nil
+	return &jobResponse[asofBody]{Body: asofState(j)}, nil
 }
 
 func (s *asofRoutes) dropAsOf(ctx context.Context, in *route.ViewInput) (*dropOutput, error) {

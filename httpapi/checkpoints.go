@@ -11,17 +11,9 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
-type checkpointsOutput struct {
-	Body checkpointsBody
-}
-
 type checkpointsBody struct {
 	Checkpoints []wire.CheckpointStatus `json:"checkpoints" doc:"Ordered by offset."`
 	Damaged     []string                `json:"damaged,omitempty" doc:"The errors of copies that cannot be read."`
-}
-
-type checkpointOutput struct {
-	Body checkpointBody
 }
 
 type checkpointBody struct {
@@ -41,12 +33,12 @@ func (s *Server) registerCheckpoints(api huma.API) {
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.makeCheckpoint)
 	huma.Register(api, route.Get("get-checkpoint", path+"/making", "operation", "Read the progress of the latest copy of the mirror", 404),
-		func(context.Context, *struct{}) (*checkpointOutput, error) {
+		func(context.Context, *struct{}) (*response[checkpointBody], error) {
 			j := s.jobs.get(kindCheckpoint, mirrorSubject)
 			if j == nil {
 				return nil, route.NewProblem(route.CodeJobNotFound, "no checkpoint was requested since the daemon was started")
 			}
-			return &checkpointOutput{Body: checkpointState(j)}, nil
+			return &response[checkpointBody]{Body: checkpointState(j)}, nil
 		})
 }
 
@@ -60,7 +52,7 @@ func noArchive() *route.Problem {
 	return route.NewProblem(route.CodeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
 }
 
-func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpointsOutput, error) {
+func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[checkpointsBody], error) {
 	if s.keeper == nil {
 		return nil, noArchive()
 	}
@@ -71,7 +63,7 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpoints
 		s.log.Warn("mirror checkpoints not listed", "error", err)
 		return nil, route.NewProblem(route.CodeUnavailable, "the archive cannot be read now; see the log").RetryAfter(time.Second)
 	}
-	out := &checkpointsOutput{Body: checkpointsBody{Checkpoints: []wire.CheckpointStatus{}}}
+	out := &response[checkpointsBody]{Body: checkpointsBody{Checkpoints: []wire.CheckpointStatus{}}}
 	for _, m := range list.Manifests {
 		out.Body.Checkpoints = append(out.Body.Checkpoints, wire.CheckpointStatusOf(m))
 	}
@@ -81,7 +73,7 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpoints
 	return out, nil
 }
 
-func (s *Server) makeCheckpoint(context.Context, *struct{}) (*checkpointOutput, error) {
+func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpointBody], error) {
 	if s.keeper == nil {
 		return nil, noArchive()
 	}
@@ -99,7 +91,7 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*checkpointOutput, 
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
 	}
-	return &checkpointOutput{Body: checkpointState(j)}, nil
+	return &response[checkpointBody]{Body: checkpointState(j)}, nil
 }
 
 // checkpoints returns what is known about the copies, or nil if no archive is configured.

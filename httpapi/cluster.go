@@ -12,17 +12,9 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
-type clusterOutput struct {
-	Body wire.ClusterStatus
-}
-
 type stepDownInput struct {
 	To    string `query:"to" format:"name" minLength:"1" maxLength:"253" doc:"The node that is to become the leader. Default: any node that is ready."`
 	Adopt bool   `query:"adopt" doc:"Store the settings of the node in to as those of the cluster."`
-}
-
-type stepDownOutput struct {
-	Body wire.Succession
 }
 
 // clusterRoutes answers requests about the cluster.
@@ -41,14 +33,14 @@ func noCluster() error {
 	return route.NewProblem(route.CodeNotConfigured, "this daemon is not a node of a cluster: its configuration has no cluster section")
 }
 
-func (s clusterRoutes) getCluster(context.Context, *struct{}) (*clusterOutput, error) {
+func (s clusterRoutes) getCluster(context.Context, *struct{}) (*response[wire.ClusterStatus], error) {
 	if s.node == nil {
 		return nil, noCluster()
 	}
-	return &clusterOutput{Body: s.node.Cluster()}, nil
+	return &response[wire.ClusterStatus]{Body: s.node.Cluster()}, nil
 }
 
-func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*stepDownOutput, error) {
+func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*response[wire.Succession], error) {
 	if s.node == nil {
 		return nil, noCluster()
 	}
@@ -65,7 +57,7 @@ func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*stepDo
 	case err != nil:
 		return nil, route.NewProblem(route.CodeUnavailable, "%v; see: lanternist status", err)
 	}
-	return &stepDownOutput{Body: succession}, nil
+	return &response[wire.Succession]{Body: succession}, nil
 }
 
 // describeForwarding adds the answers of a node that forwards a request. huma calls it for each operation.

@@ -51,10 +51,6 @@ type designRoutes struct {
 	timeout  time.Duration // of a preview, and of compiling a view to save
 }
 
-type tablesOutput struct {
-	Body tablesBody
-}
-
 type tablesBody struct {
 	Tables   []tableEntry `json:"tables"`
 	Sections []string     `json:"sections" doc:"The sections for sinks that a view can have."`
@@ -89,10 +85,6 @@ type saveViewRequest struct {
 	Replace bool   `json:"replace,omitempty" doc:"Overwrite the view's file if it has one."`
 }
 
-type saveViewOutput struct {
-	Body savedView
-}
-
 type savedView struct {
 	File string `json:"file" doc:"Relative to the configuration. POST /v1/apply deploys it."`
 }
@@ -123,7 +115,7 @@ func (s *designRoutes) compile(ctx context.Context, text string) (*views.View, e
 	return v, err
 }
 
-func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutput, error) {
+func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*response[tablesBody], error) {
 	if s.designer == nil {
 		return nil, noDesigner()
 	}
@@ -151,7 +143,7 @@ func (s *designRoutes) listTables(ctx context.Context, _ *struct{}) (*tablesOutp
 		}
 		body.Tables = append(body.Tables, entry)
 	}
-	return &tablesOutput{Body: body}, nil
+	return &response[tablesBody]{Body: body}, nil
 }
 
 func foreignKeyOf(k cdc.ForeignKey) foreignKey {
@@ -162,7 +154,7 @@ func foreignKeyOf(k cdc.ForeignKey) foreignKey {
 	return foreignKey{k.Columns, k.References, k.ReferencedColumns, k.Unique, field}
 }
 
-func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveViewOutput, error) {
+func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*response[savedView], error) {
 	if s.designer == nil {
 		return nil, noDesigner()
 	}
@@ -197,5 +189,5 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 		return nil, route.NewProblem(route.CodeInternalError, "nothing was saved: %v", err)
 	}
 	s.log.Info("view saved", "view", v.Name(), "file", file)
-	return &saveViewOutput{Body: savedView{File: file}}, nil
+	return &response[savedView]{Body: savedView{File: file}}, nil
 }

@@ -26,11 +26,6 @@ type erasureInput struct {
 	DryRun bool   `query:"dry_run" doc:"Report what would be erased, and erase nothing."`
 }
 
-type erasureOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     wire.Erasure
-}
-
 func (s *erasureRoutes) registerErasures(api huma.API) {
 	const path = "/v1/erasures"
 	start := route.Get("start-erasure", path, "operation", "Make the stored data of a subject unreadable", 409, 422, 501)
@@ -53,7 +48,7 @@ type erasureDetail struct {
 	report *erasure.Report // when it is done
 }
 
-func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*erasureOutput, error) {
+func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*jobResponse[wire.Erasure], error) {
 	if s.erasures == nil {
 		return nil, route.NewProblem(route.CodeNotConfigured, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
 	}
@@ -82,15 +77,15 @@ func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*er
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "%v; see /v1/erasures", erasure.ErrBusy).RetryAfter(time.Second)
 	}
-	return &erasureOutput{Location: "/v1/erasures", Body: erasureState(j)}, nil
+	return &jobResponse[wire.Erasure]{Location: "/v1/erasures", Body: erasureState(j)}, nil
 }
 
-func (s *erasureRoutes) getErasure(context.Context, *struct{}) (*erasureOutput, error) {
+func (s *erasureRoutes) getErasure(context.Context, *struct{}) (*jobResponse[wire.Erasure], error) {
 	j := s.jobs.get(kindErasure, erasureSubjects)
 	if j == nil {
 		return nil, route.NewProblem(route.CodeJobNotFound, "no erasure was requested since the daemon was started")
 	}
-	return &erasureOutput{Body: erasureState(j)}, nil
+	return &jobResponse[wire.Erasure]{Body: erasureState(j)}, nil
 }
 
 func erasureState(j *job) wire.Erasure {

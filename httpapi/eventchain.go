@@ -25,10 +25,6 @@ type eventChainInput struct {
 	From string `query:"from" format:"position" maxLength:"96" doc:"Where to begin the search for the event: an offset, a position, or a time. Default: the position in the event's id, or else as far back in the journal as 3 seconds of searching reach."`
 }
 
-type eventChainOutput struct {
-	Body eventChainBody
-}
-
 type eventChainBody struct {
 	Events   []eventLink     `json:"events" doc:"In commit order."`
 	Missing  string          `json:"missing,omitempty" doc:"Id of a cause that was not found, because it is older than the events that were searched, or is a command and not an event."`
@@ -59,7 +55,7 @@ const (
 	chainTime   = 3 * time.Second
 )
 
-func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*eventChainOutput, error) {
+func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*response[eventChainBody], error) {
 	select {
 	case s.eventStreams <- struct{}{}: // it reads the journal like a stream
 		defer func() { <-s.eventStreams }()
@@ -92,7 +88,7 @@ func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*eve
 	if err := c.search(ctx); err != nil {
 		return nil, s.journalProblem(ctx, in.ID, err)
 	}
-	return &eventChainOutput{Body: c.body()}, nil
+	return &response[eventChainBody]{Body: c.body()}, nil
 }
 
 // The relations of an event to the requested one.

@@ -23,10 +23,6 @@ type eventWaitInput struct {
 	Wait          string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait, for the event and for the projector: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
 }
 
-type eventWaitOutput struct {
-	Body eventWaitBody
-}
-
 type eventWaitBody struct {
 	EventID   string `json:"event_id"`
 	EventType string `json:"event_type"`
@@ -42,7 +38,7 @@ func (s *eventRoutes) registerEventWait(api huma.API) {
 
 // waitForEvent answers when the projector's watermark has passed the event's transaction, even if the projector had
 // nothing to do for it.
-func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*eventWaitOutput, error) {
+func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*response[eventWaitBody], error) {
 	p, err := s.views.Projector(in.Projector)
 	if err != nil {
 		return nil, err
@@ -61,7 +57,7 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	at, err := s.reads.AwaitOffset(ctx, p, found.Place.Offset, until)
 	reached := s.cfg.TokenAt(at.LSN)
 	if err == nil {
-		return &eventWaitOutput{Body: eventWaitBody{
+		return &response[eventWaitBody]{Body: eventWaitBody{
 			EventID: found.ID, EventType: found.Type, Offset: found.Place.String(), Projector: in.Projector, Position: reached,
 		}}, nil
 	}

@@ -35,15 +35,6 @@ type sendExistingInput struct {
 
 type existingRowsBody consumers.RunStatus
 
-type existingRowsOutput struct {
-	Body existingRowsBody
-}
-
-type sendExistingOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     existingRowsBody
-}
-
 func (r *existingRoutes) register(api huma.API) {
 	const path = "/v1/consumers/{consumer}/existing-rows"
 	send := route.Get("send-existing-rows", path, "events", "Send the rows that tables have now to a relay or a queue", 404, 409, 422, 503)
@@ -66,7 +57,7 @@ func (r *existingRoutes) find(name string) (*consumers.Sender, error) {
 	return nil, route.NewProblem(route.CodeNotFound, "there is no relay or queue %q in events.consumers%s", name, diag.Suggestion(name, names))
 }
 
-func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*sendExistingOutput, error) {
+func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*jobResponse[existingRowsBody], error) {
 	s, err := r.find(in.Consumer)
 	if err != nil {
 		return nil, err
@@ -75,10 +66,10 @@ func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*send
 		return nil, r.problem(in.Consumer, err)
 	}
 	status, _ := s.Status()
-	return &sendExistingOutput{Location: "/v1/consumers/" + url.PathEscape(in.Consumer) + "/existing-rows", Body: existingRowsBody(status)}, nil
+	return &jobResponse[existingRowsBody]{Location: "/v1/consumers/" + url.PathEscape(in.Consumer) + "/existing-rows", Body: existingRowsBody(status)}, nil
 }
 
-func (r *existingRoutes) get(_ context.Context, in *ConsumerInput) (*existingRowsOutput, error) {
+func (r *existingRoutes) get(_ context.Context, in *ConsumerInput) (*response[existingRowsBody], error) {
 	s, err := r.find(in.Consumer)
 	if err != nil {
 		return nil, err
@@ -87,10 +78,10 @@ func (r *existingRoutes) get(_ context.Context, in *ConsumerInput) (*existingRow
 	if !requested {
 		return nil, route.NewProblem(route.CodeJobNotFound, "existing rows were never requested for %s", in.Consumer)
 	}
-	return &existingRowsOutput{Body: existingRowsBody(status)}, nil
+	return &response[existingRowsBody]{Body: existingRowsBody(status)}, nil
 }
 
-func (r *existingRoutes) cancel(ctx context.Context, in *ConsumerInput) (*existingRowsOutput, error) {
+func (r *existingRoutes) cancel(ctx context.Context, in *ConsumerInput) (*response[existingRowsBody], error) {
 	s, err := r.find(in.Consumer)
 	if err != nil {
 		return nil, err

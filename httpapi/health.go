@@ -25,10 +25,6 @@ type readyInput struct {
 	For string `query:"for" enum:"reads,takeover" doc:"reads: ask only whether the API can serve reads. One view that can be read is enough, even if it is not kept up to date. For load balancers. takeover: ask whether this node of a cluster can lead without loading tables. For rolling restarts."`
 }
 
-type healthOutput struct {
-	Body healthBody
-}
-
 type healthBody struct {
 	Status string `json:"status" doc:"ok, ready, starting, or waiting for a disk. While it waits, documents can be read, but no new changes arrive."`
 	// Disks is usually absent.
@@ -36,23 +32,23 @@ type healthBody struct {
 }
 
 // healthOf returns the status ok, or the stores that wait for their disk.
-func healthOf(ctx context.Context, cfg *route.Config, waiting []disk.Waiting, ok string) *healthOutput {
+func healthOf(ctx context.Context, cfg *route.Config, waiting []disk.Waiting, ok string) *response[healthBody] {
 	if len(waiting) > 0 {
 		if !cfg.Allows(ctx, access.Monitor) {
 			waiting = nil
 		}
-		return &healthOutput{Body: healthBody{Status: "waiting for a disk", Disks: waiting}}
+		return &response[healthBody]{Body: healthBody{Status: "waiting for a disk", Disks: waiting}}
 	}
-	return &healthOutput{Body: healthBody{Status: ok}}
+	return &response[healthBody]{Body: healthBody{Status: ok}}
 }
 
 func (s *Server) registerHealth(api huma.API) {
 	health := route.Get("get-health", route.HealthPath, "operation", "Whether the process answers")
-	huma.Register(api, health, func(ctx context.Context, _ *struct{}) (*healthOutput, error) {
+	huma.Register(api, health, func(ctx context.Context, _ *struct{}) (*response[healthBody], error) {
 		return healthOf(ctx, s.cfg, s.disks(), "ok"), nil
 	})
 	ready := route.Get("get-readiness", route.ReadyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
-	huma.Register(api, ready, func(ctx context.Context, in *readyInput) (*healthOutput, error) {
+	huma.Register(api, ready, func(ctx context.Context, in *readyInput) (*response[healthBody], error) {
 		notReady := s.NotReady
 		if s.node != nil {
 			notReady = s.node.NotReady

@@ -19,10 +19,6 @@ type changesInput struct {
 	LetterFilter
 }
 
-type changesOutput struct {
-	Body changesBody
-}
-
 type changesBody struct {
 	Changes []letterChange `json:"changes" doc:"In the order in which they happened."`
 	Next    string         `json:"next" doc:"The value of after= for the next request."`
@@ -39,7 +35,7 @@ func (s *letterRoutes) registerLetterChanges(api huma.API) {
 	huma.Register(api, route.Get("watch-deadletters", "/v1/deadletters/changes", "dead letters", "Follow the changes of dead letters"), s.letterChanges)
 }
 
-func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*changesOutput, error) {
+func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*response[changesBody], error) {
 	wait := time.Duration(0)
 	var err error
 	if in.Wait != "" {
@@ -55,7 +51,7 @@ func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*ch
 		return nil, err
 	}
 	f := in.filter()
-	out := &changesOutput{Body: changesBody{Changes: []letterChange{}, Missed: in.After != "" && !known}}
+	out := &response[changesBody]{Body: changesBody{Changes: []letterChange{}, Missed: in.After != "" && !known}}
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()
 	for {

@@ -42,15 +42,11 @@ type letterGroupsBody struct {
 	More   bool          `json:"more,omitempty" doc:"Not all letters were counted within 5 seconds."`
 }
 
-type letterGroupsOutput struct {
-	Body letterGroupsBody
-}
-
 func (s *letterRoutes) registerLetterGroups(api huma.API) {
 	huma.Register(api, route.Get("list-deadletter-groups", "/v1/deadletters/groups", "dead letters", "Count dead letters by projector and reason"), s.listGroups)
 }
 
-func (s *letterRoutes) listGroups(ctx context.Context, in *LetterFilter) (*letterGroupsOutput, error) {
+func (s *letterRoutes) listGroups(ctx context.Context, in *LetterFilter) (*response[letterGroupsBody], error) {
 	selection := in.filter()
 	if err := selection.Validate(); err != nil {
 		return nil, route.BadQuery("since", in.Since, "%v", err)
@@ -67,7 +63,7 @@ func (s *letterRoutes) listGroups(ctx context.Context, in *LetterFilter) (*lette
 		return nil, s.lettersProblem(err)
 	}
 	slices.SortStableFunc(body.Groups, func(a, b letterGroup) int { return cmp.Compare(b.Letters, a.Letters) })
-	return &letterGroupsOutput{Body: body}, nil
+	return &response[letterGroupsBody]{Body: body}, nil
 }
 
 func (b *letterGroupsBody) add(l *deadletter.Letter) {

@@ -31,10 +31,6 @@ type lettersInput struct {
 	Cursor string `query:"cursor" format:"cursor" maxLength:"4096" doc:"The cursor that the previous page returned."`
 }
 
-type lettersOutput struct {
-	Body lettersBody
-}
-
 type lettersBody struct {
 	Letters []letter `json:"letters" doc:"Ordered by projector and offset, without payloads."`
 	Cursor  string   `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
@@ -64,21 +60,17 @@ type LetterInput struct {
 	ID string `path:"id" doc:"Id of the letter."`
 }
 
-type letterOutput struct {
-	Body letter
-}
-
 func (s *letterRoutes) registerLetters(api huma.API) {
 	huma.Register(api, route.Get("list-deadletters", "/v1/deadletters", "dead letters", "List the documents and events that sinks refused permanently"), s.listLetters)
 	huma.Register(api, route.Get("get-deadletter", "/v1/deadletters/{id}", "dead letters", "Read a dead letter with its payload", 404), s.getLetter)
 }
 
-func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*lettersOutput, error) {
+func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*response[lettersBody], error) {
 	limit, err := s.cfg.ReadLimit(in.Limit)
 	if err != nil {
 		return nil, err
 	}
-	out := &lettersOutput{Body: lettersBody{Letters: []letter{}}}
+	out := &response[lettersBody]{Body: lettersBody{Letters: []letter{}}}
 	filter := in.filter()
 	filter.After, filter.Limit = in.Cursor, limit+1
 	if err := filter.Validate(); err != nil {
@@ -101,7 +93,7 @@ func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*lett
 	return out, nil
 }
 
-func (s *letterRoutes) getLetter(ctx context.Context, in *LetterInput) (*letterOutput, error) {
+func (s *letterRoutes) getLetter(ctx context.Context, in *LetterInput) (*response[letter], error) {
 	l, ok, err := s.letters.Get(ctx, in.ID)
 	if err != nil {
 		return nil, s.lettersProblem(err)
@@ -109,7 +101,7 @@ func (s *letterRoutes) getLetter(ctx context.Context, in *LetterInput) (*letterO
 	if !ok {
 		return nil, noLetter(in.ID)
 	}
-	return &letterOutput{Body: letterOf(l, true)}, nil
+	return &response[letter]{Body: letterOf(l, true)}, nil
 }
 
 func letterOf(l deadletter.Letter, payload bool) letter {

@@ -18,17 +18,13 @@ type Outages interface {
 	AcceptGap(context.Context) (wire.AcceptedGap, error)
 }
 
-type acceptedGapOutput struct {
-	Body wire.AcceptedGap
-}
-
 // outageRoutes has the route that ends an outage. outages may be nil.
 type outageRoutes struct{ outages Outages }
 
 func (r outageRoutes) register(api huma.API) {
 	accept := route.Get("accept-gap", "/v1/source/accept-gap", "operation", "Accept that changes are missing in the journal", 409, 501)
 	accept.Method = http.MethodPost
-	huma.Register(api, accept, func(ctx context.Context, _ *struct{}) (*acceptedGapOutput, error) {
+	huma.Register(api, accept, func(ctx context.Context, _ *struct{}) (*response[wire.AcceptedGap], error) {
 		if r.outages == nil {
 			return nil, route.NewProblem(route.CodeNotConfigured, "this server does not read a source")
 		}
@@ -36,6 +32,6 @@ func (r outageRoutes) register(api huma.API) {
 		if err != nil {
 			return nil, route.NewProblem(route.CodeConflict, "the gap is not accepted: %v", err)
 		}
-		return &acceptedGapOutput{Body: gap}, nil
+		return &response[wire.AcceptedGap]{Body: gap}, nil
 	})
 }

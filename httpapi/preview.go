@@ -41,10 +41,6 @@ type previewRequest struct {
 	Members bool     `json:"members,omitempty" doc:"Also return the parts of the definition, for an editor."`
 }
 
-type previewOutput struct {
-	Body previewBody
-}
-
 type previewBody struct {
 	View      string              `json:"view,omitempty"`
 	Problems  []definitionProblem `json:"problems" doc:"The mistakes of the definition. If there is one, there are no documents."`
@@ -88,7 +84,7 @@ func definitionProblems(err error) (list []definitionProblem) {
 }
 
 // preview answers 200 for a definition with mistakes, because finding them is one of its purposes.
-func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewOutput, error) {
+func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*response[previewBody], error) {
 	if s.designer == nil {
 		return nil, noDesigner()
 	}
@@ -110,7 +106,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 	}
 	if err != nil {
 		body.Problems = definitionProblems(err)
-		return &previewOutput{Body: body}, nil
+		return &response[previewBody]{Body: body}, nil
 	}
 	body.View, body.Personal = v.Name(), v.FieldsOf(s.personal)
 	err = reads.WithSnapshot(ctx, s.mirror, v, func(snapshot *mirror.Snapshot) error {
@@ -124,7 +120,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 	if err != nil {
 		return nil, reads.MirrorProblem(s.log, err)
 	}
-	return &previewOutput{Body: body}, nil
+	return &response[previewBody]{Body: body}, nil
 }
 
 // addPlan adds what deploying the view would do.

@@ -18,23 +18,19 @@ type viewRoutes struct {
 	views  *reads.Views
 }
 
-type projectorsOutput struct {
-	Body projectorsBody
-}
-
 type projectorsBody struct {
 	Projectors []wire.ProjectorStatus `json:"projectors" doc:"Ordered by name."`
 }
 
 func (s *viewRoutes) registerProjectors(api huma.API) {
 	huma.Register(api, route.Get("list-projectors", "/v1/projectors", "projectors", "List the projectors of views and events, with their positions"),
-		func(ctx context.Context, _ *struct{}) (*projectorsOutput, error) {
+		func(ctx context.Context, _ *struct{}) (*response[projectorsBody], error) {
 			all := s.views.Statuses()
 			missing := reads.AskHolders(ctx, s.node, "/v1/projectors", func(_ []string, other *projectorsBody) { all = append(all, other.Projectors...) })
 			if err := reads.Incomplete(missing); err != nil {
 				return nil, err
 			}
 			wire.SortProjectors(all)
-			return &projectorsOutput{Body: projectorsBody{Projectors: all}}, nil
+			return &response[projectorsBody]{Body: projectorsBody{Projectors: all}}, nil
 		})
 }

@@ -30,11 +30,6 @@ type promoteInput struct {
 	AllowMissing bool `query:"allow_missing" doc:"Promote the generation even if it lacks documents of the live one because these are dead letters."`
 }
 
-type rebuildOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     rebuildBody
-}
-
 // rebuildBody is the progress of a rebuild, rollback or retirement.
 type rebuildBody struct {
 	View     string                 `json:"view"`
@@ -63,11 +58,11 @@ func (s *viewRoutes) registerRebuild(api huma.API) {
 	huma.Register(api, route.Get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getRebuild)
 }
 
-func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*rebuildOutput, error) {
+func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*jobResponse[rebuildBody], error) {
 	return s.startChange(in, changeRebuild)
 }
 
-func (s *viewRoutes) getRebuild(_ context.Context, in *route.ViewInput) (*rebuildOutput, error) {
+func (s *viewRoutes) getRebuild(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
 	return s.getChange(in, changeRebuild)
 }
 
@@ -103,7 +98,7 @@ func (c change) run(ctx context.Context, p reads.Projector, progress projectors.
 	return p.Rebuild(ctx, progress)
 }
 
-func (s *viewRoutes) startChange(in *promoteInput, kind change) (*rebuildOutput, error) {
+func (s *viewRoutes) startChange(in *promoteInput, kind change) (*jobResponse[rebuildBody], error) {
 	v, err := s.views.Following(in.View, "rebuilt or rolled back")
 	if err != nil {
 		return nil, err
@@ -120,10 +115,10 @@ func (s *viewRoutes) startChange(in *promoteInput, kind change) (*rebuildOutput,
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.Name(), v.Name())
 	}
-	return &rebuildOutput{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
+	return &jobResponse[rebuildBody]{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
 }
 
-func (s *viewRoutes) getChange(in *route.ViewInput, kind change) (*rebuildOutput, error) {
+func (s *viewRoutes) getChange(in *route.ViewInput, kind change) (*jobResponse[rebuildBody], error) {
 	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
@@ -132,7 +127,7 @@ func (s *viewRoutes) getChange(in *route.ViewInput, kind change) (*rebuildOutput
 	if j == nil {
 		return nil, route.NewProblem(route.CodeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.Name())
 	}
-	return &rebuildOutput{Body: rebuildState(j, v.Projectors())}, nil
+	return &jobResponse[rebuildBody]{Body: rebuildState(j, v.Projectors())}, nil
 }
 
 // sinkStates are the progress of the change in each sink. They are the detail of its job.

@@ -30,11 +30,6 @@ type replayInput struct {
 	DryRun bool   `query:"dry_run" doc:"Count events and documents, write nothing."`
 }
 
-type replayOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     wire.ReplayBody
-}
-
 func (s *eventRoutes) registerReplay(api huma.API) {
 	const path = "/v1/projectors/{projector}/replay"
 	start := route.Get("start-replay", path, "projectors", "Apply stored events of the journal again with one projector", 404, 409, 410)
@@ -43,7 +38,7 @@ func (s *eventRoutes) registerReplay(api huma.API) {
 	huma.Register(api, route.Get("get-replay", path, "projectors", "Read the progress of the latest replay", 404), s.getReplay)
 }
 
-func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replayOutput, error) {
+func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*jobResponse[wire.ReplayBody], error) {
 	p, err := s.views.Projector(in.Projector)
 	if err != nil {
 		return nil, err
@@ -58,12 +53,12 @@ func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replay
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "a replay through %s is under way; see %s", in.Projector, replayPath(in.Projector))
 	}
-	return &replayOutput{Location: replayPath(in.Projector), Body: replayState(j)}, nil
+	return &jobResponse[wire.ReplayBody]{Location: replayPath(in.Projector), Body: replayState(j)}, nil
 }
 
 func replayPath(projector string) string { return "/v1/projectors/" + projector + "/replay" }
 
-func (s *eventRoutes) getReplay(_ context.Context, in *ProjectorInput) (*replayOutput, error) {
+func (s *eventRoutes) getReplay(_ context.Context, in *ProjectorInput) (*jobResponse[wire.ReplayBody], error) {
 	if _, err := s.views.Projector(in.Projector); err != nil {
 		return nil, err
 	}
@@ -71,7 +66,7 @@ func (s *eventRoutes) getReplay(_ context.Context, in *ProjectorInput) (*replayO
 	if j == nil {
 		return nil, route.NewProblem(route.CodeJobNotFound, "no replay through %s was started since the daemon was started", in.Projector)
 	}
-	return &replayOutput{Body: replayState(j)}, nil
+	return &jobResponse[wire.ReplayBody]{Body: replayState(j)}, nil
 }
 
 // replayRange reads from= and to=. It refuses events that the journal no longer has before anything is started.

@@ -19,10 +19,6 @@ type rollbackInput struct {
 	AllowAccessChange bool `query:"allow_access_change" doc:"Roll back even if that changes what the access rules compare or show."`
 }
 
-type generationsOutput struct {
-	Body generationsBody
-}
-
 type generationsBody struct {
 	View  string                                   `json:"view"`
 	Sinks map[string][]projectors.GenerationStatus `json:"sinks" doc:"Ordered by number."`
@@ -32,14 +28,14 @@ func (s *viewRoutes) registerRollback(api huma.API) {
 	start := route.Get("start-rollback", "/v1/views/{view}/rollback", "views",
 		"Make the previous generation live again when it has caught up", 404, 409)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
-	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*rebuildOutput, error) {
+	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*jobResponse[rebuildBody], error) {
 		if err := s.checkRollback(in); err != nil {
 			return nil, err
 		}
 		return s.startChange(&promoteInput{ViewInput: in.ViewInput, Sink: in.Sink, AllowMissing: in.AllowMissing}, changeRollback)
 	})
 	huma.Register(api, route.Get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404),
-		func(_ context.Context, in *route.ViewInput) (*rebuildOutput, error) {
+		func(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
 			return s.getChange(in, changeRollback)
 		})
 	huma.Register(api, route.Get("list-generations", "/v1/views/{view}/generations", "views", "List the generations in each sink", 404), s.listGenerations)
@@ -61,7 +57,7 @@ func (s *viewRoutes) checkRollback(in *rollbackInput) error {
 	return nil
 }
 
-func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*generationsOutput, error) {
+func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*response[generationsBody], error) {
 	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
@@ -70,5 +66,5 @@ func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*g
 	for sink, p := range v.Projectors() {
 		body.Sinks[sink] = append([]projectors.GenerationStatus{}, p.Status().Generations...)
 	}
-	return &generationsOutput{Body: body}, nil
+	return &response[generationsBody]{Body: body}, nil
 }

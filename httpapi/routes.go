@@ -66,3 +66,12 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	s.reads.SetPort(guarded)
 	return guarded, nil
 }
+
+// response is an answer that has only a body. T must be a named type, because its name becomes that of the schema.
+type response[T any] struct{ Body T }
+
+// jobResponse is a response with the state of a job.
+type jobResponse[T any] struct {
+	Location string `header:"Location" doc:"Where to read the progress."`
+	Body     T
+}

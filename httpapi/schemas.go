@@ -38,10 +38,6 @@ type schemaInput struct {
 	Table string `path:"table" doc:"Name of the table: public.orders, or orders."`
 }
 
-type schemaOutput struct {
-	Body wire.TableSchema
-}
-
 type acknowledgeOutput struct {
 	Body struct {
 		Projectors []string `json:"projectors" doc:"The projectors that were paused and have resumed."`
@@ -59,9 +55,9 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 			return out, nil
 		})
 	huma.Register(api, route.Get("get-schema", "/v1/schemas/{table}", "schemas", "Read the versions of a table's definition", 404, 501),
-		func(_ context.Context, in *schemaInput) (*schemaOutput, error) {
+		func(_ context.Context, in *schemaInput) (*response[wire.TableSchema], error) {
 			t, err := s.tableSchema(in.Table)
-			return &schemaOutput{Body: t}, err
+			return &response[wire.TableSchema]{Body: t}, err
 		})
 	ack := route.Get("acknowledge-schema", "/v1/schemas/{table}/ack", "schemas", "Resume the paused views of a changed table with its current definition", 404, 409, 501)
 	ack.Method = http.MethodPost

@@ -27,8 +27,6 @@ type sqlRoutes struct {
 	disabled string // why all routes answer 501; "" if they work
 }
 
-type sqlOutput[T any] struct{ Body T }
-
 func (g *sqlRoutes) operation(id, method, path, summary string, statuses ...int) huma.Operation {
 	op := route.Get(id, path, g.tag, summary, append(statuses, 501, 503, 504)...)
 	op.Method = method
@@ -37,8 +35,8 @@ func (g *sqlRoutes) operation(id, method, path, summary string, statuses ...int)
 
 // sqlRoute registers a handler that returns the body of its answer.
 func sqlRoute[I, O any](g *sqlRoutes, op huma.Operation, handle func(context.Context, *I) (O, error)) {
-	huma.Register(g.api, op, func(ctx context.Context, in *I) (*sqlOutput[O], error) {
-		out := &sqlOutput[O]{}
+	huma.Register(g.api, op, func(ctx context.Context, in *I) (*response[O], error) {
+		out := &response[O]{}
 		return out, g.do(ctx, func(ctx context.Context) (err error) {
 			out.Body, err = handle(ctx, in)
 			return err

@@ -13,13 +13,9 @@ import (
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 
-type statusOutput struct {
-	Body wire.Status
-}
-
 func (s *Server) registerStatus(api huma.API) {
-	huma.Register(api, route.Get("get-status", "/v1/status", "operation", "Read the state of all components"), func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
-		return &statusOutput{Body: s.clusterStatus(ctx)}, nil
+	huma.Register(api, route.Get("get-status", "/v1/status", "operation", "Read the state of all components"), func(ctx context.Context, _ *struct{}) (*response[wire.Status], error) {
+		return &response[wire.Status]{Body: s.clusterStatus(ctx)}, nil
 	})
 }
 

@@ -24,11 +24,6 @@ type verifyInput struct {
 	Rate    int    `query:"rate" minimum:"0" maximum:"10000000" doc:"Documents per second, at most. 0 or none: as many as live changes allow."`
 }
 
-type verifyOutput struct {
-	Location string `header:"Location" doc:"Where to read the progress."`
-	Body     wire.VerifyBody
-}
-
 func (s *viewRoutes) registerVerify(api huma.API) {
 	start := route.Get("start-verify", "/v1/views/{view}/verify", "views", "Compare the documents in all sinks with what they should be", 404, 409, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
@@ -39,7 +34,7 @@ func (s *viewRoutes) registerVerify(api huma.API) {
 	huma.Register(api, route.Get("get-verify", "/v1/views/{view}/verify", "views", "Read the progress and the result of the latest comparison", 404), s.getVerify)
 }
 
-func (s *viewRoutes) startVerify(_ context.Context, in *verifyInput) (*verifyOutput, error) {
+func (s *viewRoutes) startVerify(_ context.Context, in *verifyInput) (*jobResponse[wire.VerifyBody], error) {
 	v, err := s.views.Following(in.View, "compared with what the source has now")
 	if err != nil {
 		return nil, err
@@ -52,18 +47,18 @@ func (s *viewRoutes) startVerify(_ context.Context, in *verifyInput) (*verifyOut
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "view %s is being verified; see /v1/views/%s/verify", v.Name(), v.Name())
 	}
-	return &verifyOutput{Location: "/v1/views/" + v.Name() + "/verify", Body: verifyState(j)}, nil
+	return &jobResponse[wire.VerifyBody]{Location: "/v1/views/" + v.Name() + "/verify", Body: verifyState(j)}, nil
 }
 
-func (s *viewRoutes) getVerify(_ context.Context, in *route.ViewInput) (*verifyOutput, error) {
+func (s *viewRoutes) getVerify(_ context.Context, in *route.ViewInput) (*jobResponse[wire.VerifyBody], error) {
 	j, err := s.verification(in)
 	if err != nil {
 		return nil, err
 	}
-	return &verifyOutput{Body: verifyState(j)}, nil
+	return &jobResponse[wire.VerifyBody]{Body: verifyState(j)}, nil
 }
 
-func (s *viewRoutes) stopVerify(ctx context.Context, in *route.ViewInput) (*verifyOutput, error) {
+func (s *viewRoutes) stopVerify(ctx context.Context, in *route.ViewInput) (*jobResponse[wire.VerifyBody], error) {
 	j, err := s.verification(in)
 	if err != nil {
 		return nil, err
@@ -74,7 +69,7 @@ func (s *viewRoutes) stopVerify(ctx context.Context, in *route.ViewInput) (*veri
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	return &verifyOutput{Body: verifyState(j)}, nil
+	return &jobResponse[wire.VerifyBody]{Body: verifyState(j)}, nil
 }
 
 func (s *viewRoutes) verification(in *route.ViewInput) (*job, error) {

@@ -26,24 +26,20 @@ const (
 // loadSubject is the subject of a load: all tables that are loaded now.
 const loadSubject = "tables"
 
-type jobsOutput struct {
-	Body jobsBody
-}
-
 type jobsBody struct {
 	Jobs []wire.Job `json:"jobs" doc:"In the order in which they began."`
 }
 
 func (s *Server) registerJobs(api huma.API) {
 	huma.Register(api, route.Get("list-jobs", "/v1/jobs", "operation", "List the running jobs, and the latest finished job of each kind and subject"),
-		func(ctx context.Context, _ *struct{}) (*jobsOutput, error) {
+		func(ctx context.Context, _ *struct{}) (*response[jobsBody], error) {
 			all := s.Jobs()
 			missing := reads.AskHolders(ctx, s.node, "/v1/jobs", func(_ []string, other *jobsBody) { all = append(all, other.Jobs...) })
 			if err := reads.Incomplete(missing); err != nil {
 				return nil, err
 			}
 			sortJobs(all)
-			return &jobsOutput{Body: jobsBody{Jobs: all}}, nil
+			return &response[jobsBody]{Body: jobsBody{Jobs: all}}, nil
 		})
 }
 
