@@ -78,8 +78,7 @@ type applyOutput struct {
 
 func (s *changeRoutes) registerApply(api huma.API) {
 	huma.Register(api, route.Get("get-deployment", "/v1/deployment", "operation", "Read what is deployed: tables, views, consumers, processes and settings", 501), s.getDeployment)
-	start := route.Get("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables, views, consumers and processes", 409, 422, 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables, views, consumers and processes", 409, 422, 501)
 	huma.Register(api, start, s.startApply)
 	huma.Register(api, route.Get("get-apply", "/v1/apply", "operation", "Read the progress of the latest change", 404), s.getApply)
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -21,8 +20,7 @@ type Archiver interface {
 
 func (s *Server) registerArchive(api huma.API) {
 	const path = "/v1/journal/archive"
-	start := route.Get("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
 	huma.Register(api, start, func(context.Context, *struct{}) (*jobResponse[wire.ArchiveStatus], error) {
 		if s.archiver == nil {
 			return nil, errNoArchive()

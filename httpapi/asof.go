@@ -54,8 +54,7 @@ type dropOutput struct {
 
 func (s *asofRoutes) registerAsOf(api huma.API) {
 	const path = "/v1/views/{view}/asof"
-	start := route.Get("start-asof", path, "views", "Make a new view that shows this one as of a moment", 404, 409, 410, 422, 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-asof", path, "views", "Make a new view that shows this one as of a moment", 404, 409, 410, 422, 501)
 	huma.Register(api, start, s.startAsOf)
 	huma.Register(api, route.Get("get-asof", path, "views", "Read the progress of the latest view as of a moment", 404), s.getAsOf)
 	drop := route.Get("drop-asof", path, "views", "Remove a view as of a moment, by its own name", 404, 409, 501)

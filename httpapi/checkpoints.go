@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -29,8 +28,7 @@ const (
 func (s *Server) registerCheckpoints(api huma.API) {
 	const path = "/v1/mirror/checkpoints"
 	huma.Register(api, route.Get("list-checkpoints", path, "operation", "List the stored copies of the mirror", 501, 503), s.listCheckpoints)
-	start := route.Get("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
 	huma.Register(api, start, s.makeCheckpoint)
 	huma.Register(api, route.Get("get-checkpoint", path+"/making", "operation", "Read the progress of the latest copy of the mirror", 404),
 		func(context.Context, *struct{}) (*response[checkpointBody], error) {

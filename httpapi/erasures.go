@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -28,8 +27,7 @@ type erasureInput struct {
 
 func (s *erasureRoutes) registerErasures(api huma.API) {
 	const path = "/v1/erasures"
-	start := route.Get("start-erasure", path, "operation", "Make the stored data of a subject unreadable", 409, 422, 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-erasure", path, "operation", "Make the stored data of a subject unreadable", 409, 422, 501)
 	huma.Register(api, start, s.startErasure)
 	huma.Register(api, route.Get("get-erasure", path, "operation", "Read the progress and the result of the latest erasure", 404), s.getErasure)
 }

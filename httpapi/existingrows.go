@@ -37,8 +37,7 @@ type existingRowsBody consumers.RunStatus
 
 func (r *existingRoutes) register(api huma.API) {
 	const path = "/v1/consumers/{consumer}/existing-rows"
-	send := route.Get("send-existing-rows", path, "events", "Send the rows that tables have now to a relay or a queue", 404, 409, 422, 503)
-	send.Method, send.DefaultStatus = http.MethodPost, http.StatusAccepted
+	send := route.Start("send-existing-rows", path, "events", "Send the rows that tables have now to a relay or a queue", 404, 409, 422, 503)
 	huma.Register(api, send, r.send)
 	huma.Register(api, route.Get("get-existing-rows", path, "events", "Read the progress of the latest request for existing rows", 404), r.get)
 	cancel := route.Get("cancel-existing-rows", path, "events", "Stop sending existing rows", 404, 409, 503)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"sync"
 	"time"
 
@@ -52,18 +51,13 @@ type sinkRebuild struct {
 }
 
 func (s *viewRoutes) registerRebuild(api huma.API) {
-	start := route.Get("start-rebuild", "/v1/views/{view}/rebuild", "views", "Build a new generation of the view and promote it, while the live generation continues to serve requests", 404, 409)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-rebuild", "/v1/views/{view}/rebuild", "views", "Build a new generation of the view and promote it, while the live generation continues to serve requests", 404, 409)
 	huma.Register(api, start, s.startRebuild)
-	huma.Register(api, route.Get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getRebuild)
+	huma.Register(api, route.Get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getChange(changeRebuild))
 }
 
 func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*jobResponse[rebuildBody], error) {
 	return s.startChange(in, changeRebuild)
-}
-
-func (s *viewRoutes) getRebuild(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
-	return s.getChange(in, changeRebuild)
 }
 
 // change is a rebuild, a rollback or a retirement: each changes which generations of a view exist, or which one is
@@ -118,16 +112,19 @@ func (s *viewRoutes) startChange(in *promoteInput, kind change) (*jobResponse[re
 	return &jobResponse[rebuildBody]{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
 }
 
-func (s *viewRoutes) getChange(in *route.ViewInput, kind change) (*jobResponse[rebuildBody], error) {
-	v, err := s.views.Find(in.View)
-	if err != nil {
-		return nil, err
+// getChange returns the handler that reads the progress of the latest change of a kind.
+func (s *viewRoutes) getChange(kind change) func(context.Context, *route.ViewInput) (*jobResponse[rebuildBody], error) {
+	return func(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
+		v, err := s.views.Find(in.View)
+		if err != nil {
+			return nil, err
+		}
+		j := s.jobs.get(string(kind), v.Name())
+		if j == nil {
+			return nil, route.NewProblem(route.CodeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.Name())
+		}
+		return &jobResponse[rebuildBody]{Body: rebuildState(j, v.Projectors())}, nil
 	}
-	j := s.jobs.get(string(kind), v.Name())
-	if j == nil {
-		return nil, route.NewProblem(route.CodeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.Name())
-	}
-	return &jobResponse[rebuildBody]{Body: rebuildState(j, v.Projectors())}, nil
 }
 
 // sinkStates are the progress of the change in each sink. They are the detail of its job.

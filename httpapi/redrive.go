@@ -38,14 +38,12 @@ type lettersWorkOutput struct {
 type discardOneOutput struct{}
 
 func (s *letterRoutes) registerLetterWork(api huma.API) {
-	redrive := route.Get("redrive-deadletters", redrivePath, "dead letters", "Try dead letters again, in the order of their offsets", 404, 409, 422)
-	redrive.Method, redrive.DefaultStatus = http.MethodPost, http.StatusAccepted
+	redrive := route.Start("redrive-deadletters", redrivePath, "dead letters", "Try dead letters again, in the order of their offsets", 404, 409, 422)
 	redrive.Metadata = map[string]any{route.EmptyRefused: true}
 	huma.Register(api, redrive, s.startRedrive)
 	huma.Register(api, route.Get("get-redrive", redrivePath, "dead letters", "Read the progress of the latest redrive", 404),
 		func(context.Context, *struct{}) (*lettersWorkOutput, error) { return s.getLetterWork(kindRedrive) })
-	one := route.Get("redrive-deadletter", "/v1/deadletters/{id}/redrive", "dead letters", "Try one dead letter again", 404, 409, 422)
-	one.Method, one.DefaultStatus = http.MethodPost, http.StatusAccepted
+	one := route.Start("redrive-deadletter", "/v1/deadletters/{id}/redrive", "dead letters", "Try one dead letter again", 404, 409, 422)
 	huma.Register(api, one, func(ctx context.Context, in *redriveOneInput) (*lettersWorkOutput, error) {
 		return s.startRedrive(ctx, &chooseInput{ID: in.ID, DryRun: in.DryRun})
 	})

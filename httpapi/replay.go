@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -32,8 +31,7 @@ type replayInput struct {
 
 func (s *eventRoutes) registerReplay(api huma.API) {
 	const path = "/v1/projectors/{projector}/replay"
-	start := route.Get("start-replay", path, "projectors", "Apply stored events of the journal again with one projector", 404, 409, 410)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-replay", path, "projectors", "Apply stored events of the journal again with one projector", 404, 409, 410)
 	huma.Register(api, start, s.startReplay)
 	huma.Register(api, route.Get("get-replay", path, "projectors", "Read the progress of the latest replay", 404), s.getReplay)
 }

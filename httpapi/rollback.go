@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -25,19 +24,15 @@ type generationsBody struct {
 }
 
 func (s *viewRoutes) registerRollback(api huma.API) {
-	start := route.Get("start-rollback", "/v1/views/{view}/rollback", "views",
+	start := route.Start("start-rollback", "/v1/views/{view}/rollback", "views",
 		"Make the previous generation live again when it has caught up", 404, 409)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*jobResponse[rebuildBody], error) {
 		if err := s.checkRollback(in); err != nil {
 			return nil, err
 		}
 		return s.startChange(&promoteInput{ViewInput: in.ViewInput, Sink: in.Sink, AllowMissing: in.AllowMissing}, changeRollback)
 	})
-	huma.Register(api, route.Get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404),
-		func(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
-			return s.getChange(in, changeRollback)
-		})
+	huma.Register(api, route.Get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404), s.getChange(changeRollback))
 	huma.Register(api, route.Get("list-generations", "/v1/views/{view}/generations", "views", "List the generations in each sink", 404), s.listGenerations)
 }
 

@@ -25,8 +25,7 @@ type verifyInput struct {
 }
 
 func (s *viewRoutes) registerVerify(api huma.API) {
-	start := route.Get("start-verify", "/v1/views/{view}/verify", "views", "Compare the documents in all sinks with what they should be", 404, 409, 501)
-	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
+	start := route.Start("start-verify", "/v1/views/{view}/verify", "views", "Compare the documents in all sinks with what they should be", 404, 409, 501)
 	huma.Register(api, start, s.startVerify)
 	stop := route.Get("stop-verify", "/v1/views/{view}/verify", "views", "Stop the running comparison", 404)
 	stop.Method = http.MethodDelete

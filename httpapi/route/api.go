@@ -48,6 +48,13 @@ func Get(id, path, tag, summary string, errors ...int) huma.Operation {
 	}
 }
 
+// Start is like Get, for a POST that starts work and answers 202.
+func Start(id, path, tag, summary string, errors ...int) huma.Operation {
+	op := Get(id, path, tag, summary, errors...)
+	op.Method, op.DefaultStatus = http.MethodPost, http.StatusAccepted
+	return op
+}
+
 // NotFound answers requests that match no route: with 405 if the path exists for other methods, else with 404.
 func NotFound(mux *http.ServeMux) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
