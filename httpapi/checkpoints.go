@@ -51,12 +51,12 @@ func noArchive() *route.Problem {
 }
 
 func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[checkpointsBody], error) {
-	if s.keeper == nil {
+	if s.parts.Checkpoints == nil {
 		return nil, noArchive()
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.MaxWait)
 	defer cancel()
-	list, err := s.keeper.List(ctx)
+	list, err := s.parts.Checkpoints.List(ctx)
 	if err != nil {
 		s.log.Warn("mirror checkpoints not listed", "error", err)
 		return nil, route.NewProblem(route.CodeUnavailable, "the archive cannot be read now; see the log").RetryAfter(time.Second)
@@ -72,13 +72,13 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[ch
 }
 
 func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpointBody], error) {
-	if s.keeper == nil {
+	if s.parts.Checkpoints == nil {
 		return nil, noArchive()
 	}
 	j, started := s.jobs.start(jobPlan{
 		kind: kindCheckpoint, subject: mirrorSubject, unit: "bytes",
 		run: func(ctx context.Context, j *job) error {
-			stored, err := s.keeper.Make(ctx, j.progress)
+			stored, err := s.parts.Checkpoints.Make(ctx, j.progress)
 			if err == nil {
 				status := wire.CheckpointStatusOf(stored.Manifest)
 				j.change(func(any) any { return &status })
@@ -94,10 +94,10 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpoin
 
 // checkpoints returns what is known about the copies, or nil if no archive is configured.
 func (s *Server) checkpoints() *wire.CheckpointsStatus {
-	if s.keeper == nil {
+	if s.parts.Checkpoints == nil {
 		return nil
 	}
-	k := s.keeper.Status()
+	k := s.parts.Checkpoints.Status()
 	status := &wire.CheckpointsStatus{Error: k.Error}
 	if k.Last != nil {
 		last := wire.CheckpointStatusOf(k.Last)

@@ -130,10 +130,10 @@ func (s *Server) notReadable() []string {
 // silentSinks returns the sinks that do not answer reads.
 func (s *Server) silentSinks() map[string]bool {
 	silent := map[string]bool{}
-	if s.sinks == nil {
+	if s.parts.Sinks == nil {
 		return silent
 	}
-	for _, status := range s.sinks() {
+	for _, status := range s.parts.Sinks() {
 		silent[status.Sink] = status.Circuit.Reads != sink.CircuitClosed
 	}
 	return silent

@@ -41,7 +41,7 @@ func (s *Server) NotReady(forReads bool) []string {
 }
 
 // Metrics returns Parts.Metrics.
-func (s *Server) Metrics() prometheus.Gatherer { return s.registry }
+func (s *Server) Metrics() prometheus.Gatherer { return s.parts.Metrics }
 
 // runOnNode is Run for a server without a port of its own.
 func (s *Server) runOnNode(ctx context.Context) error {

@@ -16,17 +16,15 @@ type Objects struct {
 	Kept func() []wire.KeptBacklog
 }
 
-// allObjects returns a function that returns the fixed objects and the present ones of Parts.Objects.
+// allObjects returns a function that returns the present objects of Parts.Objects, with Parts.Streams first.
 func (p *Parts) allObjects() func() Objects {
-	fixed, changing := Objects{Streams: p.Streams, Queues: p.Queues, ExistingRows: p.ExistingRows}, p.Objects
+	fixed, changing := p.Streams, p.Objects
 	if changing == nil {
-		return func() Objects { return fixed }
+		return func() Objects { return Objects{Streams: fixed} }
 	}
 	return func() Objects {
 		now := changing()
-		return Objects{
-			Streams: slices.Concat(fixed.Streams, now.Streams), Queues: slices.Concat(fixed.Queues, now.Queues),
-			ExistingRows: slices.Concat(fixed.ExistingRows, now.ExistingRows), Kept: now.Kept,
-		}
+		now.Streams = slices.Concat(fixed, now.Streams)
+		return now
 	}
 }

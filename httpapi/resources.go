@@ -13,18 +13,18 @@ import (
 // disks returns the stores that wait for their disk.
 func (s *Server) disks() []disk.Waiting {
 	waiting := []disk.Waiting{}
-	if s.waitingDisks == nil {
+	if s.parts.Disks == nil {
 		return waiting
 	}
-	return append(waiting, s.waitingDisks()...)
+	return append(waiting, s.parts.Disks()...)
 }
 
 // slot returns what the source keeps for the slot, or nil if that is not known.
 func (s *Server) slot() *wire.SlotStatus {
-	if s.slotStatus == nil {
+	if s.parts.Slot == nil {
 		return nil
 	}
-	return s.slotStatus()
+	return s.parts.Slot()
 }
 
 // resourceMetrics returns the gauges of disks and slot, which are read at each scrape.

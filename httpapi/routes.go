@@ -42,7 +42,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		s.registerConsumers, (&existingRoutes{log: s.log, objects: s.objects}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,
-		s.registerArchive, outageRoutes{s.outages}.register,
+		s.registerArchive, outageRoutes{s.parts.Outages}.register,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
 		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register,
 	} {

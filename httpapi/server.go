@@ -90,12 +90,8 @@ type Parts struct {
 	EventStore *eventstore.Store
 	// Folds computes the rows of folds. Optional, as Verify is.
 	Folds *folds.Set
-	// Queues leases events to workers. Optional.
-	Queues Queues
-	// ExistingRows send the rows of tables to relays and queues. Optional.
-	ExistingRows ExistingRows
 	// Objects returns the projectors, queues and senders that can change while the server runs. It is called for each
-	// request that needs them, and must not block. They follow Streams, Queues and ExistingRows. Optional.
+	// request that needs them, and must not block. The projectors follow Streams. Optional.
 	Objects func() Objects
 	// Processes reads and controls the instances of processes. Optional.
 	Processes Processes
@@ -125,50 +121,34 @@ type Parts struct {
 
 // Server is the API.
 type Server struct {
-	cfg      *route.Config
-	views    *reads.Views
-	source   reads.Source
-	journal  *journal.Journal
-	mirror   *mirror.Mirror
-	letters  *deadletter.Store
-	load     func() wire.LoadStatus
-	warnings func() []string
-
-	preparation func() *wire.Preparation
-	withheld    func() []string // see Parts.WithheldClaims
-	outages     Outages
-
-	recoveries func() []wire.Recovery
-
-	lobby *Lobby
-	sinks func() []projectors.SinkStatus
-	log   *slog.Logger
+	cfg     *route.Config
+	parts   Parts // without Views, which change
+	views   *reads.Views
+	source  reads.Source
+	journal *journal.Journal
+	mirror  *mirror.Mirror
+	letters *deadletter.Store
+	log     *slog.Logger
 
 	consumers    *consumers.Set
 	objects      func() Objects
 	eventStreams chan struct{} // has an element for each open stream
 
-	reads        *reads.Service
-	gate         *route.Gate     // on a node, the Port has the gate in use
-	ending       context.Context // ends when the server begins to stop, which ends all waits
-	end          context.CancelFunc
-	jobs         *jobs
-	watch        watch
-	live         *statusFeed
-	personal     func(*row.Schema) []string
-	archiver     Archiver
-	changes      *changeRoutes
-	keeper       *copies.Keeper
-	alert        *deadletter.Alert
-	waitingDisks func() []disk.Waiting
-	slotStatus   func() *wire.SlotStatus
-	node         Node          // nil without a cluster
-	handlers     *handlerGroup // only on a node
-	registry     *prometheus.Registry
-	handler      http.Handler
-	strangers    route.Strangers
-	started      time.Time
-	address      atomic.Pointer[net.Addr]
+	reads     *reads.Service
+	gate      *route.Gate     // on a node, the Port has the gate in use
+	ending    context.Context // ends when the server begins to stop, which ends all waits
+	end       context.CancelFunc
+	jobs      *jobs
+	watch     watch
+	live      *statusFeed
+	personal  func(*row.Schema) []string
+	changes   *changeRoutes
+	node      Node          // nil without a cluster
+	handlers  *handlerGroup // only on a node
+	handler   http.Handler
+	strangers route.Strangers
+	started   time.Time
+	address   atomic.Pointer[net.Addr]
 }
 
 // New makes the API. It does no I/O.
@@ -178,14 +158,13 @@ func New(cfg route.Config, parts Parts, log *slog.Logger) (*Server, error) {
 	}
 	cfg = cfg.WithDefaults()
 	s := &Server{
-		cfg: &cfg, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror, gate: route.NewGate(&cfg, log, nil),
-		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
+		cfg: &cfg, parts: parts, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror, letters: parts.Letters,
+		consumers: parts.Consumers, node: parts.Node, objects: parts.allObjects(), log: log, gate: route.NewGate(&cfg, log, nil),
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
-		keeper: parts.Checkpoints, alert: parts.Alert, objects: parts.allObjects(), started: time.Now(),
-		lobby: parts.Lobby, outages: parts.Outages, recoveries: parts.Recoveries, waitingDisks: parts.Disks, slotStatus: parts.Slot,
-		strangers: route.Strangers{Idle: route.StrangerIdleTimeout},
+		started: time.Now(), strangers: route.Strangers{Idle: route.StrangerIdleTimeout},
 	}
-	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
+	s.parts.Views = nil
+	if s.node != nil {
 		s.handlers = newHandlerGroup(context.Background())
 	}
 	s.changes = &changeRoutes{changes: parts.Changes, jobs: s.jobs, log: log}
@@ -197,7 +176,6 @@ func New(cfg route.Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if s.personal = parts.Personal; s.personal == nil {
 		s.personal = func(*row.Schema) []string { return nil }
 	}
-	s.withheld, s.preparation = parts.WithheldClaims, parts.Preparation
 	s.reads = reads.New(s.cfg, s.readParts(&parts), log)
 	s.views = s.reads.Views()
 	for _, v := range parts.Views {
@@ -263,8 +241,8 @@ func (s *Server) Run(ctx context.Context) error {
 	if s.node != nil {
 		return s.runOnNode(ctx)
 	}
-	if s.lobby != nil {
-		return s.lobby.run(ctx, s)
+	if s.parts.Lobby != nil {
+		return s.parts.Lobby.run(ctx, s)
 	}
 	listener, err := s.cfg.OpenListener(ctx, s.log)
 	if err != nil {

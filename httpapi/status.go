@@ -37,31 +37,31 @@ func (s *Server) Status() wire.Status {
 		Mirror: wire.MirrorStatus{Offset: progress.Offset, LSN: progress.LSN.String()},
 		Frozen: s.views.Frozen(), Checkpoints: s.checkpoints(), Disks: s.disks(),
 	}
-	if s.archiver != nil {
-		archived := wire.ArchiveStatusOf(s.archiver.Status())
+	if s.parts.Archive != nil {
+		archived := wire.ArchiveStatusOf(s.parts.Archive.Status())
 		status.Journal.Archive = &archived
 	}
-	if s.load != nil {
-		status.Load = s.load()
+	if s.parts.Load != nil {
+		status.Load = s.parts.Load()
 	}
-	if s.outages != nil {
-		status.Source.Outage = s.outages.Outage()
+	if s.parts.Outages != nil {
+		status.Source.Outage = s.parts.Outages.Outage()
 	}
-	if s.recoveries != nil {
-		status.Recoveries = s.recoveries()
+	if s.parts.Recoveries != nil {
+		status.Recoveries = s.parts.Recoveries()
 	}
-	if s.withheld != nil {
-		status.WithheldClaims = s.withheld()
+	if s.parts.WithheldClaims != nil {
+		status.WithheldClaims = s.parts.WithheldClaims()
 	}
-	if s.preparation != nil {
-		status.Preparation = s.preparation()
+	if s.parts.Preparation != nil {
+		status.Preparation = s.parts.Preparation()
 	}
-	if s.warnings != nil {
-		status.Warnings = s.warnings()
+	if s.parts.Warnings != nil {
+		status.Warnings = s.parts.Warnings()
 	}
 	status.Sinks = []projectors.SinkStatus{}
-	if s.sinks != nil {
-		status.Sinks = s.sinks()
+	if s.parts.Sinks != nil {
+		status.Sinks = s.parts.Sinks()
 	}
 	status.Jobs = s.Jobs()
 	if r := s.watch.reading(kindLoad, loadSubject); status.Load.Loading {
@@ -75,8 +75,8 @@ func (s *Server) Status() wire.Status {
 	if kept := s.objects().Kept; kept != nil {
 		status.Kept = kept()
 	}
-	if s.alert != nil {
-		told := wire.AlertStatus(s.alert.Status())
+	if s.parts.Alert != nil {
+		told := wire.AlertStatus(s.parts.Alert.Status())
 		status.Alert = &told
 	}
 	return status

@@ -85,8 +85,8 @@ func (w *watch) look(s *Server) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := map[jobName]bool{}
-	if s.load != nil {
-		if l := s.load(); l.Loading {
+	if s.parts.Load != nil {
+		if l := s.parts.Load(); l.Loading {
 			now[w.see(kindLoad, loadSubject, "rows", l.Rows, l.Total)] = true
 		}
 	}
