@@ -116,8 +116,7 @@ func (s *asofRoutes) asofPlan(plan *asof.Plan) jobPlan {
 			if err := s.views.Put(v); err != nil {
 				return err
 			}
-			status := wire.FrozenStatusOf(&made.Record)
-			detail.result, detail.checkpoint = &status, made.Checkpoint
+			detail.result, detail.checkpoint = new(wire.FrozenStatusOf(&made.Record)), made.Checkpoint
 			j.change(func(any) any { return detail })
 			return nil
 		},

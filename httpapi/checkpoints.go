@@ -80,8 +80,7 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpoin
 		run: func(ctx context.Context, j *job) error {
 			stored, err := s.parts.Checkpoints.Make(ctx, j.progress)
 			if err == nil {
-				status := wire.CheckpointStatusOf(stored.Manifest)
-				j.change(func(any) any { return &status })
+				j.change(func(any) any { return new(wire.CheckpointStatusOf(stored.Manifest)) })
 			}
 			return err
 		},
@@ -100,8 +99,7 @@ func (s *Server) checkpoints() *wire.CheckpointsStatus {
 	k := s.parts.Checkpoints.Status()
 	status := &wire.CheckpointsStatus{Error: k.Error}
 	if k.Last != nil {
-		last := wire.CheckpointStatusOf(k.Last)
-		status.Last = &last
+		status.Last = new(wire.CheckpointStatusOf(k.Last))
 	}
 	return status
 }

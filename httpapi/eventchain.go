@@ -212,8 +212,7 @@ func (c *chain) body() eventChainBody {
 		From: strconv.FormatUint(uint64(c.from), 10), To: strconv.FormatUint(uint64(c.to), 10), Complete: c.complete,
 	}}
 	for i := range c.found {
-		relation := c.known[c.found[i].ID]
-		relation = cmp.Or(relation, relationCorrelated)
+		relation := cmp.Or(c.known[c.found[i].ID], relationCorrelated)
 		b.Events = append(b.Events, eventLink{Relation: relation, Event: c.found[i].AppendJSON(nil)})
 	}
 	return b

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -110,6 +111,9 @@ func (s *eventRoutes) registerEvents(api huma.API) {
 	huma.Register(api, op, s.listEvents)
 }
 
+// noWait is the default of wait= on the routes that do not use http.wait.
+const noWait = "0s"
+
 // eventsPageBytes bounds a page, in bytes of JSON; a page has at least one event.
 const eventsPageBytes = 4 << 20
 
@@ -118,11 +122,9 @@ func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsO
 	if err != nil {
 		return nil, err
 	}
-	wait := time.Duration(0)
-	if in.Wait != "" {
-		if wait, err = s.cfg.ReadWait(in.Wait); err != nil {
-			return nil, err
-		}
+	wait, err := s.cfg.ReadWait(cmp.Or(in.Wait, noWait))
+	if err != nil {
+		return nil, err
 	}
 	feed, err := s.feed(ctx, &in.EventsFilter)
 	if err != nil {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -36,12 +37,9 @@ func (s *letterRoutes) registerLetterChanges(api huma.API) {
 }
 
 func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*response[changesBody], error) {
-	wait := time.Duration(0)
-	var err error
-	if in.Wait != "" {
-		if wait, err = s.cfg.ReadWait(in.Wait); err != nil {
-			return nil, err
-		}
+	wait, err := s.cfg.ReadWait(cmp.Or(in.Wait, noWait))
+	if err != nil {
+		return nil, err
 	}
 	after, known, err := s.changesAfter(in.After)
 	if err == nil && in.After == "" {

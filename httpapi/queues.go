@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -102,11 +103,9 @@ func (r *queueRoutes) pull(ctx context.Context, in *pullInput) (*pullOutput, err
 	if err != nil {
 		return nil, err
 	}
-	var wait time.Duration
-	if in.Wait != "" {
-		if wait, err = r.cfg.ReadWait(in.Wait); err != nil {
-			return nil, err
-		}
+	wait, err := r.cfg.ReadWait(cmp.Or(in.Wait, noWait))
+	if err != nil {
+		return nil, err
 	}
 	out, deadline := &pullOutput{}, time.Now().Add(wait)
 	for again := true; again && err == nil; {

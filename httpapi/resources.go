@@ -30,18 +30,14 @@ func (s *Server) slot() *wire.SlotStatus {
 // resourceMetrics returns the gauges of disks and slot, which are read at each scrape.
 func (s *Server) resourceMetrics() []prometheus.Collector {
 	return []prometheus.Collector{
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "lanternist_disk_waiting_seconds", Help: "For how long a store has been waiting for room on its disk, or for a file descriptor; 0 when none does.",
-		}, func() float64 {
+		route.NewGauge("lanternist_disk_waiting_seconds", "For how long a store has been waiting for room on its disk, or for a file descriptor; 0 when none does.", func() float64 {
 			longest := 0.0
 			for _, w := range s.disks() {
 				longest = max(longest, time.Since(w.Since).Seconds())
 			}
 			return longest
 		}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "lanternist_slot_retained_bytes", Help: "Bytes of log that the source keeps for the slot.",
-		}, func() float64 {
+		route.NewGauge("lanternist_slot_retained_bytes", "Bytes of log that the source keeps for the slot.", func() float64 {
 			if slot := s.slot(); slot != nil {
 				return float64(slot.RetainedBytes)
 			}
@@ -53,9 +49,7 @@ func (s *Server) resourceMetrics() []prometheus.Collector {
 			}
 			return 0
 		}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "lanternist_slot_holder_seconds", Help: "Age of the oldest open transaction that makes the source keep its log; 0 when there is none older than ten seconds.",
-		}, func() float64 {
+		route.NewGauge("lanternist_slot_holder_seconds", "Age of the oldest open transaction that makes the source keep its log; 0 when there is none older than ten seconds.", func() float64 {
 			if slot := s.slot(); slot != nil && slot.Holder != nil {
 				return slot.Holder.Seconds
 			}

@@ -38,8 +38,7 @@ func (s *Server) Status() wire.Status {
 		Frozen: s.views.Frozen(), Checkpoints: s.checkpoints(), Disks: s.disks(),
 	}
 	if s.parts.Archive != nil {
-		archived := wire.ArchiveStatusOf(s.parts.Archive.Status())
-		status.Journal.Archive = &archived
+		status.Journal.Archive = new(wire.ArchiveStatusOf(s.parts.Archive.Status()))
 	}
 	if s.parts.Load != nil {
 		status.Load = s.parts.Load()
@@ -76,8 +75,7 @@ func (s *Server) Status() wire.Status {
 		status.Kept = kept()
 	}
 	if s.parts.Alert != nil {
-		told := wire.AlertStatus(s.parts.Alert.Status())
-		status.Alert = &told
+		status.Alert = new(wire.AlertStatus(s.parts.Alert.Status()))
 	}
 	return status
 }

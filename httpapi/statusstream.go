@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // The rates are sampled every second, and kept for ten minutes.
@@ -59,16 +60,10 @@ func newStatusFeed(s *Server, events func() uint64) *statusFeed {
 
 // run publishes a frame every second until ctx ends.
 func (f *statusFeed) run(ctx context.Context) {
-	tick := time.NewTicker(sampleEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			f.tick(time.Now())
-		case <-ctx.Done():
-			return
-		}
-	}
+	_ = backoff.Every(ctx, sampleEvery, func() error { // it fails only with the end of ctx
+		f.tick(time.Now())
+		return nil
+	})
 }
 
 func (f *statusFeed) tick(now time.Time) {

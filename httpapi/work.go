@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/httpapi/wire"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -68,16 +69,10 @@ const watchEvery = time.Second
 
 // run reads the progress of other components until the context is done.
 func (w *watch) run(ctx context.Context, s *Server) {
-	tick := time.NewTicker(watchEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			w.look(s)
-		case <-ctx.Done():
-			return
-		}
-	}
+	_ = backoff.Every(ctx, watchEvery, func() error { // it fails only with the end of ctx
+		w.look(s)
+		return nil
+	})
 }
 
 // look reads the progress of all other components now.

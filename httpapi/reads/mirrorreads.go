@@ -133,7 +133,7 @@ func (r *mirrorRead) read(ctx, waiting context.Context) (readResult, error) {
 		got.docs, err = r.readSink(ctx, got.pos)
 		return got, err
 	}
-	if !pending.isUsable() { // the sink is slow or unavailable, or has refused a document
+	if !isClosed(pending.usable) { // the sink is slow or unavailable, or has refused a document
 		if composed, err := r.await(ctx, waiting, false, pending.usable); err == nil {
 			return composed, nil
 		}

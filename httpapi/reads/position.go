@@ -1,7 +1,6 @@
 package reads
 
 import (
-	"iter"
 	"strconv"
 	"time"
 
@@ -43,15 +42,6 @@ func (p position) headers() PositionHeaders {
 	}
 }
 
-func (h PositionHeaders) all() iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		_ = yield("Lanternist-Position", h.Position) &&
-			yield("Lanternist-Offset", h.Offset) &&
-			yield("Lanternist-Staleness-Ms", h.Staleness) &&
-			(h.AsOf == "" || yield("Lanternist-As-Of", h.AsOf))
-	}
-}
-
 // problem returns a problem with the headers of the position.
 func (p position) problem(code route.Code, format string, args ...any) *route.Problem {
 	return p.addTo(route.NewProblem(code, format, args...))
@@ -59,8 +49,12 @@ func (p position) problem(code route.Code, format string, args ...any) *route.Pr
 
 // addTo adds the headers of the position to a problem.
 func (p position) addTo(refusal *route.Problem) *route.Problem {
-	for name, value := range p.headers().all() {
-		refusal.GetHeaders().Set(name, value)
+	h, to := p.headers(), refusal.GetHeaders()
+	to.Set("Lanternist-Position", h.Position)
+	to.Set("Lanternist-Offset", h.Offset)
+	to.Set("Lanternist-Staleness-Ms", h.Staleness)
+	if h.AsOf != "" {
+		to.Set("Lanternist-As-Of", h.AsOf)
 	}
 	return refusal
 }

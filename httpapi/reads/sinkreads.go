@@ -74,16 +74,6 @@ func (s *sinkReads) start(read sinkRead, pos position) *pendingRead {
 	return p
 }
 
-// isUsable reports whether the sink has answered.
-func (p *pendingRead) isUsable() bool {
-	select {
-	case <-p.usable:
-		return true
-	default:
-		return false
-	}
-}
-
 // stop cancels the reads and waits for their end. No request may be running.
 func (s *sinkReads) stop() {
 	s.cancel()

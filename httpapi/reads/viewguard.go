@@ -139,10 +139,7 @@ func (r *viewReader) checkAge(ctx context.Context, p Projector) error {
 
 // checkMirror is checkAge for documents that are composed from the mirror.
 func (r *viewReader) checkMirror(ctx context.Context) error {
-	return r.checkPosition(ctx, r.projector(), func() pglogrepl.LSN {
-		progress, _ := r.views.mirror.Progress()
-		return progress.LSN
-	})
+	return r.checkPosition(ctx, r.projector(), r.views.mirroredLSN)
 }
 
 func (r *viewReader) checkPosition(ctx context.Context, p Projector, lsn func() pglogrepl.LSN) error {

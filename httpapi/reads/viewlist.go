@@ -138,8 +138,7 @@ func entryOf(v *View) viewEntry {
 		}
 	}
 	if f := v.Frozen(); f != nil {
-		status := wire.FrozenStatusOf(&f.view.Record)
-		e.AsOf = &status
+		e.AsOf = new(wire.FrozenStatusOf(&f.view.Record))
 	}
 	e.Fields = appendFields(e.Fields, v.Definition.Fields())
 	return e
