@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,7 @@ func Dump(ctx context.Context, w io.Writer, log Log, schemas Schemas, opts DumpO
 		d.printf("%-10s %-27s %-23s %-10s %6s %7s %9s\n", "BATCH", "APPENDED", "COMMIT LSN", "LAST XID", "PARTS", "EVENTS", "BYTES")
 	}
 	var damage error
-	for sequence := from; sequence <= to && last != 0; sequence++ {
+	for sequence := from; sequence <= to && last != 0 && d.err == nil; sequence++ {
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("dump journal: %w", err)
 		}
@@ -45,15 +46,9 @@ func Dump(ctx context.Context, w io.Writer, log Log, schemas Schemas, opts DumpO
 			damage = errors.Join(damage, fmt.Errorf("batch %d: %w", sequence, err))
 			d.damaged(sequence, err)
 		}
-		if d.err != nil {
-			return fmt.Errorf("dump journal: %w", d.err)
-		}
 	}
-	if d.err != nil {
-		return fmt.Errorf("dump journal: %w", d.err)
-	}
-	if damage != nil {
-		return fmt.Errorf("dump journal: %w", damage)
+	if err := cmp.Or(d.err, damage); err != nil {
+		return fmt.Errorf("dump journal: %w", err)
 	}
 	return nil
 }

@@ -2,7 +2,9 @@ package journal
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -87,32 +89,9 @@ func DecodeEntry(b []byte, schemas Schemas) (*Batch, error) { return decodeBatch
 
 // ParseID reads an identity as String prints it.
 func ParseID(s string) (id ID, err error) {
-	var parts [5]string
-	if len(s) != 36 || s[8] != '-' || s[13] != '-' || s[18] != '-' || s[23] != '-' {
-		return id, fmt.Errorf("%q is not a journal's identity", s)
-	}
-	parts = [5]string{s[:8], s[9:13], s[14:18], s[19:23], s[24:]}
-	at := 0
-	for _, p := range parts {
-		for i := 0; i < len(p); i += 2 {
-			high, low := fromHex(p[i]), fromHex(p[i+1])
-			if high > 15 || low > 15 {
-				return ID{}, fmt.Errorf("%q is not a journal's identity", s)
-			}
-			id[at] = high<<4 | low
-			at++
-		}
+	raw, err := hex.DecodeString(strings.ReplaceAll(s, "-", ""))
+	if copy(id[:], raw); err != nil || id.String() != s {
+		return ID{}, fmt.Errorf("%q is not a journal's identity", s)
 	}
 	return id, nil
-}
-
-// fromHex returns the value of a lowercase hexadecimal digit, or a value over 15 for any other byte.
-func fromHex(c byte) byte {
-	switch {
-	case c >= '0' && c <= '9':
-		return c - '0'
-	case c >= 'a' && c <= 'f':
-		return c - 'a' + 10
-	}
-	return 255
 }

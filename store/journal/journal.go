@@ -177,13 +177,11 @@ func (j *Journal) Stats(ctx context.Context) Stats {
 	}
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	s := Stats{
+	return Stats{
 		First: j.first.sequence, Last: j.head.sequence, Bytes: int64(j.head.end() - j.first.position),
 		Stored: stored, Oldest: j.first.time(), Cached: j.recent.bytes, Blocked: j.blocked,
-		Readers: make(map[string]event.Offset, len(j.readers)),
+		Readers: maps.Clone(j.readers),
 	}
-	maps.Copy(s.Readers, j.readers)
-	return s
 }
 
 // Close closes the journal and its engine. Readers that wait in Next get ErrClosed.

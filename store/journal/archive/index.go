@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"sort"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/jsonrecord"
@@ -50,16 +51,7 @@ func (x *index) last() *journal.Entry { return &x.places[len(x.places)-1].ending
 
 // block returns the number of the block that holds a sequence.
 func (x *index) block(sequence uint64) int {
-	low, high := 0, len(x.places)
-	for low < high {
-		middle := (low + high) / 2
-		if x.places[middle].last() < sequence {
-			low = middle + 1
-		} else {
-			high = middle
-		}
-	}
-	return low
+	return sort.Search(len(x.places), func(i int) bool { return x.places[i].last() >= sequence })
 }
 
 // appendPlace appends a block's part of the index.

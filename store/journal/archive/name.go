@@ -2,7 +2,6 @@ package archive
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/store/journal"
@@ -24,18 +23,7 @@ func nameOf(id journal.ID, first, last uint64) string {
 
 // parseName reads the range from the name of a file; false when it is not one of a journal's files.
 func parseName(id journal.ID, name string) (first, last uint64, ok bool) {
-	base, found := strings.CutPrefix(name, folder(id))
-	if !found {
-		return 0, 0, false
-	}
-	if base, found = strings.CutSuffix(base, suffix); !found || len(base) != 33 || base[16] != '-' {
-		return 0, 0, false
-	}
-	first, err := strconv.ParseUint(base[:16], 16, 64)
-	if err != nil {
-		return 0, 0, false
-	}
-	last, err = strconv.ParseUint(base[17:], 16, 64)
+	_, err := fmt.Sscanf(strings.TrimPrefix(name, folder(id)), "%x-%x", &first, &last)
 	if err != nil || first == 0 || last < first || nameOf(id, first, last) != name {
 		return 0, 0, false
 	}

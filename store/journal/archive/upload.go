@@ -126,13 +126,7 @@ func (r *Archiver) adopt(ctx context.Context, store *blob.Bucket, f *file) (int6
 func (a *Archive) add(f *file, alone, beginning bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	l := a.files.Load()
-	if alone {
-		l = l.with(f, true, beginning)
-	} else {
-		l = l.with(f, false, false)
-	}
-	a.files.Store(l)
+	a.files.Store(a.files.Load().with(f, alone, beginning))
 }
 
 var _ journal.Archive = (*Archive)(nil)
