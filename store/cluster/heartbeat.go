@@ -15,25 +15,20 @@ func (m *Member) sendHeartbeats(ctx context.Context) {
 	if m.Self().Alone {
 		interval = m.times.beat()
 	}
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for answered := true; ; {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	answered := true
+	_ = backoff.Every(ctx, interval, func() error { // it fails only with the end of ctx
 		err := m.step(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return
+			return ctx.Err()
 		case err != nil && answered:
 			m.log.Warn("heartbeat not acknowledged, trying again", "error", err)
 		case err == nil && !answered:
 			m.log.Info("heartbeats are acknowledged again")
 		}
 		answered = err == nil
-	}
+		return nil
+	})
 }
 
 // step sends a heartbeat if one is due, and otherwise reads the roster.

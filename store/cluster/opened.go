@@ -59,3 +59,30 @@ func (o Opened) JournalWriter() (Duty, error) {
 	}
 	return d, err
 }
+
+// ControlWriter has the writing methods of a control store. The function stores changes under the store's fence.
+type ControlWriter func(context.Context, []control.Op) error
+
+// Put implements control.Store.
+func (w ControlWriter) Put(ctx context.Context, key string, value []byte) error {
+	if err := w(ctx, []control.Op{{Key: key, Value: value}}); err != nil {
+		return fmt.Errorf("put control %q: %w", key, err)
+	}
+	return nil
+}
+
+// Delete implements control.Store.
+func (w ControlWriter) Delete(ctx context.Context, key string) error {
+	if err := w(ctx, []control.Op{{Key: key, Delete: true}}); err != nil {
+		return fmt.Errorf("delete control %q: %w", key, err)
+	}
+	return nil
+}
+
+// Apply implements control.Batcher.
+func (w ControlWriter) Apply(ctx context.Context, ops []control.Op) error {
+	if err := w(ctx, ops); err != nil {
+		return fmt.Errorf("change control: %w", err)
+	}
+	return nil
+}

@@ -2,30 +2,25 @@ package cluster
 
 import (
 	"context"
-	"time"
+
+	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // tidy releases duties that this process holds without a lease, and forgets nodes that have been silent for long. Such a
 // duty is left by a Swap that took effect late, a canceled Campaign or a failed Release.
 func (m *Member) tidy(ctx context.Context) {
-	ticker := time.NewTicker(m.times.beat())
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	_ = backoff.Every(ctx, m.times.beat(), func() error { // it fails only with the end of ctx
 		duties, nodes := m.leftovers()
 		for _, d := range duties {
 			if err := m.release(ctx, d, ""); err != nil {
-				return // release fails only when ctx has ended
+				return err
 			}
 		}
 		for _, name := range nodes {
 			m.forget(ctx, name)
 		}
-	}
+		return nil
+	})
 }
 
 func (m *Member) leftovers() (duties []Duty, nodes []string) {

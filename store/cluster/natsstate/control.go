@@ -31,12 +31,17 @@ func (s *State) newStore(fence cluster.Fence) store {
 func (s store) repeat(ctx context.Context, do request) error { return s.state.repeat(ctx, s.Life, do) }
 
 // controlStore implements control.Store, control.Batcher and control.Lister.
-type controlStore struct{ store }
+type controlStore struct {
+	store
+	cluster.ControlWriter
+}
 
 // Control implements cluster.Backend. The servers limit an atomic batch to 1,000 changes. A larger Apply, or one of over
 // 64 MiB, is stored as several batches in order.
 func (s *State) Control(_ context.Context, fence cluster.Fence) (control.Store, error) {
-	return controlStore{s.newStore(fence)}, nil
+	c := controlStore{store: s.newStore(fence)}
+	c.ControlWriter = c.change
+	return c, nil
 }
 
 // Get implements control.Store.
@@ -54,31 +59,7 @@ func (s controlStore) Get(ctx context.Context, key string) (value []byte, found 
 	return value, found, nil
 }
 
-// Put implements control.Store.
-func (s controlStore) Put(ctx context.Context, key string, value []byte) error {
-	if err := s.change(ctx, control.Op{Key: key, Value: value}); err != nil {
-		return fmt.Errorf("put control %q: %w", key, err)
-	}
-	return nil
-}
-
-// Delete implements control.Store.
-func (s controlStore) Delete(ctx context.Context, key string) error {
-	if err := s.change(ctx, control.Op{Key: key, Delete: true}); err != nil {
-		return fmt.Errorf("delete control %q: %w", key, err)
-	}
-	return nil
-}
-
-// Apply implements control.Batcher.
-func (s controlStore) Apply(ctx context.Context, ops []control.Op) error {
-	if err := s.change(ctx, ops...); err != nil {
-		return fmt.Errorf("change control: %w", err)
-	}
-	return nil
-}
-
-func (s controlStore) change(ctx context.Context, ops ...control.Op) error {
+func (s controlStore) change(ctx context.Context, ops []control.Op) error {
 	if err := s.state.check(ops); err != nil {
 		return err
 	}

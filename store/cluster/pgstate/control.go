@@ -25,11 +25,14 @@ const (
 // controlStore implements control.Store, control.Batcher and control.Lister.
 type controlStore struct {
 	store
+	cluster.ControlWriter
 	turn chan struct{} // held by one change at a time, so that an append never waits for more than one
 }
 
 func (s *State) newControl(fence cluster.Fence) *controlStore {
-	return &controlStore{store: s.newStore(fence), turn: make(chan struct{}, 1)}
+	c := &controlStore{store: s.newStore(fence), turn: make(chan struct{}, 1)}
+	c.ControlWriter = c.change
+	return c
 }
 
 // Control implements cluster.Backend.
@@ -52,30 +55,6 @@ func (s *controlStore) Get(ctx context.Context, key string) (value []byte, found
 		return nil, false, fmt.Errorf("get control %q: %w", key, err)
 	}
 	return value, true, nil
-}
-
-// Put implements control.Store.
-func (s *controlStore) Put(ctx context.Context, key string, value []byte) error {
-	if err := s.change(ctx, []control.Op{{Key: key, Value: value}}); err != nil {
-		return fmt.Errorf("put control %q: %w", key, err)
-	}
-	return nil
-}
-
-// Delete implements control.Store.
-func (s *controlStore) Delete(ctx context.Context, key string) error {
-	if err := s.change(ctx, []control.Op{{Key: key, Delete: true}}); err != nil {
-		return fmt.Errorf("delete control %q: %w", key, err)
-	}
-	return nil
-}
-
-// Apply implements control.Batcher.
-func (s *controlStore) Apply(ctx context.Context, ops []control.Op) error {
-	if err := s.change(ctx, ops); err != nil {
-		return fmt.Errorf("change control: %w", err)
-	}
-	return nil
 }
 
 // change makes changes in one statement. Repeating it is safe, because each change sets or removes a key.
