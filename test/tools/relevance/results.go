@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 )
 
 // result is what one method achieved on one engine.
@@ -47,55 +46,34 @@ type results map[string]map[string]result
 
 // print writes a table of the scores, and one that compares each pair of engines.
 func (all results) print(out io.Writer, o options) error {
-	var scores, pairs []column
+	methodName := func(row int) string { return methods[row].name }
+	scores, pairs := make(grid, 1+len(methods)), make(grid, 1+len(methods))
+	scores.add("nDCG@10 (empty answers)", methodName)
+	pairs.add("first ten hits in common", methodName)
 	for i, engine := range o.engines {
-		scores = append(scores, column{engine, func(method string) string {
-			r, ran := all[engine][method]
+		scores.add(engine, func(row int) string {
+			r, ran := all[engine][methodName(row)]
 			if !ran {
 				return ""
 			}
 			return fmt.Sprintf("%.3f (%d)", r.score, r.empty())
-		}})
+		})
 		for _, other := range o.engines[i+1:] {
-			pairs = append(pairs, column{engine + ", " + other, func(method string) string {
-				a, ran := all[engine][method]
-				b, also := all[other][method]
+			pairs.add(engine+", "+other, func(row int) string {
+				a, ran := all[engine][methodName(row)]
+				b, also := all[other][methodName(row)]
 				if !ran || !also {
 					return ""
 				}
 				return fmt.Sprintf("%.1f%%", 100*common(a, b))
-			}})
+			})
 		}
 	}
-	w := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
-	fmt.Fprintf(w, "%s: %d queries\n", o.queries, len(all[o.engines[0]][methods[0].name].hits))
-	printTable(w, "nDCG@10 (empty answers)", scores)
-	printTable(w, "first ten hits in common", pairs)
-	return w.Flush()
-}
-
-// column is a column of a table that has a row for each method.
-type column struct {
-	title string
-	cell  func(method string) string // "" if the method did not run
-}
-
-// printTable leaves out the rows without a value, and a table without columns.
-func printTable(w io.Writer, title string, columns []column) {
-	if len(columns) == 0 {
-		return
+	isEmpty := func(row []string) bool { return strings.Join(row[1:], "") == "" }
+	tables := []grid{slices.DeleteFunc(scores, isEmpty)}
+	if len(o.engines) > 1 {
+		tables = append(tables, slices.DeleteFunc(pairs, isEmpty))
 	}
-	for _, c := range columns {
-		title += "\t" + c.title
-	}
-	fmt.Fprintf(w, "\n%s\n", title)
-	for _, m := range methods {
-		cells := ""
-		for _, c := range columns {
-			cells += "\t" + c.cell(m.name)
-		}
-		if strings.TrimSpace(cells) != "" {
-			fmt.Fprintln(w, m.name+cells)
-		}
-	}
+	fmt.Fprintf(out, "%s: %d queries\n", o.queries, len(all[o.engines[0]][methods[0].name].hits))
+	return printGrids(out, tables...)
 }
