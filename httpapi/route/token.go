@@ -42,7 +42,7 @@ func ParseToken(text string) (Token, error) {
 	}
 	if number, ok := strings.CutPrefix(place, "xid:"); ok {
 		xid, err := strconv.ParseUint(number, 10, 64)
-		if err != nil || xid == 0 || !isDigits(number) {
+		if err != nil || xid == 0 {
 			return Token{}, fmt.Errorf("transaction %q: %w", number, errToken)
 		}
 		t.XID = xid
@@ -82,12 +82,3 @@ func (t Token) String() string {
 var epochPattern = regexp.MustCompile(`^[0-9]{1,20}-[0-9]{1,10}$`)
 
 func validEpoch(epoch string) bool { return epochPattern.MatchString(epoch) }
-
-func isDigits(s string) bool {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return false
-		}
-	}
-	return s != ""
-}
