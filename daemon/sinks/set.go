@@ -1,7 +1,6 @@
 package sinks
 
 import (
-	"cmp"
 	"errors"
 	"log/slog"
 	"maps"
@@ -136,9 +135,15 @@ func (s *Set) Close() error {
 // AddSections copies the sinks that only the new configuration has to the running one. A sink that is in use
 // keeps its settings until a restart.
 func AddSections(running, next *config.Config) {
-	running.Elasticsearch = cmp.Or(running.Elasticsearch, next.Elasticsearch)
-	running.Redis = cmp.Or(running.Redis, next.Redis)
-	running.Postgres = cmp.Or(running.Postgres, next.Postgres)
+	if running.Elasticsearch == nil && next.Elasticsearch != nil {
+		running.Elasticsearch = next.Elasticsearch
+	}
+	if running.Redis == nil && next.Redis != nil {
+		running.Redis = next.Redis
+	}
+	if running.Postgres == nil && next.Postgres != nil {
+		running.Postgres = next.Postgres
+	}
 }
 
 // KeepSections gives a configuration just the sinks of an earlier one. Those that both have keep their newer settings.
