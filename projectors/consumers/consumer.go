@@ -3,13 +3,13 @@ package consumers
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
@@ -136,7 +136,7 @@ func (c *Consumer) cast(e event.Envelope) (event.Envelope, error) {
 	}
 	err := c.registry.Cast(&e, version)
 	if err != nil {
-		e.Metadata = withError(e.Metadata, castError{Version: version, Detail: err.Error()})
+		envelopes.SetMember(&e, "error", castError{Version: version, Detail: err.Error()})
 	}
 	return e, err
 }
@@ -175,18 +175,4 @@ func appendNotification(dst []byte, e *event.Envelope) []byte {
 type castError struct {
 	Version int    `json:"version"` // that was wanted; the event has the version that it was written in
 	Detail  string `json:"detail"`
-}
-
-// withError adds an error to metadata. It replaces a member of the same name.
-func withError(metadata json.RawMessage, failed castError) json.RawMessage {
-	members := map[string]json.RawMessage{}
-	if metadata != nil && json.Unmarshal(metadata, &members) != nil {
-		members = map[string]json.RawMessage{"metadata": metadata} // no object; it stays where it can be seen
-	}
-	text, _ := json.Marshal(failed) // a number and a text are always encoded
-	members["error"] = text
-	if all, err := json.Marshal(members); err == nil {
-		return all
-	}
-	return append(append(json.RawMessage(`{"error":`), text...), '}')
 }

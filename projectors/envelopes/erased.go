@@ -1,8 +1,6 @@
 package envelopes
 
 import (
-	"encoding/json"
-
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -22,13 +20,5 @@ func markErased(e *event.Envelope, ev *event.Event) {
 			names = append(names, c.Name)
 		}
 	}
-	members := map[string]json.RawMessage{}
-	if e.Metadata != nil && json.Unmarshal(e.Metadata, &members) != nil {
-		members = map[string]json.RawMessage{"metadata": e.Metadata}
-	}
-	list, _ := json.Marshal(names) // texts are always encoded
-	members[ErasedMember] = list
-	if text, err := json.Marshal(members); err == nil {
-		e.Metadata = text
-	}
+	SetMember(e, ErasedMember, names)
 }

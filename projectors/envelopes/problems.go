@@ -27,19 +27,11 @@ func (p *problems) add(e *event.Envelope, what string, cause error) {
 	p.counts[what]++
 	p.mu.Unlock()
 
-	members := map[string]json.RawMessage{}
-	if e.Metadata != nil && json.Unmarshal(e.Metadata, &members) != nil {
-		members = map[string]json.RawMessage{"metadata": e.Metadata}
-	}
 	var texts []string
-	if json.Unmarshal(members[ProblemsMember], &texts) != nil {
+	if json.Unmarshal(membersOf(e)[ProblemsMember], &texts) != nil {
 		texts = nil // there are none yet, or the application wrote something else there
 	}
-	list, _ := json.Marshal(append(texts, what+": "+cause.Error())) // texts are always encoded
-	members[ProblemsMember] = list
-	if text, err := json.Marshal(members); err == nil {
-		e.Metadata = text
-	}
+	SetMember(e, ProblemsMember, append(texts, what+": "+cause.Error()))
 }
 
 // Problems returns how many problems there have been since the translator was made, by what had them: events that could
