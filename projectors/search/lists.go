@@ -33,7 +33,7 @@ func (s *Store) byScoreAndID() []any {
 
 // listBody returns the parts that the requests of both lists have in common.
 func (s *Store) listBody() object {
-	return object{"size": query.ListSize, "_source": false, "track_total_hits": false, "track_scores": true, "sort": s.byScoreAndID()}
+	return object{"size": query.ListSize, "_source": false, "track_total_hits": false, "sort": s.byScoreAndID()}
 }
 
 func (a *searchAnswer) list() *query.Result {

@@ -47,12 +47,11 @@ func (s *Store) restrictedPage(ctx context.Context, p *plan) (*query.Result, err
 // document than the page has. It has a sort even without hits; see idField.
 func (s *Store) restrictedBody(p *plan) object {
 	body := object{
-		"size":         p.Query.Size,
-		"query":        s.restrictedQuery(p),
-		"sort":         append(p.sortBody(), s.byID(p)),
-		"track_scores": p.scored(),
-		"version":      true,
-		"timeout":      duration(s.client.cfg.Timeout),
+		"size":    p.Query.Size,
+		"query":   s.restrictedQuery(p),
+		"sort":    append(p.sortBody(), s.byID(p)),
+		"version": true,
+		"timeout": duration(s.client.cfg.Timeout),
 	}
 	if !p.Query.SinglePage {
 		body["size"] = p.Query.Size + 1

@@ -11,7 +11,12 @@ func constantScore(clause object, score float64) object {
 	return object{"constant_score": object{"filter": clause, "boost": score}}
 }
 
-func bestOf(clauses []object) object { return object{"dis_max": object{"queries": clauses}} }
+func bestOf(clauses []object) object {
+	if len(clauses) == 1 {
+		return clauses[0]
+	}
+	return object{"dis_max": object{"queries": clauses}}
+}
 
 // scoreClauses returns the clauses whose scores add up to the one that match.Score describes.
 func (p *plan) scoreClauses() []object {

@@ -143,7 +143,6 @@ func (s *Store) pageBody(p *plan, tiesByID bool) object {
 	}
 	if keys := s.totalOrder(p, tiesByID); len(keys) > 0 && !p.Query.NoHits {
 		body["sort"] = keys
-		body["track_scores"] = p.scored()
 	}
 	if p.Query.Numbered {
 		body["from"] = p.Query.Offset

@@ -24,6 +24,10 @@ const (
 	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
 )
 
+// firstLetters makes the server store the first one and two letters of spellings, after their mark. It uses them for a
+// prefix query by itself, so an index without them gets the same queries.
+var firstLetters = object{"min_chars": 2, "max_chars": 3}
+
 // Values of stateField.
 const (
 	statePending = "pending"
@@ -54,7 +58,7 @@ type termsReader struct {
 func (w *termsWriter) mapping() object {
 	props := properties{
 		"terms":     object{"type": "text", "analyzer": "whitespace", "similarity": "BM25"},
-		"spellings": object{"type": "text", "analyzer": "whitespace", "norms": false, "index_options": "docs"},
+		"spellings": object{"type": "text", "analyzer": "whitespace", "norms": false, "index_options": "docs", "index_prefixes": firstLetters},
 		"format":    object{"type": "byte", "index": false, "doc_values": false},
 		"fields":    object{"type": "text", "analyzer": "whitespace", "norms": false},
 	}

@@ -77,6 +77,9 @@ func leafClause(n *match.Node, marks []string, right int) object {
 			clauses[i] = spellingClause(n, ofSpellings, mark+n.Mark(), right)
 		}
 	}
+	if len(clauses) == 1 {
+		return clauses[0]
+	}
 	return object{"bool": object{"should": clauses}}
 }
 
