@@ -3,6 +3,7 @@ package match
 import "slices"
 
 // branchesMax limits the size of the result of Name.Above. An index reads the entries of a token each time it is named.
+// Branches that require no word yet may use as many again, because one that stops makes the whole result useless.
 const branchesMax = 12
 
 // Above returns a condition on the name's field that holds wherever the name scores more than some points. It may hold for
@@ -28,7 +29,7 @@ func (b *bounder) above(choices []Choice, points float64, narrow bool) *Node {
 	switch {
 	case Most(choices) <= points:
 		return nil
-	case points < 0 || b.branches == 0:
+	case points < 0 || narrow && b.branches <= 0 || b.branches <= -branchesMax:
 		return enough
 	}
 	b.branches--
