@@ -42,6 +42,7 @@ type Query struct {
 	Page        int  // the number of the page, from 1; it excludes Cursor
 	Highlight   bool // return the fragments in which the words were found
 	ExactTotal  bool // count all matches, however many
+	Approximate bool // Postgres may estimate the counts of more than 10,000 matches
 	SinglePage  bool // no further page is needed, so the answer has no cursor
 }
 
@@ -64,7 +65,9 @@ func WaitForVectors() Option { return set("vectors", "wait") }
 // Result is a page of what was found.
 type Result struct {
 	Total int64 `json:"total"`
-	Exact bool  `json:"exact"` // else there are at least Total
+	Exact bool  `json:"exact"` // else Total is a lower bound, or with Approximate an estimate
+	// Approximate reports that some counts of Total, Facets and Ranges are estimated from a sample.
+	Approximate bool `json:"approximate,omitempty"`
 	// Matched is set with Query.Typed. It is "all" if the hits have all words, "some" if no document has them all,
 	// and "hybrid" if the hits were also found by meaning.
 	Matched    string   `json:"matched"`
@@ -159,7 +162,9 @@ func (q *Query) addTo(query url.Values) {
 	for _, bounds := range q.Ranges {
 		query.Add("ranges", `"`+pathEscaper.Replace(bounds.Field)+`":`+strings.Join(bounds.Values, ","))
 	}
-	for name, on := range map[string]bool{"prefix": q.Prefix, "highlight": q.Highlight, "exact_total": q.ExactTotal, "single_page": q.SinglePage} {
+	for name, on := range map[string]bool{
+		"prefix": q.Prefix, "highlight": q.Highlight, "exact_total": q.ExactTotal, "approximate": q.Approximate, "single_page": q.SinglePage,
+	} {
 		if on {
 			query.Set(name, "true")
 		}

@@ -14,7 +14,7 @@ func TestSearchOfShop(t *testing.T) {
 	got, err := c.Search(t.Context(), "products", Query{
 		Typed: "red so", Prefix: true, Meaning: 0.5, Near: &Place{"place", 59.91, -0.0000001}, Within: 1500, Sort: "_distance",
 		Stats: []string{"price", "weight"}, Ranges: []Bounds{{"price", []string{"50"}}, {`a"b`, []string{"2025", "2026"}}},
-		IgnoreOwnFilter: []string{"price", "weight"}, Page: 2, Highlight: true, ExactTotal: true, SinglePage: true,
+		IgnoreOwnFilter: []string{"price", "weight"}, Page: 2, Highlight: true, ExactTotal: true, Approximate: true, SinglePage: true,
 		In: []string{"name", "brand.name"}, Boost: "sold",
 	}, After("0/1"), WaitForVectors())
 	want := &Result{
@@ -29,7 +29,7 @@ func TestSearchOfShop(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("result %+v, error %v; want %+v", got, err, want)
 	}
-	a.want("GET /v1/views/products/search?after=0%2F1&boost=sold&exact_total=true&highlight=true&ignore_own_filter=price%2Cweight" +
+	a.want("GET /v1/views/products/search?after=0%2F1&approximate=true&boost=sold&exact_total=true&highlight=true&ignore_own_filter=price%2Cweight" +
 		"&in=name%2Cbrand.name&meaning=0.5&near=place%3A59.91%2C-0.0000001&page=2&prefix=true&ranges=%22price%22%3A50&ranges=%22a%5C%22b%22%3A2025%2C2026" +
 		"&single_page=true&sort=_distance&stats=price%2Cweight&text=red+so&vectors=wait&within=1500m")
 }

@@ -56,6 +56,7 @@ var expectations = map[string]expectation{
 	"document":                             {valid: "42", empty: taken, quote: taken},
 	"documents":                            {valid: "true", wrong: "yes"},
 	"event_id":                             {valid: "e-1", empty: taken, quote: taken},
+	"approximate":                          {valid: "true", wrong: "roughly"},
 	"exact_total":                          {valid: "true", wrong: "all"},
 	"facet_size":                           {valid: "5", wrong: "few", empty: taken},
 	"facets":                               {valid: "status,id", empty: taken, twice: taken, quote: taken},

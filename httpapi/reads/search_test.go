@@ -28,11 +28,11 @@ func TestSearch(t *testing.T) {
 	}
 	params := url.Values{
 		"q": {"tea"}, "filter": {"status:paid"}, "sort": {"-id,_score"}, "facets": {"status,id"}, "facet_size": {"3"}, "size": {"7"},
-		"highlight": {"true"}, "exact_total": {"true"}, "after": {"0/20"},
+		"highlight": {"true"}, "exact_total": {"true"}, "approximate": {"true"}, "after": {"0/20"},
 	}
 	r := w.get("/v1/views/orders/search?"+params.Encode()).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch, "Lanternist-Offset", "9")
 	if q.Text != "tea" || len(q.Filters) != 1 || q.Filters[0].Field != "status" || len(q.Sort) != 2 || !q.Sort[0].Descending ||
-		!slices.Equal(q.Facets, []string{"status", "id"}) || q.FacetSize != 3 || q.Size != 7 || !q.Highlight || !q.ExactTotal || q.After != 9 {
+		!slices.Equal(q.Facets, []string{"status", "id"}) || q.FacetSize != 3 || q.Size != 7 || !q.Highlight || !q.ExactTotal || !q.Approximate || q.After != 9 {
 		t.Errorf("searched for %+v", q)
 	}
 	want := `{"total":3,"exact":true,"documents":[{"id":"1","version":5,"document":{"a":1.10},"score":1.5,"highlight":{"a":["<em>x</em>"]}}],` +

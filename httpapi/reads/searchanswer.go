@@ -13,7 +13,8 @@ import (
 
 type searchBody struct {
 	Total       int64         `json:"total" doc:"How many documents match."`
-	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
+	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, it is a lower bound, or with approximate an estimate."`
+	Estimated   bool          `json:"approximate,omitempty" doc:"Some counts of total, facets and ranges are estimated from a sample."`
 	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, have some of them, or were also found by meaning."`
 	Corrected   string        `json:"corrected,omitempty" doc:"The text with its corrections. It has only corrections that a document of this page shows."`
 	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Always absent, because all matches are ranked."`
@@ -103,7 +104,7 @@ type rangeCount struct {
 // searchAnswer returns the body of the answer to a query. Distances and corrections come from the whole documents.
 func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selection) searchBody {
 	body := searchBody{
-		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), Pending: a.Pending,
+		Total: a.Total, Exact: a.Exact, Estimated: a.Approximate, Matched: string(a.Matched), Pending: a.Pending,
 		Corrected: a.Corrected, Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
 	}
 	for i, h := range a.Hits {

@@ -51,23 +51,16 @@ func (q *request) ranksNames() bool {
 // canSample reports whether the best names come first. An exact total alone reads all matches anyway. Beside summaries,
 // which also do, a sample still saves their scores.
 func (q *request) canSample() bool {
-	return q.ranksNames() && q.query.List == nil && (!q.query.ExactTotal || q.query.HasSummaries()) &&
+	return q.ranksNames() && q.query.List == nil && (!q.query.ExactTotal || q.query.HasSummaries() || q.query.Approximate) &&
 		len(q.sorts) > 0 && q.sorts[0].column == nil && q.sorts[0].descending
 }
 
-// takeSample sets q.indexed, and q.sample unless all matches are to be ranked.
-func (q *request) takeSample(ctx context.Context, c *Client, r *record) (err error) {
-	if !q.canSample() {
+// takeSample sets q.sample, unless all matches are to be ranked.
+func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
+	if !q.canSample() || q.frequencies.mostMatches(q.text.match) < sampledMin {
 		return nil
 	}
-	counts := q.text.ranking.documents
-	if counts == nil {
-		counts, err = c.frequenciesOf(ctx, r, q.text.match)
-	}
-	if q.indexed = counts.forIndex(q.text.match); err != nil || counts.mostMatches(q.text.match) < sampledMin {
-		return err
-	}
-	documents := counts.documents()
+	documents := q.frequencies.documents()
 	size := math.Ceil(math.Sqrt(float64(q.wanted()) * documents)) // about as many other documents then contend
 	var st statement
 	sql, err := q.sampleSQL(&st, c, r, int(size))
@@ -84,7 +77,7 @@ func (q *request) takeSample(ctx context.Context, c *Client, r *record) (err err
 		return nil
 	}
 	s.dense, s.popular = share*share*documents >= denseMin, min(math.Ceil(s.popular), popularMax)
-	if q.query.HasSummaries() {
+	if q.query.HasSummaries() || q.countsAll {
 		s.dense = share >= 0.5 || share >= denseShareMin && share*documents >= denseMatchesMin
 	}
 	if least := q.text.ranking.mostOfWords() * q.factorOf(s.popular) * (1 + 2*roundingShare); s.score < least {
@@ -108,11 +101,15 @@ func (q *request) sampleSQL(st *statement, c *Client, r *record, size int) (stri
 	if q.boost != nil {
 		value = q.boostValue(st)
 	}
+	// takeSample ignores the scores of other documents than names.
+	rank := q.text.ranking
+	columns := fmt.Sprintf("%s, CASE WHEN t.%s @@ %s THEN %s ELSE 0 END AS _score",
+		strings.Join(q.used(), ", "), rank.vector, once(st.typed(rank.anyName(), "tsquery")), q.score(st))
 	return fmt.Sprintf(`WITH m AS MATERIALIZED (SELECT %s, %s AS _boost FROM %s)
 SELECT a.n::float8, coalesce(a.popular, 0), coalesce(worst._score, 0)::float8, coalesce(worst._id, '')
 FROM (SELECT pg_catalog.count(*), pg_catalog.percentile_disc(0.99) WITHIN GROUP (ORDER BY _boost) FROM m) AS a (n, popular)
 LEFT JOIN (SELECT t._score, t._id FROM m AS t WHERE %s ORDER BY 1 DESC, 2 OFFSET %d LIMIT 1) AS worst ON true`,
-		q.usedAndScore(st), value, rows.sql(), q.after(st, q.keys()), q.wanted()-1), nil
+		columns, value, rows.sql(), q.after(st, q.keys()), q.wanted()-1), nil
 }
 
 // idsUpTo returns a condition with two hidden bounds. The planner expects few rows between such, and uses the index.
@@ -165,7 +162,7 @@ func (q *request) contenders(st *statement, c *Client, r *record, all matches) (
 		least := math.Exp(min(s.score/rank.most()*(1-roundingShare), q.factorOf(popularMax))) - 2 // with a lower boost, no name reaches the page
 		scanned = scanned.and(fmt.Sprintf("%s BETWEEN %s AND %s", q.boostValue(st), once(st.typed(inputText(least), sqlFloat)), once(popular)))
 	}
-	add(scanned.and("t." + rank.vector + " @@ " + once(st.typed(q.text.namesAbove(points), "tsquery"))))
+	add(scanned.and("t." + rank.vector + " @@ " + once(st.typed(q.namesAbove(points), "tsquery"))))
 	return fmt.Sprintf(`WITH best AS MATERIALIZED (SELECT * FROM (SELECT %[1]s FROM (%[2]s) AS t OFFSET 0) AS t WHERE %[3]s AND %[4]s)
 SELECT * FROM best WHERE %[5]s UNION ALL SELECT %[1]s FROM %[6]s AND NOT %[5]s`,
 		columns, strings.Join(parts, " UNION ALL "), reaches, q.after(st, q.keys()),
@@ -173,12 +170,26 @@ SELECT * FROM best WHERE %[5]s UNION ALL SELECT %[1]s FROM %[6]s AND NOT %[5]s`,
 }
 
 // namesAbove returns a tsquery that finds at least the documents whose name scores more than some points.
-func (q *textQuery) namesAbove(points float64) string {
-	queries := []string{matchNone}
-	for _, n := range q.ranking.names {
-		if above := n.Above(points); above != nil {
-			queries = append(queries, q.inFields(q.ranking.vector, above, n.Fields))
+func (q *request) namesAbove(points float64) string {
+	queries, rank := []string{matchNone}, q.text.ranking
+	for _, n := range rank.names {
+		above := n.Above(points)
+		if above == nil {
+			continue
 		}
+		if rank.vector == fieldWordsColumn || labelOf(q.text.scope.Settings, n.Fields[0]) == sharedLabel {
+			above = q.frequencies.widened(above, q.frequencies.documents())
+		}
+		queries = append(queries, q.text.inFields(rank.vector, above, n.Fields))
+	}
+	return joinLexemes(queries, " | ")
+}
+
+// anyName returns the tsquery of the documents that have one of the names.
+func (r *ranking) anyName() string {
+	var queries []string
+	for _, n := range r.names {
+		queries = append(queries, n.query)
 	}
 	return joinLexemes(queries, " | ")
 }

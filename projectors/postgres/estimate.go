@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -21,11 +22,36 @@ func (c *Client) frequenciesOf(ctx context.Context, r *record, n *match.Node, te
 		switch {
 		case leaf.Kind == match.Terms:
 			entries = append(entries, leaf.Words[0])
-		case leaf.Kind == match.Prefix && len(leaf.Words[0]) > 1: // one letter has too many entries to add them up
-			prefixes = append(prefixes, storable(words.SpellingMark+leaf.Words[0]))
+		case leaf.Kind == match.Prefix:
+			token, whole := words.PrefixToken(words.SpellingMark + leaf.Words[0])
+			entries = append(entries, token)
+			if len(leaf.Words[0]) > 1 && (!whole || r.Format < prefixesFormat) { // one letter has too many entries to add them up
+				prefixes = append(prefixes, storable(words.SpellingMark+leaf.Words[0]))
+			}
 		}
 	}
 	return c.lookUp(ctx, r, entries, prefixes...)
+}
+
+// loadFrequencies sets q.frequencies for the text and some further terms, unless they are set.
+func (q *request) loadFrequencies(ctx context.Context, c *Client, r *record, terms ...string) (err error) {
+	if q.text != nil && q.frequencies == nil {
+		q.frequencies, err = c.frequenciesOf(ctx, r, q.text.match, terms...)
+	}
+	return err
+}
+
+// chooseReading decides how the matches of a typed text are read, if a score or a summary needs them all. It sets
+// q.indexed and q.sample.
+func (q *request) chooseReading(ctx context.Context, c *Client, r *record) error {
+	if q.query.Typed == nil || q.query.List != nil || !q.scored() && !q.query.HasSummaries() {
+		return nil
+	}
+	if err := q.loadFrequencies(ctx, c, r); err != nil {
+		return err
+	}
+	q.indexed = q.frequencies.forIndex(q.text, q.frequencies.documents())
+	return q.takeSample(ctx, c, r)
 }
 
 // hasSpellings reports whether the dictionary has all spellings that begin with a prefix.
@@ -44,6 +70,10 @@ func (f frequencies) mostMatches(n *match.Node) float64 {
 		return float64(f[n.Words[0]])
 	case n.Kind == match.Prefix && hasSpellings(n.Words[0]):
 		return min(f.documents(), f.expanded(n))
+	case n.Kind == match.Prefix:
+		if token, _ := words.PrefixToken(words.SpellingMark + n.Words[0]); f[token] > 0 {
+			return float64(f[token])
+		}
 	}
 	least, sum := f.documents(), 0.0
 	for _, operand := range n.Operands {
@@ -73,28 +103,66 @@ const (
 	entriesPerFoundRow = 5
 )
 
-// forIndex returns n without its frequent prefixes, if checking them in the matching rows is faster than using the
-// index. It returns nil if it removes no prefix.
-func (f frequencies) forIndex(n *match.Node) *match.Node {
-	if n == nil || n.Kind != match.And {
+// forIndex returns a wider condition than that of a text, if checking its frequent prefixes in the rows is faster than
+// expanding them in the index. Otherwise it returns nil. most is how many rows the index can find without the text.
+func (f frequencies) forIndex(text *textQuery, most float64) *match.Node {
+	operands := []*match.Node{text.match}
+	if text.match == nil {
+		return nil
+	} else if text.match.Kind == match.And {
+		operands = text.match.Operands
+	}
+	var kept []*match.Node
+	for i, operand := range operands {
+		rows := most
+		for _, other := range slices.Concat(operands[:i], operands[i+1:]) {
+			rows = min(rows, f.mostMatches(other))
+		}
+		wider := operand
+		if text.scope.IsWhole() {
+			wider = f.widened(operand, rows)
+		}
+		if f.mostMatches(operand) <= rows || f.expanded(wider) <= rows*entriesPerFoundRow {
+			kept = append(kept, wider)
+		}
+	}
+	if slices.Equal(kept, operands) {
 		return nil
 	}
-	rows := f.mostMatches(n)
-	kept := slices.DeleteFunc(slices.Clone(n.Operands), func(operand *match.Node) bool {
-		return f.mostMatches(operand) > rows && f.expanded(operand) > rows*entriesPerFoundRow
-	})
-	if len(kept) == len(n.Operands) {
-		return nil
-	}
-	return match.Join(match.And, kept...)
+	return cmp.Or(match.Join(match.And, kept...), &match.Node{Kind: match.All})
 }
 
-// rowsToFind estimates how many rows a scan must read to find the wanted number of matches. It returns 0 if the index is
-// faster, although the index collects all matches.
+// widened returns a node in which stored beginnings replace longer prefixes, where that adds few rows. Other conditions
+// select the given number of rows. It returns n itself if it replaces nothing.
+func (f frequencies) widened(n *match.Node, rows float64) *match.Node {
+	switch n.Kind {
+	case match.And, match.Or:
+		operands := make([]*match.Node, len(n.Operands))
+		for i, operand := range n.Operands {
+			operands[i] = f.widened(operand, rows)
+		}
+		if !slices.Equal(operands, n.Operands) {
+			return match.Join(n.Kind, operands...)
+		}
+	case match.Prefix, match.TokenPrefix:
+		word, first := strings.CutPrefix(n.Words[0], words.FirstToken(""))
+		token, whole := words.PrefixToken(words.SpellingMark + word)
+		having, entries := float64(f[token]), float64(f[words.SpellingMark+word+prefixSum])
+		if !whole && having > 0 && (first || n.Kind == match.Prefix) && entries > (having-entries)*rows/f.documents()*entriesPerFoundRow {
+			stored, _ := words.PrefixToken(n.Mark() + n.Words[0])
+			return &match.Node{Kind: n.Kind, Words: []string{stored[len(words.PrefixMark+n.Mark()):]}}
+		}
+	}
+	return n
+}
+
+// rowsToFind returns how many rows a scan may read to find the wanted number of matches. It allows for an estimate that
+// counts a word both as a term and as a prefix. It returns 0 if the index is faster, although that collects all matches.
 func (f frequencies) rowsToFind(n *match.Node, wanted int64) int64 {
 	most := f.mostMatches(n)
-	if rows := math.Ceil(2 * float64(wanted) * f.documents() / max(1, most)); rows*entriesPerRow < most {
-		return int64(rows)
+	expected, indexed := float64(wanted)*f.documents()/max(1, most), most/entriesPerRow
+	if 2*expected >= indexed {
+		return 0
 	}
-	return 0
+	return int64(math.Ceil(min(8*expected, indexed)))
 }

@@ -1,8 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,14 +22,14 @@ func TestRowsToFind(t *testing.T) {
 		node *match.Node
 		rows int64
 	}{
-		"a frequent word":   {match.Term("lamp"), 1000},
+		"a frequent word":   {match.Term("lamp"), 4000},
 		"a rarer word":      {match.Term("oak"), 0},
 		"an unknown word":   {match.Term("elm"), 0},
 		"both words":        {match.Join(match.And, match.Term("lamp"), match.Term("oak")), 0},
-		"either word":       {match.Join(match.Or, match.Term("lamp"), match.Term("oak")), 953},
-		"a frequent prefix": {prefix("lam"), 200},
+		"either word":       {match.Join(match.Or, match.Term("lamp"), match.Term("oak")), 3810},
+		"a frequent prefix": {prefix("lam"), 800},
 		"an unknown prefix": {prefix("elm"), 0},
-		"two letters":       {prefix("el"), 200},
+		"two letters":       {prefix("el"), 800},
 	} {
 		if got := f.rowsToFind(c.node, 100); got != c.rows {
 			t.Errorf("%s: %d rows, want %d", what, got, c.rows)
@@ -71,16 +73,23 @@ func TestFrequentPrefixIsCheckedInTheRows(t *testing.T) {
 	})
 	r, err := p.store.liveRecord(t.Context())
 	p.check(err)
-	for text, want := range map[string]struct {
-		total  int64
-		inRows bool
-	}{"oak la": {12, true}, "oak lam": {12, true}, "pine lam": {138, false}, "lamp oa": {12, false}} {
-		asked := query.Query{Typed: &typed.Input{Text: text, Prefix: true}}
+	for _, c := range []struct {
+		text    string
+		in      []string
+		total   int64
+		inRows  bool
+		expands bool // the index reads all entries of lam*
+	}{
+		{"oak la", nil, 12, false, false}, {"oak lam", nil, 12, true, false}, {"pine lam", nil, 138, true, false},
+		{"oak lam", []string{"name"}, 12, true, false}, {"pine lam", []string{"name"}, 138, false, true},
+	} {
+		asked := query.Query{Typed: &typed.Input{Text: c.text, Prefix: true}, In: c.in}
 		q, err := r.plan(asked, &p.store.layout, time.Now())
 		p.check(err)
-		p.check(q.takeSample(t.Context(), p.store.client, r))
-		if total := p.find(asked).Total; total != want.total || (q.indexed != nil) != want.inRows {
-			t.Errorf("%s: %d matches, and the index is asked for %v", text, total, q.indexed)
+		p.check(q.chooseReading(t.Context(), p.store.client, r))
+		indexed := q.text.tsquery(cmp.Or(q.indexed, q.text.match))
+		if total := p.find(asked).Total; total != c.total || (q.indexed != nil) != c.inRows || strings.Contains(indexed, "=lam':*") != c.expands {
+			t.Errorf("%s in %q: %d matches, and the index is asked for %s", c.text, c.in, total, indexed)
 		}
 	}
 }

@@ -74,6 +74,12 @@ func (e *extractor) extract(doc *views.Document) *rowValues {
 	if e.terms != nil {
 		e.addSearched(doc.Body)
 	}
+	if e.words != nil && e.record.Format >= prefixesFormat {
+		e.words.addFractions(doc.ID)
+		if e.fieldWords != nil {
+			e.fieldWords.addFractions(doc.ID)
+		}
+	}
 	if e.words != nil {
 		row.words, row.length = e.words.appendVector(row.words[:0]), e.words.length
 		e.words.reset()

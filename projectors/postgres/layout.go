@@ -11,7 +11,7 @@ import (
 
 // layoutFormat is the format of new generations: their row in _generations, and what their table stores. For earlier
 // ones, see HasLayout.
-const layoutFormat = 7
+const layoutFormat = 8
 
 // layout is the shape of a generation's table.
 type layout struct {

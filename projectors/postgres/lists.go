@@ -40,7 +40,7 @@ func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*query.Res
 func (q *request) rarestFirst() (parts []*match.Node, counts []int64) {
 	count := func(part *match.Node) (n int64) {
 		for leaf := range part.Leaves() {
-			if n += q.text.ranking.documents[leaf.Words[0]]; leaf.Kind != match.Terms && leaf.Kind != match.Part && !q.text.scope.Private {
+			if n += q.frequencies[leaf.Words[0]]; leaf.Kind != match.Terms && leaf.Kind != match.Part && !q.text.scope.Private {
 				n += selectedFirst // the dictionary does not count prefixes
 			}
 		}
@@ -83,7 +83,7 @@ func (q *request) bestMatches(ctx context.Context, c *Client, r *record, words *
 	page := *q
 	page.text.match, page.text.query = words, q.text.tsquery(words)
 	page.sorts, page.query.Offset, page.query.Size = []sortKey{{descending: true}}, 0, query.ListSize
-	if err := page.takeSample(ctx, c, r); err != nil {
+	if err := page.chooseReading(ctx, c, r); err != nil {
 		return nil, err
 	}
 	var st statement

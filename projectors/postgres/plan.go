@@ -21,7 +21,7 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 		return nil, err
 	}
 	q := &request{
-		query: p.Normalized(), notes: p.Notes, now: now,
+		query: p.Normalized(), notes: p.Notes, now: now, countsAll: asked.ExactTotal,
 		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), grouping: r.groupingOf(p),
 	}
 	if p.Boost != nil {

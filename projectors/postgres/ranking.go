@@ -28,7 +28,6 @@ type ranking struct {
 	bonuses [][]bonus
 
 	statistics statistics
-	documents  frequencies // nil if the statistics are those of a cursor
 }
 
 // rankedName is a name with the translations of its condition and its choices.
@@ -68,12 +67,12 @@ func (q *request) loadStatistics(ctx context.Context, c *Client, r *record) erro
 	if !needed {
 		return nil
 	}
-	counts, err := c.frequenciesOf(ctx, r, q.text.match, rank.terms...)
-	if err != nil {
+	if err := q.loadFrequencies(ctx, c, r, rank.terms...); err != nil {
 		return err
 	}
+	counts := q.frequencies
 	all := float64(max(1, counts[entryDocuments]))
-	rank.documents, rank.statistics.Length = counts, float32(float64(counts[entryLength])/all)
+	rank.statistics.Length = float32(float64(counts[entryLength]) / all)
 	for _, term := range rank.terms {
 		having := float64(max(1, counts[term]))
 		rank.statistics.Rarity = append(rank.statistics.Rarity, float32(math.Log(1+(all-having+0.5)/(having+0.5))))

@@ -115,9 +115,17 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	if err := q.completeCursor(ctx, c, r); err != nil {
 		return nil, err
 	}
-	if err := q.takeSample(ctx, c, r); err != nil {
+	if err := q.estimateCounts(ctx, c, r); err != nil || q.estimate != nil && q.query.NoHits {
+		return q.estimate, err
+	}
+	if err := q.chooseReading(ctx, c, r); err != nil {
 		return nil, err
 	}
+	return q.fetch(ctx, c, r)
+}
+
+// fetch runs the statement of request.sql, and reads its answer.
+func (q *request) fetch(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	sql, args, err := q.sql(c, r)
 	if err != nil {
 		return nil, err
@@ -169,7 +177,9 @@ func readSearchRows(ctx context.Context, from querier, sql string, args []any) (
 // result reads the rows of an answer.
 func (q *request) result(rows []searchRow) (*query.Result, error) {
 	result := q.emptyResult()
-	if q.from != nil {
+	if q.estimate != nil {
+		result = q.estimate
+	} else if q.from != nil {
 		result.Total, result.Exact = q.from.Total, q.from.Exact
 	}
 	var last []*string
@@ -194,7 +204,7 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 			result.Hits, last = append(result.Hits, hit), after
 		case partTotal:
 			result.Total, result.Exact = row.n, true
-			if !q.query.ExactTotal && row.n > totalMax {
+			if !q.countsAll && row.n > totalMax {
 				result.Total, result.Exact = totalMax, false
 			}
 		case partGroups:

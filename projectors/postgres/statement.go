@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,25 +13,29 @@ import (
 
 // request is a query.Plan, translated to the columns of the live generation.
 type request struct {
-	query      query.Query
-	text       *textQuery // nil when nothing is searched for
-	conditions []condition
-	granted    []condition // those of them that the restriction has added
-	reindex    *extractor  // see notIndexed; may be nil
-	sorts      []sortKey
-	facets     []*column
-	stats      []*column
-	ranges     []*column
-	grouping   *grouping   // may be nil
-	place      *column     // of query.Near
-	boost      *column     // may be nil
-	sample     *sample     // nil if all matches are ranked
-	indexed    *match.Node // the part of the text that the index is asked for; nil stands for all
-	scans      bool        // see scanning
-	marked     []column    // texts whose matches are highlighted
-	from       *cursor     // nil on the first page
-	notes      []string    // see query.Result.Notes
-	now        time.Time
+	query       query.Query
+	text        *textQuery // nil when nothing is searched for
+	conditions  []condition
+	granted     []condition // those of them that the restriction has added
+	reindex     *extractor  // see notIndexed; may be nil
+	sorts       []sortKey
+	facets      []*column
+	stats       []*column
+	ranges      []*column
+	grouping    *grouping     // may be nil
+	place       *column       // of query.Near
+	boost       *column       // may be nil
+	sample      *sample       // nil if all matches are ranked
+	indexed     *match.Node   // the part of the text that the index is asked for; nil stands for all
+	scans       bool          // see scanning
+	frequencies frequencies   // see loadFrequencies
+	fraction    fraction      // in which the matches are looked for
+	estimate    *query.Result // replaces the total, the facets and the ranges; may be nil
+	countsAll   bool          // the total does not stop at totalMax
+	marked      []column      // texts whose matches are highlighted
+	from        *cursor       // nil on the first page
+	notes       []string      // see query.Result.Notes
+	now         time.Time
 }
 
 // totalMax is how far matches are counted unless the reader asks for the exact number.
@@ -65,9 +70,9 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 		fmt.Sprintf(`SELECT * FROM (SELECT %d, d._version, d._doc, d._id, d._ignored, p.after FROM (%s) AS p JOIN %s AS d ON d._id = p._id ORDER BY p.n) AS page`,
 			partPage, q.page(&st, paged), c.table(r.table)),
 	}
-	if q.from == nil {
+	if q.from == nil && q.estimate == nil {
 		limit := ""
-		if !q.query.ExactTotal {
+		if !q.countsAll {
 			limit = fmt.Sprintf(" LIMIT %d", totalMax+1)
 		}
 		parts = append(parts, fmt.Sprintf("SELECT %d, pg_catalog.count(*), NULL, NULL, NULL, NULL FROM (SELECT FROM %s%s) AS counted", partTotal, summed.sql(), limit))
@@ -80,7 +85,7 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 // matches of a text are read once, and then used by each part.
 func (q *request) sources(st *statement, c *Client, r *record) (with string, paged, summed matches, err error) {
 	base, err := q.matching(st, c, r, q.scored() && q.query.Typed != nil)
-	if err != nil || !q.scored() && (q.text == nil || !q.query.HasSummaries()) {
+	if err != nil || !q.scored() && q.fraction == 0 && (q.text == nil || !q.query.HasSummaries()) {
 		return "", base, base, err
 	}
 	m, used := matches{"m AS t", "true"}, strings.Join(q.used(), ", ")
@@ -95,7 +100,7 @@ func (q *request) sources(st *statement, c *Client, r *record) (with string, pag
 	}
 	contenders, err := q.contenders(st, c, r, base)
 	paged = matches{"(" + contenders + " OFFSET 0) AS t", "true"}
-	if err == nil && q.sample.dense && (q.from == nil || q.query.HasSummaries()) {
+	if err == nil && q.sample.dense && (q.from == nil && q.estimate == nil || q.query.HasSummaries()) {
 		base, err = q.scanning(st, c, r)
 	}
 	if q.query.HasSummaries() {
@@ -121,7 +126,7 @@ func (m matches) and(condition string) matches { return matches{m.from, m.where 
 // their index. For a few rows of a frequent word it would read the table, even if the text as a whole matches none.
 func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (matches, error) {
 	base := c.documents(r)
-	if q.text != nil && !(q.scans && q.hasIndexedBoost(r)) && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
+	if (q.text != nil || q.fraction > 0) && !(q.scans && q.hasIndexedBoost(r)) && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
 		base = c.undivided(r) // the index of words has all rows
 	}
 	list := []string{base.where}
@@ -131,7 +136,11 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	case q.scans:
 		list = append(list, "("+q.matchesText(st)+") IS TRUE")
 	case q.indexed != nil:
-		list = append(list, "t."+q.text.vector+" @@ "+once(st.typed(q.text.tsquery(q.indexed), "tsquery")), "("+q.matchesText(st)+") IS TRUE")
+		list = append(list, q.inIndex(st, q.text.vector, q.text.tsquery(q.indexed)), "("+q.matchesText(st)+") IS TRUE")
+	case q.fraction > 0 && q.text != nil:
+		list = append(list, q.inIndex(st, q.text.vector, cmp.Or(q.text.query, matchNone)))
+	case q.fraction > 0:
+		list = append(list, q.inIndex(st, wordsColumn, matchAll))
 	case q.text != nil && byIndex:
 		list = append(list, q.matchesText(st))
 	case q.text != nil:
@@ -146,6 +155,14 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	}
 	base.where = strings.Join(slices.Concat(list, filters), " AND ")
 	return base, nil
+}
+
+// inIndex returns the condition that a document is in q.fraction, and that a column matches a tsquery.
+func (q *request) inIndex(st *statement, vector, tsquery string) string {
+	if q.fraction > 0 {
+		tsquery = "(" + tsquery + ") & " + quoteLexeme(q.fraction.lexeme())
+	}
+	return "t." + vector + " @@ " + once(st.typed(tsquery, "tsquery"))
 }
 
 // visible returns the documents that the reader may see.

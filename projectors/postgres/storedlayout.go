@@ -12,6 +12,8 @@ const (
 	tableFormat   = 2 // the table of a view that is not searched
 	rankedFormat  = 4 // _length, places and the dictionary
 	numbersFormat = 7 // the numbers in flattened objects
+	// prefixesFormat has words.PrefixTokens and the lexemes of fractions. They only save time, so HasLayout ignores them.
+	prefixesFormat = 8
 )
 
 // HasLayout implements sink.Store.

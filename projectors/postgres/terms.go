@@ -1,6 +1,10 @@
 package postgres
 
-import "github.com/lanternist/lanternist/views/words"
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/views/words"
+)
 
 // In a view with a text section, the words are those of package words, and not those of the columns. _words has each
 // term with its positions, and the spellings. labels.go describes how it has their fields.
@@ -38,9 +42,14 @@ func (l *wordList) addTokens(mark string, tokens []string) bool {
 	l.prefix, l.labelled = mark, false
 	whole := true
 	for _, token := range tokens {
-		whole = l.entry(token) != nil && whole
+		whole = l.addPrefixes(words.PrefixTokens(token)) && l.entry(token) != nil && whole
 	}
 	return whole
+}
+
+// addPrefixes enters the tokens for the beginnings of a token, if the generation has them. It reports whether all fit.
+func (l *wordList) addPrefixes(tokens []string) bool {
+	return !l.prefixes || !slices.ContainsFunc(tokens, func(token string) bool { return l.entry(token) == nil })
 }
 
 // addOfField enters a value for _words, and returns the result of addSpelled.
@@ -64,7 +73,9 @@ func (l *wordList) addOfField(settings *words.Settings, value words.Value) bool 
 func (l *wordList) addSpelled(words []*words.Forms) bool {
 	whole := l.addTerms(words)
 	for _, forms := range words {
-		if e := l.entry(forms.Spelled); e == nil {
+		if !l.addPrefixes(forms.Prefixes) {
+			whole = false
+		} else if e := l.entry(forms.Spelled); e == nil {
 			whole = false
 		} else {
 			l.keepLabel(e)

@@ -24,7 +24,7 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 	if (scope.Private || !scope.IsWhole()) && lexemes > fieldLexemesMax {
 		return nil, fmt.Errorf("%w: q or text is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(scope.Fields))
 	}
-	q := &textQuery{vector: wordsColumn, match: words.Match, parts: words.Parts, scope: scope}
+	q := &textQuery{vector: wordsColumn, match: words.Match, parts: words.Parts, scope: scope, hasPrefixes: r.Format >= prefixesFormat}
 	if !scope.IsWhole() && scope.Private {
 		q.vector = fieldWordsColumn
 	}
@@ -91,29 +91,32 @@ func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string 
 		}
 	}
 	if fields == nil {
-		return lexemesOf(n, "", "")
+		return q.lexemesOf(n, "", "")
 	}
 	labels := ""
 	for _, field := range fields {
 		switch own := labelOf(q.scope.Settings, field); {
 		case vector == fieldWordsColumn:
-			parts = append(parts, lexemesOf(n, words.FieldMark(field), ""))
+			parts = append(parts, q.lexemesOf(n, words.FieldMark(field), ""))
 		case own == sharedLabel || n.Kind == match.Token || n.Kind == match.TokenPrefix || n.Kind == match.Part:
-			parts = append(parts, lexemesOf(n, ownMark(field), ""))
+			parts = append(parts, q.lexemesOf(n, ownMark(field), ""))
 		default:
 			labels += own.letter()
 		}
 	}
 	if labels != "" {
-		parts = append(parts, lexemesOf(n, "", labels))
+		parts = append(parts, q.lexemesOf(n, "", labels))
 	}
 	return joinLexemes(parts, " | ")
 }
 
 // lexemesOf translates a leaf for the lexemes with a mark and one of some labels. Both may be "".
-func lexemesOf(n *match.Node, mark, labels string) string {
+func (q *textQuery) lexemesOf(n *match.Node, mark, labels string) string {
 	suffix := ""
 	if n.Kind == match.Prefix || n.Kind == match.TokenPrefix || n.Kind == match.Part {
+		if token, whole := words.PrefixToken(n.Mark() + n.Words[0]); whole && q.hasPrefixes && labels == "" {
+			return quoteLexeme(mark + token)
+		}
 		suffix = ":*"
 	} else if labels != "" {
 		suffix = ":"

@@ -24,6 +24,8 @@ type textQuery struct {
 	parts  []*match.Node
 	scope  match.Scope
 	marker *match.Marker // nil unless highlights are wanted
+	// hasPrefixes reports that the generation stores words.PrefixTokens.
+	hasPrefixes bool
 
 	// Without one:
 

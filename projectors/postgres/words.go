@@ -20,6 +20,7 @@ const (
 // wordList collects the words of a document for its tsvector.
 type wordList struct {
 	analyzer analyzer
+	prefixes bool           // the generation stores words.PrefixTokens
 	entries  []wordEntry    // in the order in which they were found; entries behind them are reused
 	known    map[string]int // indexes of entries
 	at       int            // position of the last word
@@ -39,7 +40,7 @@ type wordEntry struct {
 
 // newWords returns an empty list for the documents of the generation.
 func (r *record) newWords() *wordList {
-	return &wordList{analyzer: r.analyzer(), known: map[string]int{}}
+	return &wordList{analyzer: r.analyzer(), prefixes: r.Format >= prefixesFormat, known: map[string]int{}}
 }
 
 // addValue enters one value of a column. It reports false if a search can miss a word or a phrase of the value.

@@ -111,7 +111,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	if q.NoHits && q.Cursor != "" {
 		add("a page after the first has documents: leave out size=0 or the cursor")
 	}
-	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, 1, facetSizeMax)
+	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, 1, FacetSizeMax)
 	problems = slices.Concat(problems, p.planWindow(), p.planWords(), p.planBoost())
 	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)

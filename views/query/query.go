@@ -37,6 +37,9 @@ type Query struct {
 	Highlight bool
 	// ExactTotal counts all matches, however many. Default: false, up to 10,000.
 	ExactTotal bool
+	// Approximate lets an engine estimate the total, the facets and the ranges if more than 10,000 documents match.
+	// Default: false.
+	Approximate bool
 	// After is an offset that the answer must reflect. The caller must have waited for the runner's watermark to reach
 	// it. Later pages reflect the same state as the first. Default: 0, what the index shows by itself.
 	After event.Offset
@@ -98,11 +101,13 @@ func (q *Query) Paths() []string {
 // WindowMax is how many hits numbered pages reach.
 const WindowMax = 10_000
 
+// FacetSizeMax is how many values a facet has at most.
+const FacetSizeMax = 1000
+
 // Limits of a query.
 const (
 	sizeDefault      = 20
 	sizeMax          = 1000
 	facetsMax        = 16
 	facetSizeDefault = 10
-	facetSizeMax     = 1000
 )

@@ -39,7 +39,7 @@ type Facet struct {
 // Result is one page.
 type Result struct {
 	Total  int64
-	Exact  bool // false: Total is a lower bound
+	Exact  bool // false: Total is a lower bound, or an estimate
 	Hits   []Hit
 	Facets []Facet       // in the order of Query.Facets
 	Cursor string        // for the next page; "" when this is the last, or the only one asked for
@@ -48,6 +48,8 @@ type Result struct {
 
 	Stats  []Stats       // in the order of Query.Stats
 	Ranges []RangeCounts // in the order of Query.Ranges
+	// Approximate reports that counts are estimates; see Query.Approximate. Total is one of them unless it is exact.
+	Approximate bool
 	// Grouped is nil without Query.Grouping.
 	Grouped *Grouped
 

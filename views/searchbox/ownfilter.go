@@ -72,6 +72,7 @@ func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) e
 		if err != nil {
 			return err
 		}
+		answer.Approximate = answer.Approximate || wider.Approximate
 		replace(answer.Facets, wider.Facets, func(f query.Facet) bool { return query.SameField(f.Field, field) })
 		replace(answer.Stats, wider.Stats, func(s query.Stats) bool { return query.SameField(s.Field, field) })
 		replace(answer.Ranges, wider.Ranges, func(c query.RangeCounts) bool { return query.SameField(c.Field, field) })

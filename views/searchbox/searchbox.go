@@ -95,10 +95,13 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 	if err == nil {
 		err = b.ignoreOwnFilters(ctx, r, answer)
 	}
+	if err == nil && r.Approximate {
+		err = b.listChosen(ctx, r, answer)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if r.Typed != nil || len(r.IgnoreOwnFilter) > 0 {
+	if r.Typed != nil || len(r.IgnoreOwnFilter) > 0 || r.Approximate {
 		answer.Took = time.Since(began)
 	}
 	return answer, nil

@@ -32,8 +32,10 @@ const LongToken = "|long"
 // LengthToken returns the token of a field whose values together have n words.
 func LengthToken(n int) string { return "|" + strconv.Itoa(n) }
 
+const firstMark = "^"
+
 // FirstToken returns the token of a value that begins with a term or a spelling.
-func FirstToken(word string) string { return "^" + inToken(word) }
+func FirstToken(word string) string { return firstMark + inToken(word) }
 
 // PairToken returns the token of a value in which a term or a spelling follows a term.
 func PairToken(term, next string) string { return "~" + inToken(term) + "~" + inToken(next) }

@@ -11,6 +11,8 @@ import (
 type Forms struct {
 	Term    string
 	Spelled string // SpellingMark and the spelling
+	// Prefixes has the PrefixTokens of Spelled. It is nil if an earlier word of the field has that spelling in its place.
+	Prefixes []string
 
 	pieces   []*Forms // see Analyzer.Pieces
 	variants []*Forms // see Analyzer.Variants
@@ -18,7 +20,8 @@ type Forms struct {
 }
 
 func formsOf(w Word) *Forms {
-	return &Forms{Term: w.Term, Spelled: SpellingMark + w.Spelling}
+	spelled := SpellingMark + w.Spelling
+	return &Forms{Term: w.Term, Spelled: spelled, Prefixes: PrefixTokens(spelled)}
 }
 
 // Value has the words of one value of a field. No phrase continues from one value to the next.

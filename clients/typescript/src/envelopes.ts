@@ -40,8 +40,10 @@ export interface Synced<D> {
 /** A page of a search. */
 export interface SearchPage<D> {
   total: number;
-  /** False if the count has stopped, so that more than total documents may match. */
+  /** False if total is a lower bound, or with approximate an estimate. */
   exact: boolean;
+  /** Some counts of total, facets and ranges are estimated from a sample. */
+  approximate?: boolean;
   /** With text: the hits have all words, or only some because no document has all, or were also found by meaning. */
   matched?: "all" | "some" | "hybrid";
   /** The text with the corrections that the hits of this page show. Absent if there are none. */

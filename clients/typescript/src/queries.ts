@@ -147,6 +147,8 @@ export interface SearchQuery<S> {
   highlight?: boolean | undefined;
   /** Count beyond 10,000 matches. */
   exactTotal?: boolean | undefined;
+  /** Postgres may estimate the counts of more than 10,000 matches. Facets also list the values that filter has chosen. */
+  approximate?: boolean | undefined;
 }
 
 /** The order and the size of a live result. It equals the first page of that search. */

@@ -7,7 +7,7 @@ import { type Query, textOf } from "./url.js";
 export function searchParameters<S>(query: SearchQuery<S>): Query {
   const {
     q, text, prefix, in: searched, boost, meaning, vectors, filter, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
-    groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, ...rest
+    groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, approximate, ...rest
   } = query;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw new TypeError(`search: unknown member "${unknown}"`);
@@ -37,6 +37,7 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
     single_page: singlePage,
     highlight,
     exact_total: exactTotal,
+    approximate,
   };
 }
 

@@ -37,7 +37,7 @@ test("a request becomes a search with the credential and the token", async () =>
   assert.equal(requests[0].headers.get("Authorization"), "Bearer jwt");
   assert.deepEqual(requests[0].query, {
     text: "lmap", prefix: "true", in: "name", meaning: "0.5", sort: "-price,id", facets: "brand", facet_size: "7", stats: "price",
-    size: "5", page: "3", highlight: "true", exact_total: "true", after: "0/5",
+    size: "5", page: "3", highlight: "true", exact_total: "true", approximate: "true", after: "0/5",
   });
   assert.deepEqual(result, {
     index: "products:-price,id", query: "lmap", params: "", nbHits: 41, exhaustiveNbHits: true, page: 2, nbPages: 9, hitsPerPage: 5,
@@ -134,14 +134,12 @@ test("requests that ignore_own_filter would answer wrongly stay apart", async ()
   }
 });
 
-test("a chosen value that is rare keeps its count", async () => {
-  const { search, requests } = adapter([found({ facets: [facet("brand", { A: 9 }, 4)] }), found({ facets: [facet("brand", { A: 9, Z: 1 })] })]);
-  const [, brands] = await search(
-    { facets: ["brand"], facetFilters: [["brand:A", "brand:Z"]], maxValuesPerFacet: 1 },
-    { ...auxiliary, facets: "brand", maxValuesPerFacet: 1 },
-  );
-  assert.deepEqual(brands.facets.brand, { A: 9, Z: 1 });
-  assert.equal(requests[1].query.filter, '"brand":"A","Z"');
+test("estimated counts are not exhaustive", async () => {
+  const { search } = adapter([found({ exact: false, approximate: true }), found({ exact: true })]);
+  for (const whole of [false, true]) {
+    const [{ exhaustive, exhaustiveNbHits, exhaustiveFacetsCount }] = await search({ facets: ["brand"] });
+    assert.deepEqual([exhaustive, exhaustiveNbHits, exhaustiveFacetsCount], [{ nbHits: whole, facetsCount: whole }, whole, whole]);
+  }
 });
 
 test("highlights have whole values, in the shape of the document", async () => {

@@ -49,9 +49,10 @@ test("read reports an outdated document, also a missing one", async () => {
 
 test("parameters of searches and lookups", async () => {
   const { orders, requests } = scripted([answer({}, ""), answer({ documents: [1], cursor: "c" }, ""), answer({ documents: [2] })]);
-  await orders.search({ q: "a+b &\ud800", filter: { a: 1 }, sort: ["-a", "b"], facets: ["c"], facetSize: 2, size: 0, singlePage: true, highlight: true, exactTotal: false });
+  await orders.search({ q: "a+b &\ud800", filter: { a: 1 }, sort: ["-a", "b"], facets: ["c"], facetSize: 2, size: 0, singlePage: true, highlight: true, exactTotal: false, approximate: true });
   assert.deepEqual(requests[0].query, {
     q: "a+b &\ufffd", filter: '"a":"1"', sort: "-a,b", facets: "c", facet_size: "2", size: "0", single_page: "true", highlight: "true", exact_total: "false",
+    approximate: "true",
   });
   const found = [];
   for await (const entry of orders.lookupAll({ "a&b": "c=d" }, { limit: 1 })) found.push(entry);

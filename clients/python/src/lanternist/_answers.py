@@ -118,10 +118,11 @@ class Ranges(TypedDict):
 
 
 class SearchPage[Document = dict[str, Any]](TypedDict):
-    """A page of a search. Unless exact is true, more documents than total may match."""
+    """A page of a search. Unless exact is true, total is a lower bound, or with approximate an estimate."""
 
     total: int
     exact: bool
+    approximate: NotRequired[bool]
     matched: NotRequired[Literal["all", "some", "hybrid"]]
     corrected: NotRequired[str]
     ranking_cut: NotRequired[bool]

@@ -59,6 +59,7 @@ class Query[FilterT = Filter, SortT: str = str](TypedDict, total=False):
     size: int | None
     highlight: bool | None
     exact_total: bool | None
+    approximate: bool | None
 
 
 class Period[FieldT: str = str](TypedDict):

@@ -2,9 +2,9 @@
 
 import type { Lanternist } from "../client.js";
 import type { SearchPage } from "../envelopes.js";
-import { chosenValue, type Clause } from "./clauses.js";
+import type { Clause } from "./clauses.js";
 import { highlightResult } from "./highlight.js";
-import { type AnyQuery, facetSizeMax, matchesOf, type Search } from "./request.js";
+import { type AnyQuery, matchesOf, type Search } from "./request.js";
 
 /** A document as InstantSearch gets it. It also has `_highlightResult`. */
 export type SearchHit<T> = T & { objectID: string };
@@ -17,6 +17,8 @@ export interface SearchResult<T> {
   hits: SearchHit<T>[];
   nbHits: number;
   exhaustiveNbHits: boolean;
+  exhaustiveFacetsCount: boolean;
+  exhaustive: { nbHits: boolean; facetsCount: boolean };
   page: number;
   nbPages: number;
   hitsPerPage: number;
@@ -87,26 +89,13 @@ async function run(api: Lanternist, { search, widened }: Plan, signal: AbortSign
     stats,
     ignoreOwnFilter: widened,
     exactTotal: !search.auxiliary && (search.options.exactTotal ?? true),
+    approximate: true,
   };
   const [path, ...paths] = search.retrieved;
-  const answer: Page = await (path === undefined ? view : view.select(path, ...paths)).search(query, { signal });
-
-  // A chosen value needs its count, even if it is not among the most frequent ones.
-  const gaps = (answer.facets ?? []).flatMap((facet) => {
-    const chosen = ownClauses(search, facet.field).flatMap(({ terms }) => terms.flatMap((term) => chosenValue(term) ?? []));
-    const missing = chosen.filter((value) => !facet.values.some((listed) => String(listed.value) === value));
-    return facet.other > 0 && missing.length > 0 ? [{ facet, missing }] : [];
-  });
-  if (gaps.length === 0) return answer;
-  const rare = await view.search({ ...matchesOf(search), size: 0, facets: gaps.map(({ facet }) => facet.field), facetSize: facetSizeMax }, { signal });
-  for (const { facet, missing } of gaps) {
-    const values = rare.facets?.find(({ field }) => field === facet.field)?.values ?? [];
-    facet.values.push(...values.filter(({ value }) => missing.includes(String(value))));
-  }
-  return answer;
+  return (path === undefined ? view : view.select(path, ...paths)).search(query, { signal });
 }
 
-function resultOf(search: Search, { documents, total, exact, facets = [], stats = [], took_ms, ...notices }: Page): SearchResult<unknown> {
+function resultOf(search: Search, { documents, total, exact, approximate = false, facets = [], stats = [], took_ms, ...notices }: Page): SearchResult<unknown> {
   const asked = ({ field }: { field: string }) => search.facets.includes(field);
   // InstantSearch reads the statistics only of a field that is among the facets.
   const counts = [...facets, ...stats.map(({ field }) => ({ field, values: [] }))].filter(asked);
@@ -117,6 +106,8 @@ function resultOf(search: Search, { documents, total, exact, facets = [], stats 
     hits: documents.map((hit) => ({ ...hit.document, objectID: hit.id, _highlightResult: highlightResult(hit, search) })),
     nbHits: total,
     exhaustiveNbHits: exact,
+    exhaustiveFacetsCount: !approximate,
+    exhaustive: { nbHits: exact, facetsCount: !approximate },
     page: search.page,
     nbPages: search.size === 0 ? 0 : Math.min(Math.ceil(total / search.size), Math.floor(windowMax / search.size)),
     hitsPerPage: search.size,

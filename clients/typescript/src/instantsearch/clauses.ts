@@ -32,7 +32,7 @@ export function filterOf(clauses: readonly Clause[]): AnyFilter[] {
 }
 
 /** Returns the value that a term asks for, if it is an equality. */
-export function chosenValue({ condition, negated }: Term): string | undefined {
+function chosenValue({ condition, negated }: Term): string | undefined {
   return typeof condition === "string" && !negated ? condition : undefined;
 }
 
