@@ -18,6 +18,8 @@ import (
 type searchKind struct {
 	name, about                   string
 	facets, filter, popular, user bool
+	exact                         bool // the daemon may not estimate counts
+	mistyped                      bool // there may be no hit
 	// typed returns what a visitor has typed after each key. If it is nil, that is each beginning of the name.
 	typed func(name string) []string
 }
@@ -25,10 +27,11 @@ type searchKind struct {
 var searchKinds = []searchKind{
 	{name: "hits", about: "each keystroke of a name"},
 	{name: "facets", about: "with two facets", facets: true},
+	{name: "exact", about: "with two facets whose counts are exact", facets: true, exact: true},
 	{name: "popular", about: "popular products first", popular: true},
 	{name: "filter", about: "with two facets and a filter", facets: true, filter: true},
 	{name: "browse", about: "two facets without a text", facets: true, typed: func(string) []string { return []string{""} }},
-	{name: "typo", about: "a name with a letter too many", typed: func(name string) []string { return []string{name[:3] + "x" + name[3:]} }},
+	{name: "typo", about: "a name with a letter too many", mistyped: true, typed: func(name string) []string { return []string{name[:3] + "x" + name[3:]} }},
 	{name: "user", about: "each keystroke of an end user who sees half of the products", user: true},
 }
 
@@ -136,7 +139,7 @@ func typeNames(ctx context.Context, engine searcher, kind searchKind, products [
 		for _, text := range texts {
 			began := time.Now()
 			hits, err := engine.search(ctx, kind, text)
-			if all = append(all, time.Since(began)); err != nil || hits == 0 && !kind.filter && kind.name != "typo" {
+			if all = append(all, time.Since(began)); err != nil || hits == 0 && !kind.filter && !kind.mistyped {
 				return nil, errors.Join(fmt.Errorf("no hit for %q", text), err)
 			}
 		}
@@ -208,7 +211,9 @@ func (t *typist) measureDaemon(ctx context.Context, sink string, kinds []searchK
 
 func (d shopDaemon) search(ctx context.Context, kind searchKind, text string) (int, error) {
 	address := d.base + "/v1/views/" + d.view + "/search?size=10&single_page=true&prefix=true&text=" + url.QueryEscape(text)
-	for parameter, wanted := range map[string]bool{"&facets=brand,category": kind.facets, "&filter=price%3C500": kind.filter, "&boost=sold": kind.popular} {
+	for parameter, wanted := range map[string]bool{
+		"&facets=brand,category": kind.facets, "&filter=price%3C500": kind.filter, "&boost=sold": kind.popular, "&approximate=true": !kind.exact && d.sink == sinkPostgres,
+	} {
 		if wanted {
 			address += parameter
 		}
