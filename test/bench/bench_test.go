@@ -98,7 +98,7 @@ func TestBenchmarkOfKeystrokes(t *testing.T) {
 	lines := func(engine, kinds string) string {
 		return "text " + strings.ReplaceAll(kinds, " ", " "+engine+", text ") + " " + engine
 	}
-	const ofPeers, ofDaemons = "hits facets exact popular filter browse typo user commit", "hits facets popular filter browse typo commit user"
+	const ofPeers, ofDaemons = "hits facets exact popular filter browse typo user commit", "hits facets exact popular filter browse typo commit user"
 	wantOnRedis(t, "-only text -load-rows 1000 -users 20", strings.Join([]string{
 		lines("meilisearch of plain", ofPeers), lines("plain of meilisearch", ofPeers),
 		lines("postgres of meilisearch of plain", ofDaemons), lines("elasticsearch of meilisearch of plain", ofDaemons),
