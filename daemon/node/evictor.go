@@ -37,27 +37,27 @@ type evictor struct {
 func (e *evictor) node(ctx context.Context, other cluster.Node) error {
 	var others sync.WaitGroup
 	defer others.Wait()
-	others.Go(func() { e.from(ctx, other, cluster.Source) })
-	others.Go(func() { e.from(ctx, other, sinks.Postgres) })
-	others.Go(func() { e.from(ctx, other, eventStoreService) })
+	others.Go(func() { e.from(ctx, other, cluster.Source, cluster.AllSessions) })
+	others.Go(func() { e.from(ctx, other, sinks.Postgres, cluster.AllSessions) })
+	others.Go(func() { e.from(ctx, other, eventStoreService, cluster.AllSessions) })
 	if state := e.settings.get().cfg.Journal; state.InPostgres() {
-		return e.evict(ctx, other, "state", state.URL)
+		return e.evict(ctx, other, "state", state.URL, cluster.AllSessions)
 	}
 	return nil
 }
 
 // cutOff ends the connections that other nodes have left in a service since they lost their way to it.
-func (e *evictor) cutOff(ctx context.Context, roster cluster.Roster, service string) {
+func (e *evictor) cutOff(ctx context.Context, roster cluster.Roster, service string, which cluster.Sessions) {
 	self := e.settings.get().cfg.Cluster.Node
 	for _, other := range roster.Nodes {
 		if other.Name != self && other.Alive && slices.Contains(other.Unreachable, service) {
-			e.from(ctx, other, service)
+			e.from(ctx, other, service, which)
 		}
 	}
 }
 
 // from ends the connections of a node in one service, if this node can reach that.
-func (e *evictor) from(ctx context.Context, other cluster.Node, service string) {
+func (e *evictor) from(ctx context.Context, other cluster.Node, service string, which cluster.Sessions) {
 	var url config.Secret
 	switch cfg := e.settings.get().cfg; {
 	case service == cluster.Source:
@@ -72,14 +72,14 @@ func (e *evictor) from(ctx context.Context, other cluster.Node, service string) 
 	}
 	limited, cancel := context.WithTimeout(ctx, evictLimit)
 	defer cancel()
-	if err := e.evict(limited, other, service, url); err != nil && ctx.Err() == nil {
+	if err := e.evict(limited, other, service, url, which); err != nil && ctx.Err() == nil {
 		e.log.Warn("connections of another node not ended", "other", other.Name, "service", service, "error", err)
 	}
 }
 
-func (e *evictor) evict(ctx context.Context, other cluster.Node, service string, url config.Secret) error {
-	_, err, _ := e.calls.Do(service+" "+other.Name, func() (any, error) {
-		return nil, cluster.TerminateSessions(ctx, url.Renewable(), cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name))
+func (e *evictor) evict(ctx context.Context, other cluster.Node, service string, url config.Secret, which cluster.Sessions) error {
+	_, err, _ := e.calls.Do(service+" "+other.Name+" "+string(which), func() (any, error) {
+		return nil, cluster.TerminateSessions(ctx, url.Renewable(), cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name), which)
 	})
 	return err
 }

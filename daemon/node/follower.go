@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/resources"
+	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
@@ -223,10 +224,21 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	defer f.open.Store(nil)
 	f.log.Info("following", "leader", f.member.Roster().Duty(cluster.Source).Node)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, tidy, s.Mirror.RunSummaries, resources.KeepMemory} {
+	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, f.unblockLoads, erase, tidy, s.Mirror.RunSummaries, resources.KeepMemory} {
 		g.Go(func() error { return run(ctx) })
 	}
 	return g.Wait()
+}
+
+// unblockLoads ends the transactions that other nodes have left in a Postgres sink which they cannot reach, until ctx ends.
+// In the source's server, such a transaction keeps this node from loading a table, and so from replacing that leader.
+func (f *follower) unblockLoads(ctx context.Context) error {
+	return backoff.Every(ctx, f.timeout, func() error {
+		if ready, _ := f.readiness(); !ready {
+			f.evictor.cutOff(ctx, f.member.Roster(), sinks.Postgres, cluster.StalledWriters)
+		}
+		return nil
+	})
 }
 
 // readiness reports whether the node can lead without loading or indexing anything, and otherwise why not.

@@ -53,7 +53,7 @@ func (n *node) lead(ctx context.Context, lease *cluster.Lease) error {
 	began := time.Now()
 	var watching sync.WaitGroup
 	watching.Go(func() { l.watchLease(role) })
-	watching.Go(func() { l.evictor.cutOff(role, l.member.Roster(), cluster.Source) })
+	watching.Go(func() { l.evictor.cutOff(role, l.member.Roster(), cluster.Source, cluster.AllSessions) })
 
 	err := n.runLeader(role, l)
 	l.endWith(cmp.Or(err, daemon.ErrStop))

@@ -246,7 +246,7 @@ func (p *placer) take(ctx context.Context, view, destination string) error {
 	if err != nil {
 		return err
 	}
-	p.evictor.cutOff(ctx, p.member.Roster(), sinks.Postgres)
+	p.evictor.cutOff(ctx, p.member.Roster(), sinks.Postgres, cluster.AllSessions)
 	p.links.mu.Lock() // a late report must not retain the journal for a projector that runs here
 	held := p.duties.hold(p.duties.of(view), lease)
 	p.links.mu.Unlock()

@@ -36,7 +36,20 @@ func TestNode(t *testing.T) {
 	if _, err := elsewhere.Exec(ctx, `SELECT set_config('application_name', $1, false)`, name); err != nil {
 		t.Fatal(err)
 	}
-	if err := TerminateSessions(ctx, secret.Fixed(url), name); err != nil {
+	writer := session(name)
+	if _, err := writer.Exec(ctx, `BEGIN; SELECT pg_current_xact_id()`); err != nil {
+		t.Fatal(err)
+	}
+	devstack.Eventually(t, time.Minute, func() error {
+		if err := TerminateSessions(ctx, secret.Fixed(url), name, StalledWriters); err != nil || writer.Ping(ctx) != nil {
+			return err
+		}
+		return errors.New("the writer still answers")
+	})
+	if err := evicted[0].Ping(ctx); err != nil {
+		t.Errorf("session that has not written: %v", err)
+	}
+	if err := TerminateSessions(ctx, secret.Fixed(url), name, AllSessions); err != nil {
 		t.Fatal(err)
 	}
 	for _, conn := range evicted {
@@ -58,7 +71,7 @@ func TestNode(t *testing.T) {
 func TestInvalidArguments(t *testing.T) {
 	const url = "postgres://app:secret@127.0.0.1:port/shop"
 	for _, name := range []string{"", "node"} {
-		if err := TerminateSessions(t.Context(), secret.Fixed(url), name); err == nil || strings.Contains(err.Error(), "secret") {
+		if err := TerminateSessions(t.Context(), secret.Fixed(url), name, AllSessions); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("name %q: %v", name, err)
 		}
 	}

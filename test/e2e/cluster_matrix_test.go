@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
 	"github.com/lanternist/lanternist/test/testplan"
@@ -177,6 +178,30 @@ func TestFaultClusterHungLeader(t *testing.T) {
 	for _, s := range []situation{underTraffic, loading} {
 		r.try(s.name, "cluster-hung-"+s.name, leaderHung, s)
 	}
+	if !t.Failed() {
+		r.finish()
+	}
+}
+
+// TestFaultClusterCutInsideAWrite leaves a transaction of the leader open in the Postgres sink, which is in the source's
+// server. The other node must load the new table to become ready, and its snapshot waits for that transaction.
+func TestFaultClusterCutInsideAWrite(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	loading := firstLoad()
+	r := heavyDrill(t, inPostgres, loading)
+	r.try(loading.name, "cluster-cut-inside-write", clusterFault{
+		what: "The leader loses the sinks inside a transaction", moves: "view/ledger",
+		begin: func(r *drill, n *node) func() {
+			conn := r.database.Conn(t.Context())
+			_, err := conn.Exec(t.Context(), fmt.Sprintf("SET application_name = '%s'; BEGIN; SELECT pg_current_xact_id()", cluster.ApplicationName(r.slot, n.name)))
+			check(r.t, err)
+			n.cut(toSinks)
+			return func() {
+				conn.Close(t.Context())
+				n.heal()
+			}
+		},
+	}, loading)
 	if !t.Failed() {
 		r.finish()
 	}
