@@ -41,6 +41,7 @@ test("a request becomes a search with the credential and the token", async () =>
   });
   assert.deepEqual(result, {
     index: "products:-price,id", query: "lmap", params: "", nbHits: 41, exhaustiveNbHits: true, page: 2, nbPages: 9, hitsPerPage: 5,
+    exhaustiveFacetsCount: true, exhaustive: { nbHits: true, facetsCount: true },
     hits: [{ name: "Lamp", objectID: "7", _highlightResult: { name: { value: "Lamp", matchLevel: "none", matchedWords: [] } } }],
     facets: { brand: { A: 41 }, price: {} }, facets_stats: { price: { count: 2, min: 1.5, max: 9 } },
     processingTimeMS: 1, lanternist: { corrected: "lamp" },
