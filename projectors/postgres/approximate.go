@@ -15,7 +15,7 @@ import (
 // An estimate counts the matches in a fraction of the documents. The hash of its id decides whether a document is in a
 // fraction, and a lexeme lets the index of words find those that are. So no other document changes an estimate.
 
-// fraction has one document in 1<<fraction. It contains the higher fractions. 0 has all documents.
+// fraction is a part of the documents. Fraction n has one document in 2ⁿ, among them all those of fraction n+1.
 type fraction uint8
 
 const (
@@ -37,7 +37,7 @@ const (
 // lexeme returns the lexeme of the documents in the fraction. No word and no prefix of a search has a capital letter.
 func (f fraction) lexeme() string { return "Fraction " + strconv.Itoa(int(f)) }
 
-// addFractions enters the lexemes of the fractions that have a document.
+// addFractions enters the lexemes of the fractions that contain the document with an id.
 func (l *wordList) addFractions(id string) {
 	last := min(smallestFraction, fraction(bits.TrailingZeros64(xxhash.Sum64String(id))))
 	for f := largestFraction; f <= last; f++ {

@@ -49,7 +49,7 @@ func (q *request) ranksNames() bool {
 }
 
 // canSample reports whether the best names come first. An exact total alone reads all matches anyway. Beside summaries,
-// which also do, a sample still saves their scores.
+// which also do, a sample still saves their scores. An estimate may replace the total.
 func (q *request) canSample() bool {
 	return q.ranksNames() && q.query.List == nil && (!q.query.ExactTotal || q.query.HasSummaries() || q.query.Approximate) &&
 		len(q.sorts) > 0 && q.sorts[0].column == nil && q.sorts[0].descending
@@ -101,7 +101,7 @@ func (q *request) sampleSQL(st *statement, c *Client, r *record, size int) (stri
 	if q.boost != nil {
 		value = q.boostValue(st)
 	}
-	// takeSample ignores the scores of other documents than names.
+	// Only names are scored, because takeSample ignores the lower scores of other matches.
 	rank := q.text.ranking
 	columns := fmt.Sprintf("%s, CASE WHEN t.%s @@ %s THEN %s ELSE 0 END AS _score",
 		strings.Join(q.used(), ", "), rank.vector, once(st.typed(rank.anyName(), "tsquery")), q.score(st))

@@ -132,6 +132,6 @@ func (p *namedProducts) takesSample(asked query.Query) bool {
 	p.check(err)
 	q, err := r.plan(asked, &p.store.layout, time.Now())
 	p.check(err)
-	p.check(q.chooseReading(p.Context(), p.store.client, r))
+	p.check(q.choosePlan(p.Context(), p.store.client, r))
 	return q.sample != nil
 }

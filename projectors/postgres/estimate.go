@@ -41,9 +41,9 @@ func (q *request) loadFrequencies(ctx context.Context, c *Client, r *record, ter
 	return err
 }
 
-// chooseReading decides how the matches of a typed text are read, if a score or a summary needs them all. It sets
+// choosePlan decides how the matches of a typed text are read, if a score or a summary needs them all. It sets
 // q.indexed and q.sample.
-func (q *request) chooseReading(ctx context.Context, c *Client, r *record) error {
+func (q *request) choosePlan(ctx context.Context, c *Client, r *record) error {
 	if q.query.Typed == nil || q.query.List != nil || !q.scored() && !q.query.HasSummaries() {
 		return nil
 	}

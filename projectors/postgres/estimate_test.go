@@ -86,7 +86,7 @@ func TestFrequentPrefixIsCheckedInTheRows(t *testing.T) {
 		asked := query.Query{Typed: &typed.Input{Text: c.text, Prefix: true}, In: c.in}
 		q, err := r.plan(asked, &p.store.layout, time.Now())
 		p.check(err)
-		p.check(q.chooseReading(t.Context(), p.store.client, r))
+		p.check(q.choosePlan(t.Context(), p.store.client, r))
 		indexed := q.text.tsquery(cmp.Or(q.indexed, q.text.match))
 		if total := p.find(asked).Total; total != c.total || (q.indexed != nil) != c.inRows || strings.Contains(indexed, "=lam':*") != c.expands {
 			t.Errorf("%s in %q: %d matches, and the index is asked for %s", c.text, c.in, total, indexed)

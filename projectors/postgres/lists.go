@@ -83,7 +83,7 @@ func (q *request) bestMatches(ctx context.Context, c *Client, r *record, words *
 	page := *q
 	page.text.match, page.text.query = words, q.text.tsquery(words)
 	page.sorts, page.query.Offset, page.query.Size = []sortKey{{descending: true}}, 0, query.ListSize
-	if err := page.chooseReading(ctx, c, r); err != nil {
+	if err := page.choosePlan(ctx, c, r); err != nil {
 		return nil, err
 	}
 	var st statement

@@ -118,7 +118,7 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	if err := q.estimateCounts(ctx, c, r); err != nil || q.estimate != nil && q.query.NoHits {
 		return q.estimate, err
 	}
-	if err := q.chooseReading(ctx, c, r); err != nil {
+	if err := q.choosePlan(ctx, c, r); err != nil {
 		return nil, err
 	}
 	return q.fetch(ctx, c, r)

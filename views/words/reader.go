@@ -11,7 +11,7 @@ import (
 type Forms struct {
 	Term    string
 	Spelled string // SpellingMark and the spelling
-	// Prefixes has the PrefixTokens of Spelled. It is nil if an earlier word of the field has that spelling in its place.
+	// Prefixes has the PrefixTokens of Spelled. It is nil for a term that borrows the spelling of another word.
 	Prefixes []string
 
 	pieces   []*Forms // see Analyzer.Pieces
