@@ -19,10 +19,10 @@ func (c *Client) frequenciesOf(ctx context.Context, r *record, n *match.Node, te
 	entries := append([]string{entryDocuments, entryLength}, terms...)
 	var prefixes []string
 	for leaf := range n.Leaves() {
-		switch {
-		case leaf.Kind == match.Terms:
+		switch leaf.Kind {
+		case match.Terms:
 			entries = append(entries, leaf.Words[0])
-		case leaf.Kind == match.Prefix:
+		case match.Prefix:
 			token, whole := words.PrefixToken(words.SpellingMark + leaf.Words[0])
 			entries = append(entries, token)
 			if len(leaf.Words[0]) > 1 && (!whole || r.Format < prefixesFormat) { // one letter has too many entries to add them up
