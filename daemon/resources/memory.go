@@ -35,9 +35,9 @@ func memoryGoal(c *config.Config) int64 {
 }
 
 // goMemory returns the part of the goal that Go manages. Its collector does not see other memory and would use that
-// room a second time. An eighth of the goal is left for the program's code, which has about 65 MiB resident.
+// room a second time. A sixth of the goal is left for the program's code, which has about 70 MiB resident.
 func goMemory(c *config.Config) int64 {
-	managed := memoryGoal(c) - memoryGoal(c)/8
+	managed := memoryGoal(c) - memoryGoal(c)/6
 	if cacheOutside {
 		return managed - int64(c.Mirror.Cache)
 	}

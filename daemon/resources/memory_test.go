@@ -30,7 +30,7 @@ func TestMemoryOutsideOfGoIsNotGivenTwice(t *testing.T) {
 	c := &config.Config{}
 	c.Projectors.Memory, c.Source.BatchBytes, c.Mirror.Cache = 64<<20, 1<<20, 64<<20
 	BoundMemory(c)
-	want := int64((2*(64+16+16) - 32) << 20) // 32 MiB are for the code
+	want := int64(2*(64+16+16)<<20 - 256<<20/6) // a sixth of the goal is for the code
 	if !cacheOutside {
 		want += 64 << 20
 	}
