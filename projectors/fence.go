@@ -80,7 +80,7 @@ func (gs *generationSet) fence(ctx context.Context) error {
 	return err
 }
 
-// askConfirmed is ask for a change of the sink. It calls confirm before each attempt.
+// askConfirmed repeats an operation that changes the sink, as ask does. It confirms the lease before each attempt.
 func (p *projector) askConfirmed(ctx context.Context, operation string, do func() error) error {
 	return p.ask(ctx, operation, func() error {
 		if err := p.confirm(ctx); err != nil {

@@ -147,8 +147,8 @@ func (p *replay) begin(ctx context.Context, what ReplayRange) error {
 	return nil
 }
 
-// NotRetained replaces journal.ErrTrimmed by a NotRetainedError, which names the oldest stored event. It returns other
-// errors unchanged. from is the requested offset, or 0 if there is none.
+// NotRetained returns a NotRetainedError if err wraps journal.ErrTrimmed, and otherwise returns err. The new error names
+// the oldest stored event and the offset from. A caller that has requested no offset passes 0.
 func NotRetained(ctx context.Context, j *journal.Journal, from event.Offset, err error) error {
 	if !errors.Is(err, journal.ErrTrimmed) {
 		return err

@@ -14,7 +14,8 @@ import (
 const pollEvery = 250 * time.Millisecond
 
 // poll waits for pollEvery, and then replaces state with the daemon's answer for path. If ctx ends during the wait,
-// poll returns the context's cause and appends note, such as "the daemon goes on with the replay".
+// poll returns an error that wraps the context's cause. Its message ends with note, which tells the user what the daemon
+// still does.
 func poll[T any](ctx context.Context, client *remote.Client, path string, state *T, note string) error {
 	if err := backoff.Sleep(ctx, pollEvery); err != nil {
 		return fmt.Errorf("%w; %s", err, note)

@@ -230,8 +230,8 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	return g.Wait()
 }
 
-// unblockLoads ends the transactions that other nodes have left in a Postgres sink which they cannot reach, until ctx ends.
-// In the source's server, such a transaction keeps this node from loading a table, and so from replacing that leader.
+// unblockLoads runs until ctx ends. While this node is not ready, it terminates the open writes of nodes that cannot reach
+// the Postgres sink. If the sink shares the source's server, the snapshot for a table's load would wait for them.
 func (f *follower) unblockLoads(ctx context.Context) error {
 	return backoff.Every(ctx, f.timeout, func() error {
 		if ready, _ := f.readiness(); !ready {

@@ -138,7 +138,7 @@ func (s *Sender) Covers(table *row.Schema) bool {
 	})
 }
 
-// begin stores a new run, with earlier as its run.Earlier. The caller holds storing.
+// begin stores a new run, and sets its field Earlier to earlier. The caller must hold s.storing.
 func (s *Sender) begin(ctx context.Context, chosen []*row.Schema, earlier string) error {
 	last := s.run.Load()
 	r := &run{Format: runFormat, State: RunRunning, Started: time.Now().UTC().Truncate(time.Microsecond), Filter: s.cfg.Selection.Filter, Earlier: earlier}

@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// An estimate counts the matches in a fraction of the documents. The hash of its id decides whether a document is in a
-// fraction, and a lexeme lets the index of words find those that are. So no other document changes an estimate.
+// An estimate counts the matches in a fraction of the documents. The hash of a document's id decides which fractions
+// contain it, so documents that do not match cannot change an estimate. Each fraction has a lexeme in the index of words.
 
 // fraction is a part of the documents. Fraction n has one document in 2ⁿ, among them all those of fraction n+1.
 type fraction uint8

@@ -132,8 +132,8 @@ func (f frequencies) forIndex(text *textQuery, most float64) *match.Node {
 	return cmp.Or(match.Join(match.And, kept...), &match.Node{Kind: match.All})
 }
 
-// widened returns a node in which stored beginnings replace longer prefixes, where that adds few rows. Other conditions
-// select the given number of rows. It returns n itself if it replaces nothing.
+// widened shortens each prefix of n to its stored first letters, unless the index would then find many more rows. rows
+// is how many rows the other conditions select. widened returns n itself if it shortens no prefix.
 func (f frequencies) widened(n *match.Node, rows float64) *match.Node {
 	switch n.Kind {
 	case match.And, match.Or:

@@ -46,7 +46,7 @@ func TestFormatWithoutPrefixesStays(t *testing.T) {
 	}
 }
 
-// Stored prefixes only save time. So a generation of the format before them is the judge.
+// Stored prefixes only save time. So a generation without them must give the same answers.
 func TestStoredPrefixesChangeNoAnswer(t *testing.T) {
 	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	vocabulary := strings.Fields("lamp lamps lantern la l oak oaken old 4k 42 дуб дом red")

@@ -24,8 +24,8 @@ const (
 	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
 )
 
-// firstLetters makes the server store the first one and two letters of spellings, after their mark. It uses them for a
-// prefix query by itself, so an index without them gets the same queries.
+// firstLetters makes the server store the first one and two letters of spellings. Its lengths include their mark.
+// The server rewrites prefix queries to use these terms, so queries are the same for an index without them.
 var firstLetters = object{"min_chars": 2, "max_chars": 3}
 
 // Values of stateField.

@@ -109,7 +109,7 @@ func wholeOf(key string) (name string, ok bool) {
 	return strings.CutSuffix(key, wholeTable)
 }
 
-// defaultKeys is keysOf without Config.Order.
+// defaultKeys returns the keys of an event when Config.Order is nil.
 func defaultKeys(ev *event.Event) []string {
 	if ev.Schema == nil {
 		return []string{"message:" + ev.Prefix}

@@ -3,7 +3,7 @@ package match
 import "slices"
 
 // branchesMax limits the size of the result of Name.Above. An index reads the entries of a token each time it is named.
-// Branches that require no word yet may use as many again, because one that stops makes the whole result useless.
+// The limit is doubled for branches that require no word yet. If above cuts one of them short, every name matches.
 const branchesMax = 12
 
 // Above returns a condition on the name's field that holds wherever the name scores more than some points. It may hold for

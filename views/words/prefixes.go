@@ -26,8 +26,8 @@ func PrefixTokens(token string) []string {
 	return []string{longer[:len(longer)-second], longer}
 }
 
-// PrefixToken returns the last of PrefixTokens, or "". whole reports that it stands for all letters of the given prefix.
-// Otherwise it also stands for some tokens with other prefixes.
+// PrefixToken returns the longest of a prefix's PrefixTokens, or "". whole reports whether the token has all letters of the
+// prefix. If it does not, the token also matches words that begin otherwise.
 func PrefixToken(prefix string) (token string, whole bool) {
 	if tokens := PrefixTokens(prefix); tokens != nil {
 		token = tokens[len(tokens)-1]
