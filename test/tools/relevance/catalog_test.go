@@ -124,23 +124,6 @@ func TestRanksAndPairedDifferences(t *testing.T) {
 	wantRow(t, rankDetails(all, queries)[1][4:], "1,2|1|0|2|2,3,1|3|9,1")
 }
 
-func TestTimesByLength(t *testing.T) {
-	plain := variants[0]
-	strokes := []keystroke{{plain, "é"}, {plain, "a"}, {plain, "b"}, {plain, "be"}, {variants[1], "b"}}
-	g := timeTable(plain, strokes, engines[:2], [][]float64{{8, 2, 4, 9, 99}, {1, 2, 8, 3, 1}})
-	wantRow(t, g[1], "1 to 1|4.0 (8.0)|2.0 (8.0)|1.0 (8.0)")
-	wantRow(t, g[2], "2 to 2|9.0 (9.0)|3.0 (3.0)|3.0 (3.0)")
-	wantRow(t, g[3], "3 to 3|-|-|-")
-}
-
-func TestEnlargedCatalogIsRepeatable(t *testing.T) {
-	for _, count := range []int{1, 1000} {
-		if got := groceries.enlarge(count); len(got) != count || !slices.Equal(got, groceries.enlarge(count)) {
-			t.Errorf("got %d products, want the same %d in each call", len(got), count)
-		}
-	}
-}
-
 func wantRow(t *testing.T, row []string, want string) {
 	t.Helper()
 	if got := strings.Join(row, "|"); got != want {

@@ -23,16 +23,14 @@
 // # Catalogues
 //
 //	make relevance DATA=folder FLAGS='-engines postgres,meilisearch -queries 100 -details ranks.tsv'
-//	make relevance DATA=folder FLAGS='-keystrokes 1000000'
 //
 // The folder of a catalogue has one file, products.csv.gz, with the header id,name,brand,category,description,sold.
 // The first and the last column are integers. The command generates queries from the names, and prints the mean
-// reciprocal rank of each engine beside that of Meilisearch, which needs micromamba. With -keystrokes, it measures the
-// time of searches while a name is typed. test/bench/README.md describes both methods.
+// reciprocal rank of each engine beside that of Meilisearch, which needs micromamba.
+// test/bench/README.md describes the method.
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -44,7 +42,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // The files of a data set.
@@ -57,7 +54,7 @@ const (
 const (
 	postgres      = "postgres"
 	elasticsearch = "elasticsearch"
-	meilisearch   = "meilisearch" // only for the ranks in a catalogue
+	meilisearch   = "meilisearch" // only for a catalogue
 )
 
 // engines are the names for -engines. The last three are releases of package devstack.
@@ -71,12 +68,9 @@ type options struct {
 	words   bool   // no search by meaning
 	daemon  string // a file; "": it is built
 
-	catalog    bool // the folder has a catalogue, to which the following fields apply
-	count      int  // queries of each kind, or typed names
-	boost      bool
-	details    string // a file; "": none
-	keystrokes int    // number of products; 0: ranks are measured
-	warm       time.Duration
+	catalog bool   // the folder has a catalogue, to which the following fields apply
+	count   int    // queries of each kind
+	details string // a file; "": none
 }
 
 func main() {
@@ -105,14 +99,11 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.data, "data", "", "folder of the data set")
 	dev := f.Bool("dev", false, "use the queries of dev.tsv instead of held.tsv")
 	names := f.String("engines", "", "engines, separated by commas: "+strings.Join(engines, ", ")+", "+meilisearch+
-		"\ndefault: the first two, with opensearch-3 for a judged data set, or meilisearch for the ranks in a catalogue")
+		"\ndefault: the first two, with opensearch-3 for a judged data set, or meilisearch for a catalogue")
 	f.BoolVar(&o.words, "words", false, "leave out the searches by meaning, which need a model")
 	f.StringVar(&o.daemon, "daemon", "", "binary of the daemon; default: it is built")
-	f.IntVar(&o.count, "queries", 0, "catalogue: queries of each kind (default 500), or names for -keystrokes (default 20)")
-	f.BoolVar(&o.boost, "boost", true, "catalogue: use the parameter boost; set it to false for a daemon that lacks it")
-	f.StringVar(&o.details, "details", "", "catalogue: write each query with its ranks or times to this `file`")
-	f.IntVar(&o.keystrokes, "keystrokes", 0, "catalogue: measure the time of each keystroke among this `number` of products")
-	f.DurationVar(&o.warm, "warm", 2*time.Minute, "with -keystrokes: length of the warm-up; Postgres gets a sixth of it")
+	f.IntVar(&o.count, "queries", 500, "catalogue: queries of each kind")
+	f.StringVar(&o.details, "details", "", "catalogue: write each query with its ranks to this `file`")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
@@ -122,18 +113,11 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	_, err := os.Stat(filepath.Join(o.data, productsFile))
 	o.catalog = err == nil
 	o.words = o.words || o.catalog
-	var foreign []string // the flags of other measurements
-	var measured string
-	switch {
-	case !o.catalog:
-		o.engines = engines[:3]
-		measured, foreign = "a folder without "+productsFile, []string{"queries", "boost", "details", "keystrokes", "warm"}
-	case o.keystrokes == 0:
-		o.engines, o.count = []string{postgres, elasticsearch, meilisearch}, cmp.Or(o.count, 500)
-		measured, foreign = "the ranks in a catalogue", []string{"dev", "words", "warm"}
-	default:
-		o.engines, o.count = engines[:2], cmp.Or(o.count, 20)
-		measured, foreign = "-keystrokes", []string{"dev", "words"}
+	o.engines = engines[:3]
+	measured, foreign := "a folder without "+productsFile, []string{"queries", "details"} // the flags of the other measurement
+	if o.catalog {
+		o.engines = []string{postgres, elasticsearch, meilisearch}
+		measured, foreign = "a catalogue", []string{"dev", "words"}
 	}
 	if *names != "" {
 		o.engines = strings.Split(*names, ",")
@@ -152,13 +136,13 @@ func (o options) validate(rest []string) error {
 	if len(rest) > 0 {
 		errs = append(errs, fmt.Errorf("unexpected arguments: %s", strings.Join(rest, " ")))
 	}
-	if o.count < 0 || o.keystrokes < 0 || o.warm < 0 {
-		errs = append(errs, errors.New("-queries, -keystrokes and -warm must not be negative"))
+	if o.count < 1 {
+		errs = append(errs, errors.New("-queries must be positive"))
 	}
 	for i, name := range o.engines {
 		switch {
-		case name == meilisearch && (!o.catalog || o.keystrokes > 0):
-			errs = append(errs, errors.New("-engines: meilisearch applies only to the ranks in a catalogue"))
+		case name == meilisearch && !o.catalog:
+			errs = append(errs, errors.New("-engines: meilisearch applies only to a catalogue"))
 		case name != meilisearch && !slices.Contains(engines, name):
 			errs = append(errs, fmt.Errorf("-engines: there is no engine %q; there are %s", name, strings.Join(engines, ", ")))
 		case slices.Contains(o.engines[:i], name):

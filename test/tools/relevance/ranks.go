@@ -52,7 +52,7 @@ func (s *session) rankEngine(ctx context.Context, engine string, products []prod
 	err = s.withShop(ctx, engine, products, func(p shop) error {
 		for _, caller := range []struct{ name, key string }{{engine, p.key}, {engine + asUser, p.userKey}} {
 			r, err := rank(caller.name, queries, func(q shopQuery) ([]string, error) {
-				a, err := p.search(ctx, caller.key, viewProducts, searchBox(q.text, q.kind.prefix, q.kind.popular && s.boost))
+				a, err := p.search(ctx, caller.key, viewProducts, searchBox(q.text, q.kind.prefix, q.kind.popular))
 				return a.ids(), err
 			})
 			if err != nil {

@@ -18,9 +18,8 @@ func TestWrongFlagsAreAllNamed(t *testing.T) {
 	for args, wants := range map[string][]string{
 		"":           {"make relevance DATA=folder"},
 		"-queries 5": {"-queries does not apply"},
-		"-data " + writeCatalog(t, header) + " -dev -keystrokes 9 -queries -1 -engines meilisearch": {
-			"-dev does not apply", "must not be negative", "meilisearch applies only",
-		},
+		"-data " + writeCatalog(t, header) + " -dev -queries -1": {"-dev does not apply", "must be positive"},
+		"-engines meilisearch": {"meilisearch applies only"},
 		"-data " + t.TempDir() + " -dev -engines solr,postgres,postgres,opensearch-2 more": {
 			`no engine "solr"`, "postgres is named twice", "add -words", "arguments: more", documentsFile, "dev.tsv", scriptFile,
 		},

@@ -48,10 +48,7 @@ func measure(ctx context.Context, o options, out, progress io.Writer) (err error
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	s.server = stack.Postgres()
-	switch {
-	case o.keystrokes > 0:
-		return s.measureKeystrokes(ctx, out)
-	case o.catalog:
+	if o.catalog {
 		return s.measureRanks(ctx, out)
 	}
 	return s.measureJudged(ctx, stack.URL("model"), out)
@@ -137,9 +134,6 @@ func (s *session) startSink(ctx context.Context, engine string) (address string,
 		return "", nil, err
 	}
 	server := &servers.ElasticsearchOptions{}
-	if s.keystrokes > 0 {
-		server.Heap, server.Fast = "2g", true
-	}
 	if engine != elasticsearch {
 		server.Release = engine
 	}
