@@ -118,9 +118,8 @@ func TestSizesOfPackages(t *testing.T) {
 }
 
 func TestProgramImportsNoSupportOfTests(t *testing.T) {
-	const exception = "github.com/hashicorp/raft" // raft-wal needs its type Log; see DECISIONS.md
 	for _, p := range dependencies(t, "./cmd/lanternist") {
-		if slices.Contains(p.Imports, "testing") && p.ImportPath != exception {
+		if slices.Contains(p.Imports, "testing") {
 			t.Errorf("the program has %s, which imports testing", p.ImportPath)
 		}
 	}
