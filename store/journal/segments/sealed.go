@@ -59,6 +59,14 @@ func (t *tail) Sealed() (sealed bool, indexStart uint64, err error) {
 	return sealed, indexStart, err
 }
 
+// ForceSeal implements types.SegmentWriter.
+func (t *tail) ForceSeal() (indexStart uint64, err error) {
+	if t.writer == nil {
+		return t.info.IndexStart, nil
+	}
+	return t.writer.ForceSeal()
+}
+
 // replaceWriter replaces the writer by a reader of the file. If the file cannot be opened for that, the writer stays.
 func (t *tail) replaceWriter(indexStart uint64) {
 	info := t.info

@@ -356,10 +356,10 @@ func (l *Log) Close() error {
 	l.users.Lock()
 	defer l.users.Unlock()
 	l.ended = true
-	return errors.Join(l.wal.Close(), l.closeMeta(), l.lock.release())
+	return errors.Join(l.wal.Close(), l.lock.release())
 }
 
-// closeMeta closes the metadata, which the WAL opens but does not close.
+// closeMeta closes the metadata, which a WAL that fails to open leaves open.
 func (l *Log) closeMeta() error {
 	err := l.meta.Close()
 	if errors.Is(err, metadb.ErrUnintialized) {
