@@ -52,14 +52,32 @@ func (f fraction) suffices(count int64) bool {
 	return counted >= countedMin || int64(counted+3*math.Sqrt(counted)+3)<<f < preciseCountMin
 }
 
+// mayEstimate reports whether an estimate is allowed and can save time. Statistics and groups read all matches anyway.
+func (q *request) mayEstimate(r *record) bool {
+	return q.query.Approximate && r.Format >= prefixesFormat && q.query.List == nil && len(q.stats) == 0 && q.grouping == nil
+}
+
+// approximate answers a search whose counts may be estimates. If the dictionary expects few matches, it first tries to
+// count them all. It never does under a rule for rows or fields, because the dictionary includes the forbidden ones.
+func (q *request) approximate(ctx context.Context, c *Client, r *record) (*query.Result, error) {
+	if err := q.loadFrequencies(ctx, c, r); err != nil {
+		return nil, err
+	}
+	seesAll := q.query.Typed != nil && len(q.granted) == 0 && !q.text.scope.Private
+	if seesAll && q.from == nil && q.frequencies.likelyMatches(q.text.match) <= totalMax {
+		exact := *q
+		if result, err := exact.planAndFetch(ctx, c, r); err != nil || result.Exact && result.Total <= totalMax {
+			return result, err
+		}
+	}
+	if err := q.estimateCounts(ctx, c, r); err != nil || q.estimate != nil && q.query.NoHits {
+		return q.estimate, err
+	}
+	return q.planAndFetch(ctx, c, r)
+}
+
 // estimateCounts sets q.estimate if there are many matches. Otherwise it lets the search count them all.
 func (q *request) estimateCounts(ctx context.Context, c *Client, r *record) error {
-	if !q.query.Approximate || r.Format < prefixesFormat || q.query.List != nil || len(q.stats) > 0 || q.grouping != nil {
-		return nil // statistics and groups read all matches anyway
-	}
-	if err := q.loadFrequencies(ctx, c, r); err != nil {
-		return err
-	}
 	for f := smallestFraction; ; {
 		result, err := q.countIn(ctx, c, r, f)
 		if err != nil {

@@ -57,7 +57,7 @@ func (q *request) canSample() bool {
 
 // takeSample sets q.sample, unless all matches are to be ranked.
 func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
-	if !q.canSample() || q.frequencies.mostMatches(q.text.match) < sampledMin {
+	if !q.canSample() || q.frequencies.likelyMatches(q.text.match) < sampledMin {
 		return nil
 	}
 	documents := q.frequencies.documents()

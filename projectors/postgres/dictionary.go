@@ -40,8 +40,9 @@ const prefixSum = " begins"
 // lookUp returns the numbers that the dictionary has for some entries and prefixes.
 func (c *Client) lookUp(ctx context.Context, r *record, entries []string, prefixes ...string) (frequencies, error) {
 	entries = slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return !isStorable(entry) })
-	rows, _ := c.pool.Query(ctx, fmt.Sprintf(`SELECT word, documents FROM %s WHERE word = ANY ($1::text[])
-UNION ALL SELECT p || $3, (SELECT coalesce(sum(documents), 0)::bigint FROM %[1]s WHERE word >= p AND word < p || $4) FROM unnest($2::text[]) AS p`,
+	// Subqueries hide the lists from the planner, which then keeps one plan for all calls.
+	rows, _ := c.pool.Query(ctx, fmt.Sprintf(`SELECT word, documents FROM %s WHERE word = ANY ((SELECT $1::text[])::text[])
+UNION ALL SELECT p || $3, (SELECT coalesce(sum(documents), 0)::bigint FROM %[1]s WHERE word >= p AND word < p || $4) FROM unnest((SELECT $2::text[])) AS p`,
 		c.dictionary(r)), entries, prefixes, prefixSum, "\U0010FFFF") // ForEachRow returns the error
 	counts := frequencies{}
 	var word string

@@ -86,6 +86,20 @@ func (f frequencies) mostMatches(n *match.Node) float64 {
 	return least
 }
 
+// likelyMatches is mostMatches, but expects that fewer documents have two words than the rarer one. Words that are typed
+// together are not independent, so the second counts with the square root of its share.
+func (f frequencies) likelyMatches(n *match.Node) float64 {
+	if n == nil || n.Kind != match.And {
+		return f.mostMatches(n)
+	}
+	var counts []float64
+	for _, operand := range n.Operands {
+		counts = append(counts, f.mostMatches(operand))
+	}
+	slices.Sort(counts)
+	return counts[0] * math.Sqrt(counts[1]/max(1, f.documents()))
+}
+
 // expanded estimates the number of index entries that the prefixes of a node match. A GIN index reads every entry of a
 // prefix, while it can skip entries of a term.
 func (f frequencies) expanded(n *match.Node) (entries float64) {

@@ -115,9 +115,13 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	if err := q.completeCursor(ctx, c, r); err != nil {
 		return nil, err
 	}
-	if err := q.estimateCounts(ctx, c, r); err != nil || q.estimate != nil && q.query.NoHits {
-		return q.estimate, err
+	if q.mayEstimate(r) {
+		return q.approximate(ctx, c, r)
 	}
+	return q.planAndFetch(ctx, c, r)
+}
+
+func (q *request) planAndFetch(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	if err := q.choosePlan(ctx, c, r); err != nil {
 		return nil, err
 	}
