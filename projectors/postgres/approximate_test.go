@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -146,6 +147,15 @@ func TestEstimates(t *testing.T) {
 		}
 	})
 
+	t.Run("list a chosen value that the filter spells in another way", func(t *testing.T) {
+		got := p.search(searchbox.Request{
+			Query: query.Query{Facets: []string{"price"}, FacetSize: 1, Filters: filtersOf(t, "price:01,02,03")}, IgnoreOwnFilter: []string{"price"},
+		}, true)
+		if counts := countsOf(got); counts["price1"] == 0 || counts["price2"] == 0 || counts["price3"] == 0 {
+			t.Error(counts)
+		}
+	})
+
 	t.Run("do not depend on forbidden documents", func(t *testing.T) {
 		few := with(func(r *searchbox.Request) { r.Typed, r.Restriction = &typed.Input{Text: "ch", Prefix: true}, own })
 		ask := func() []*query.Result {
@@ -163,6 +173,19 @@ func TestEstimates(t *testing.T) {
 			t.Error("documents of another tenant have changed an answer")
 		}
 	})
+}
+
+func TestEstimatesDoNotDependOnTheDictionary(t *testing.T) {
+	p := newManyProducts(t, weightedText)
+	r := searchbox.Request{Query: query.Query{Facets: []string{"brand"}, Typed: &typed.Input{Text: "lamp"}}}
+	want := p.search(r, true)
+	live, err := p.store.liveRecord(t.Context())
+	p.check(err)
+	_, err = p.store.client.pool.Exec(t.Context(), `DELETE FROM `+p.store.client.dictionary(live)+` WHERE word LIKE '%lamp'`)
+	p.check(err)
+	if got := p.search(r, true); !got.Approximate || !maps.Equal(countsOf(got), countsOf(want)) {
+		t.Errorf("%v, want %v", countsOf(got), countsOf(want))
+	}
 }
 
 // Without a text section, the index has whole keywords. No prefix may find the lexemes of fractions.

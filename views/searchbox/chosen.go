@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
 	"github.com/lanternist/lanternist/views/query"
@@ -30,8 +32,9 @@ func (b *Box) listChosen(ctx context.Context, r Request, answer *Answer) error {
 		if err != nil {
 			return err
 		}
-		for _, bucket := range found.Facets[0].Buckets {
-			if slices.Contains(missing, textOf(bucket)) {
+		for _, value := range missing {
+			bucket, ok := bucketOf(value, found.Facets[0].Buckets)
+			if ok && !slices.ContainsFunc(facet.Buckets, func(b query.Bucket) bool { return textOf(b) == textOf(bucket) }) {
 				facet.Buckets, facet.Other = append(facet.Buckets, bucket), max(0, facet.Other-bucket.Count)
 			}
 		}
@@ -52,6 +55,22 @@ func missingValues(filters []query.Filter, facet *query.Facet) (missing []string
 		}
 	}
 	return missing[:min(len(missing), query.FacetSizeMax)]
+}
+
+// bucketOf finds the value of a filter. A filter may spell a number with other digits, and a UUID in another case.
+func bucketOf(value string, buckets []query.Bucket) (query.Bucket, bool) {
+	i := slices.IndexFunc(buckets, func(b query.Bucket) bool { return textOf(b) == value })
+	if i < 0 {
+		number, notNumber := strconv.ParseFloat(value, 64)
+		i = slices.IndexFunc(buckets, func(b query.Bucket) bool {
+			other, err := strconv.ParseFloat(textOf(b), 64)
+			return strings.EqualFold(textOf(b), value) || notNumber == nil && err == nil && other == number
+		})
+	}
+	if i < 0 {
+		return query.Bucket{}, false
+	}
+	return buckets[i], true
 }
 
 // textOf returns the value of a bucket as a filter has it.
