@@ -14,11 +14,10 @@ import (
 
 // Sizes in the files of Postgres, in bytes.
 const (
-	pageRoom       = 8168 * 0.85 // with the fillfactor of createTable
-	tupleOverhead  = 44          // line pointer, header, null bitmap, and one bigint
-	toastThreshold = 2032        // the values of a larger row are compressed, and then moved out of it
-	entryOverhead  = 16          // of an entry of a B-tree
-	postingBytes   = 3           // of one document under one word of a GIN index
+	pageRoom      = 8168 * 0.85 // with the fillfactor of createTable
+	tupleOverhead = 44          // line pointer, header, null bitmap, and one bigint
+	entryOverhead = 16          // of an entry of a B-tree
+	postingBytes  = 3           // of one document under one word of a GIN index
 
 	indexFill = 0.7 // of the pages of an index that grows by inserts
 )
@@ -59,7 +58,7 @@ func EstimateSize(view View, sample []views.Document, count float64) (float64, e
 				entries += storedSize(r.Columns[c].Type, []byte(e.extractor.row.columns[c].text))
 			}
 		}
-		total += rowSize(values) + float64(entries)/indexFill
+		total += rowSize(values, r.inlineBytesMax()) + float64(entries)/indexFill
 	}
 	scale := count / float64(len(sample))
 	return total*scale + vocabularySize(words, scale), nil
@@ -86,20 +85,20 @@ func storedSize(typ string, text []byte) int {
 }
 
 // rowSize returns a row's share of its page, and the size of its TOASTed values. Snappy stands in for pglz and lz4.
-func rowSize(values []storedValue) float64 {
+func rowSize(values []storedValue, inlineMax int) float64 {
 	inline, outside := tupleOverhead, 0
 	for _, v := range values {
 		inline += v.size
 	}
 	slices.SortFunc(values, func(a, b storedValue) int { return b.size - a.size })
 	for i, v := range values {
-		if packed := len(s2.EncodeSnappyBetter(nil, v.text)); inline > toastThreshold && packed < len(v.text)*3/4 {
+		if packed := len(s2.EncodeSnappyBetter(nil, v.text)); inline > inlineMax && packed < len(v.text)*3/4 {
 			values[i].size = v.size * packed / len(v.text)
 			inline -= v.size - values[i].size
 		}
 	}
 	for _, v := range values {
-		if inline > toastThreshold {
+		if inline > inlineMax {
 			inline, outside = inline-v.size, outside+v.size
 		}
 	}

@@ -31,8 +31,8 @@ func (c *Client) createTable(r *record) string {
 	}
 	// Free room on each page lets updates that change no indexed column stay on it. Vacuum comes early because facets
 	// read pages that it has marked.
-	b.WriteString(") WITH (fillfactor = 85, autovacuum_vacuum_scale_factor = 0.02,\n" +
-		"  autovacuum_vacuum_insert_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02);\n")
+	fmt.Fprintf(&b, ") WITH (fillfactor = 85, toast_tuple_target = %d, autovacuum_vacuum_scale_factor = 0.02,\n"+
+		"  autovacuum_vacuum_insert_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02);\n", r.inlineBytesMax())
 	for i, definition := range r.indexes() {
 		fmt.Fprintf(&b, "CREATE INDEX %s ON %s %s;\n", quote(indexName(r.table, i+1)), c.table(r.table), definition)
 	}
@@ -43,4 +43,13 @@ func (c *Client) createTable(r *record) string {
 		b.WriteString(c.createVectors(r))
 	}
 	return b.String()
+}
+
+// inlineBytesMax returns the size above which Postgres compresses the values of a row, and then moves them out of it. A
+// text search reads the words of many rows, and takes several times as long for those that were moved.
+func (r *record) inlineBytesMax() int {
+	if r.Text != nil {
+		return 3400 // two rows fit in a page
+	}
+	return 2032 // the default
 }
