@@ -21,6 +21,8 @@ type sample struct {
 	id    string
 	// popular is a value of the boost that few documents exceed.
 	popular float64
+	// byBoost reports that the index of the boost has fewer rows above popular than the text has matches.
+	byBoost bool
 	// dense reports that reading the table finds the counted matches sooner than the index does.
 	dense bool
 }
@@ -77,6 +79,7 @@ func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
 		return nil
 	}
 	s.dense, s.popular = share*share*documents >= denseMin, min(math.Ceil(s.popular), popularMax)
+	s.byBoost = q.hasIndexedBoost(r) && share > 2*max(0.01, 1/found)
 	if q.query.HasSummaries() || q.countsAll {
 		s.dense = share >= 0.5 || share >= denseShareMin && share*documents >= denseMatchesMin
 	}
@@ -154,7 +157,7 @@ func (q *request) contenders(st *statement, c *Client, r *record, all matches) (
 	case q.boost != nil:
 		popular := st.typed(fmt.Sprint(int64(s.popular)), sqlBigint)
 		isPopular := q.boostValue(st) + " > " + once(popular)
-		if q.hasIndexedBoost(r) {
+		if s.byBoost {
 			add(scanned.and(isPopular).and(q.boostAbove(popular)))
 		} else {
 			add(all.and(isPopular))

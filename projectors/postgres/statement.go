@@ -126,7 +126,8 @@ func (m matches) and(condition string) matches { return matches{m.from, m.where 
 // their index. For a few rows of a frequent word it would read the table, even if the text as a whole matches none.
 func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (matches, error) {
 	base := c.documents(r)
-	if (q.text != nil || q.fraction > 0) && !(q.scans && q.hasIndexedBoost(r)) && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
+	byBoost := q.scans && q.sample != nil && q.sample.byBoost
+	if (q.text != nil || q.fraction > 0) && !byBoost && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
 		base = c.undivided(r) // the index of words has all rows
 	}
 	list := []string{base.where}
