@@ -35,8 +35,9 @@ fields:
   price:
   sold:
 %s`, name, table, sections),
-		Truth:  "SELECT id::text, row_to_json(p)::text FROM " + table + " p ORDER BY p.id",
-		Change: "UPDATE " + table + " SET name = $2 WHERE id = $1",
+		Postgres: "{indexes: [sold]}",
+		Truth:    "SELECT id::text, row_to_json(p)::text FROM " + table + " p ORDER BY p.id",
+		Change:   "UPDATE " + table + " SET name = $2 WHERE id = $1",
 	}
 }
 

@@ -4,11 +4,12 @@ import "fmt"
 
 // subject describes a view: the tables that it is made of, the expected documents, and how to change one.
 type subject struct {
-	Name   string   `json:"name"`   // of the view
-	Tables []string `json:"tables"` // that the view reads
-	View   string   `json:"view"`   // its definition, without a sink
-	Truth  string   `json:"truth"`  // query for the id and the document of each
-	Cache  string   `json:"cache"`  // options of the section of that name
+	Name     string   `json:"name"`     // of the view
+	Tables   []string `json:"tables"`   // that the view reads
+	View     string   `json:"view"`     // its definition, without a sink
+	Truth    string   `json:"truth"`    // query for the id and the document of each
+	Cache    string   `json:"cache"`    // options of the section of that name
+	Postgres string   `json:"postgres"` // the same
 	// Change updates a row so that the document of id $1 contains the mark $2.
 	Change string `json:"change"`
 }
@@ -37,7 +38,7 @@ func (s subject) in(sink string) []byte {
 	case sinkElasticsearch:
 		return []byte(s.View + "search:\n")
 	case sinkPostgres:
-		return []byte(s.View + "postgres:\n")
+		return []byte(s.View + "postgres: " + s.Postgres + "\n")
 	}
 	return []byte(s.View + "cache: " + s.Cache + "\n")
 }

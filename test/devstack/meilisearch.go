@@ -72,6 +72,7 @@ func (m Meilisearch) Call(ctx context.Context, method, path string, request, int
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Accept-Encoding", "identity") // a compressed answer has two packets, and the second waits 40 ms
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err
