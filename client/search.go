@@ -24,6 +24,7 @@ type Query struct {
 	Boost string
 
 	Filter string  // conditions: "total>=100 (status:paid | -due:*) items{sku:A qty>5} email~obex"
+	Zone   string  // of the dates in Filter and Ranges, and of periods: "Europe/Berlin"; "" is the zone that GroupBy names, or UTC
 	Near   *Place  // from which the distance of each hit is measured
 	Within float64 // the greatest distance from Near, in metres; 0 is any
 	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
@@ -153,7 +154,7 @@ func (q *Query) addTo(query url.Values) {
 	for name, value := range map[string]string{
 		"q": q.Text, "text": q.Typed, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ","),
 		"stats": strings.Join(q.Stats, ","), "ignore_own_filter": strings.Join(q.IgnoreOwnFilter, ","),
-		"in": strings.Join(q.In, ","), "boost": q.Boost, "group_by": q.GroupBy, "group_sort": q.GroupSort,
+		"in": strings.Join(q.In, ","), "boost": q.Boost, "group_by": q.GroupBy, "group_sort": q.GroupSort, "zone": q.Zone,
 	} {
 		if value != "" {
 			query.Set(name, value)

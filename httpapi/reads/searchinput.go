@@ -31,6 +31,7 @@ type searchInput struct {
 	GroupSort   string   `query:"group_sort" format:"name" doc:"The order of the groups: key, count, or the sum, avg, min or max of a field, - before it for descending order. None: key." example:"-sum(total)"`
 	GroupSize   int      `query:"group_size" minimum:"0" doc:"How many groups are returned. 0 or none: 1,000."`
 	Ranges      []string `query:"ranges,explode" format:"name" doc:"A number or a date, and ascending bounds between which documents are counted, as in total:0,50,200. May be repeated."`
+	Zone        string   `query:"zone" format:"name" doc:"The time zone of dates and times in filter and ranges, and of periods in group_by. None: the zone that group_by names, or UTC." example:"Europe/Berlin"`
 	IgnoreOwn   []string `query:"ignore_own_filter" format:"name" doc:"Fields of facets, stats or ranges that are counted without the filters on the same field, separated by commas."`
 	Size        int      `query:"size" minimum:"0" default:"20" doc:"How many documents a page has. 0: only the total and the facets."`
 	Page        int      `query:"page" minimum:"1" doc:"The number of the page, within the first 10,000 documents. The answer has no cursor."`
@@ -79,6 +80,7 @@ func (in *searchInput) request() (searchbox.Request, error) {
 		r.Ranges = append(r.Ranges, ranges)
 		add(err)
 	}
+	add(r.ChooseZone(in.Zone))
 	if len(problems) > 0 {
 		return r, fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
 	}

@@ -14,22 +14,23 @@ import (
 // condition is one filter on a column, or a group.
 type condition struct {
 	query.Filter
-	column       *column       // nil for a group
-	alternatives [][]condition // of a group
-	numbers      *condition    // see query.PlannedFilter.Numbers
-	numericTexts bool          // see query.NumericTextsFrom
+	column       *column        // nil for a group
+	periods      []query.Period // of a date
+	alternatives [][]condition  // of a group
+	numbers      *condition     // see query.PlannedFilter.Numbers
+	numericTexts bool           // see query.NumericTextsFrom
 }
 
 // sql returns the condition on the table t.
-func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) {
+func (c *condition) sql(s *statement, r *record) (string, error) {
 	if c.IsGroup() {
-		return c.groupSQL(s, r, now)
+		return c.groupSQL(s, r)
 	}
 	if c.numbers != nil {
-		text, err := c.holdsWithNumbers(s, r, now)
+		text, err := c.holdsWithNumbers(s, r)
 		return c.signed(text), err
 	}
-	text, err := c.holds(s, now)
+	text, err := c.holds(s)
 	if err != nil {
 		return "", err
 	}
@@ -43,11 +44,11 @@ func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) 
 }
 
 // holds returns the condition on the values that the column has.
-func (c *condition) holds(s *statement, now time.Time) (string, error) {
+func (c *condition) holds(s *statement) (string, error) {
 	column, name := c.column, "t."+quote(c.column.Name)
 	switch {
 	case !column.many():
-		return c.compare(s, name, now)
+		return c.compare(s, name)
 	case c.Op == query.In && column.As == asFlattened && column.Indexed:
 		list := []string{"false"}
 		for _, value := range c.possibleValues() {
@@ -61,12 +62,12 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 		return name + " && " + s.list(c.possibleValues(), column.Type), nil
 	}
 	from, value := column.each(s)
-	return c.compareAny(s, from, value, now)
+	return c.compareAny(s, from, value)
 }
 
 // compareAny returns the condition that one of several values meets the filter.
-func (c *condition) compareAny(s *statement, from, value string, now time.Time) (string, error) {
-	text, err := c.compare(s, value, now)
+func (c *condition) compareAny(s *statement, from, value string) (string, error) {
+	text, err := c.compare(s, value)
 	return fmt.Sprintf("EXISTS (SELECT FROM %s WHERE %s)", from, text), err
 }
 
@@ -74,7 +75,7 @@ func (c *condition) compareAny(s *statement, from, value string, now time.Time) 
 var comparisons = map[query.Op]string{query.Gt: " > ", query.Gte: " >= ", query.Lt: " < ", query.Lte: " <= "}
 
 // compare returns the condition on one value. The filter's values get the column's type, so that an index can be used.
-func (c *condition) compare(s *statement, value string, now time.Time) (string, error) {
+func (c *condition) compare(s *statement, value string) (string, error) {
 	typ := c.column.Type
 	switch {
 	case c.Op == query.Exists:
@@ -82,7 +83,7 @@ func (c *condition) compare(s *statement, value string, now time.Time) (string, 
 	case c.Op == query.Contains:
 		return c.contains(s, value), nil
 	case isTimeType(typ):
-		return c.compareTime(s, value, now)
+		return c.compareTime(s, value), nil
 	case typ == sqlInet:
 		return c.compareAddress(s, value)
 	case typ == sqlText && c.Op != query.In:
@@ -219,16 +220,12 @@ func isTimeType(typ string) bool {
 }
 
 // compareTime compares with the whole period that a value names: "<=2026-01" includes January.
-func (c *condition) compareTime(s *statement, value string, now time.Time) (string, error) {
+func (c *condition) compareTime(s *statement, value string) string {
 	bound := func(operator string, t time.Time) string {
 		return value + operator + s.typed(sqlBound(t, c.column.Type), c.column.Type)
 	}
 	var list []string
-	for _, text := range c.Values {
-		p, err := query.ParsePeriod(text, now)
-		if err != nil {
-			return "", fmt.Errorf("%q: %w", c.Field, err)
-		}
+	for _, p := range c.periods {
 		switch c.Op {
 		case query.Gt:
 			list = append(list, bound(" >= ", p.To))
@@ -242,5 +239,5 @@ func (c *condition) compareTime(s *statement, value string, now time.Time) (stri
 			list = append(list, "("+bound(" >= ", p.From)+" AND "+bound(" < ", p.To)+")")
 		}
 	}
-	return strings.Join(list, " OR "), nil
+	return strings.Join(list, " OR ")
 }

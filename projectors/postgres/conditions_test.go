@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
-	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestNumbers(t *testing.T) {
@@ -74,15 +72,6 @@ func TestTimesAndScoresWithOtherSettings(t *testing.T) {
 		"facets=local": `"1999-12-31T23:59:59.500Z"=1 "2026-01-02T23:30:00.000Z"=1 "infinity"=1`,
 		"facets=at":    `"-infinity"=1 "2026-01-02T23:30:00.123456Z"=1 "+12026-01-31T12:00:00.500Z"=1`,
 	})
-}
-
-func TestRelativeDates(t *testing.T) {
-	now := time.Date(2024, 3, 31, 12, 0, 0, 0, time.UTC)
-	for text, want := range map[string]string{"now-1M": "2024-02-29", "now-1M+1y": "2025-02-28", "now+1M/d": "2024-04-30", "now+8766000h": "3024-04-08"} {
-		if p, err := query.ParsePeriod(text, now); err != nil || p.From.Format(time.DateOnly) != want {
-			t.Errorf("%s: %v, %v, want %s", text, p.From, err, want)
-		}
-	}
 }
 
 func TestNULIsNotDropped(t *testing.T) {

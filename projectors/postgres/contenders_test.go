@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/searchtest"
@@ -130,7 +129,7 @@ func randomSearch(random *rand.Rand, words string) query.Query {
 func (p *namedProducts) takesSample(asked query.Query) bool {
 	r, err := p.store.liveRecord(p.Context())
 	p.check(err)
-	q, err := r.plan(asked, &p.store.layout, time.Now())
+	q, err := r.plan(asked, &p.store.layout)
 	p.check(err)
 	p.check(q.choosePlan(p.Context(), p.store.client, r))
 	return q.sample != nil

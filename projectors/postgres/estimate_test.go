@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/test/searchtest"
 	"github.com/lanternist/lanternist/views"
@@ -59,7 +58,7 @@ func TestCountsDoNotDependOnTheDictionary(t *testing.T) {
 	}
 	few := &query.Restriction{Visible: func(string) bool { return true }, Conditions: []query.Filter{{Field: "id", Op: query.In, Values: []string{"0", "1", "2"}}}}
 	for restriction, want := range map[*query.Restriction][]int64{nil: {limit, limit, 2, limit}, few: {3, 3, 0, 0}} {
-		q, err := r.plan(query.Query{Typed: &typed.Input{Text: "plain"}, Restriction: restriction}, &p.store.layout, time.Now())
+		q, err := r.plan(query.Query{Typed: &typed.Input{Text: "plain"}, Restriction: restriction}, &p.store.layout)
 		p.check(err)
 		if got, err := (visibleWords{p.store.client, r, q}).Count(t.Context(), nodes, limit); err != nil || !slices.Equal(got, want) {
 			t.Errorf("counts are %v, want %v: %v", got, want, err)
@@ -84,7 +83,7 @@ func TestFrequentPrefixIsCheckedInTheRows(t *testing.T) {
 		{"oak lam", []string{"name"}, 12, true, false}, {"pine lam", []string{"name"}, 138, false, true},
 	} {
 		asked := query.Query{Typed: &typed.Input{Text: c.text, Prefix: true}, In: c.in}
-		q, err := r.plan(asked, &p.store.layout, time.Now())
+		q, err := r.plan(asked, &p.store.layout)
 		p.check(err)
 		p.check(q.choosePlan(t.Context(), p.store.client, r))
 		indexed := q.text.tsquery(cmp.Or(q.indexed, q.text.match))

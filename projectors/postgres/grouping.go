@@ -48,9 +48,9 @@ func (g *grouping) sources() (list []string) {
 // and sum of each statistic.
 //
 // The elements of a nested list are first added up within each document. So a document is one row of each of its groups.
-func (g *grouping) sql(st *statement, base matches, now time.Time) (string, error) {
+func (g *grouping) sql(st *statement, base matches) (string, error) {
 	documents := &groupedRows{st: st, matches: base, each: func(c *column) (string, string) { return c.each(st) }}
-	elements, err := g.elements(st, now)
+	elements, err := g.elements(st)
 	if err != nil {
 		return "", fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 	}
@@ -124,11 +124,11 @@ func (g *grouping) first(keys []string, stats [][4]string) string {
 }
 
 // elements returns the selected elements of the nested list of the row t, if the groups have such a list.
-func (g *grouping) elements(st *statement, now time.Time) (*groupedRows, error) {
+func (g *grouping) elements(st *statement) (*groupedRows, error) {
 	if g.Nest == "" {
 		return &groupedRows{}, nil
 	}
-	found, element, err := g.braces.matchingElements(st, g.record, now)
+	found, element, err := g.braces.matchingElements(st, g.record)
 	if g.braces.acceptsEmpty() && slices.ContainsFunc(g.keys, func(c *column) bool { return c.Nest != "" }) {
 		found.from = fmt.Sprintf("(SELECT n.v FROM %s UNION ALL SELECT '{}' WHERE %s) AS n(v)", found.from, hasEmptyElement(st, g.Nest))
 	}

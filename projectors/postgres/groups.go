@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -18,7 +17,7 @@ func (r *record) conditionOf(f query.PlannedFilter) condition {
 		return condition{Filter: f.Filter, column: r.columnOf(f.On), numbers: new(r.conditionOf(*f.Numbers))}
 	}
 	if !f.IsGroup() {
-		return condition{Filter: f.Filter, column: r.compared(r.columnOf(f.On), f.Keys != nil)}
+		return condition{Filter: f.Filter, column: r.compared(r.columnOf(f.On), f.Keys != nil), periods: f.Periods}
 	}
 	group := condition{Filter: f.Filter}
 	for _, all := range f.Planned {
@@ -45,11 +44,11 @@ func anyColumn(conditions []condition, test func(*column) bool) bool {
 }
 
 // groupSQL is condition.sql for a group.
-func (c *condition) groupSQL(st *statement, r *record, now time.Time) (text string, err error) {
+func (c *condition) groupSQL(st *statement, r *record) (text string, err error) {
 	if c.Op == query.Element {
-		text, err = c.inAnyElement(st, r, now)
+		text, err = c.inAnyElement(st, r)
 	} else {
-		text, err = c.join(func(inner *condition) (string, error) { return inner.sql(st, r, now) })
+		text, err = c.join(func(inner *condition) (string, error) { return inner.sql(st, r) })
 	}
 	return c.signed(text), err
 }

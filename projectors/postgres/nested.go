@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
 
 // A view may declare that a list is nested: conditions on several of its fields must then hold for one and the same
@@ -12,12 +11,12 @@ import (
 // the rows that the columns leave. The elements are in _packed.
 
 // inAnyElement returns the condition that an element meets a pair of braces.
-func (c *condition) inAnyElement(st *statement, r *record, now time.Time) (string, error) {
-	candidates, err := c.byColumns(st, r, now)
+func (c *condition) inAnyElement(st *statement, r *record) (string, error) {
+	candidates, err := c.byColumns(st, r)
 	if err != nil {
 		return "", err
 	}
-	found, _, err := c.matchingElements(st, r, now)
+	found, _, err := c.matchingElements(st, r)
 	text := candidates + " AND EXISTS (SELECT FROM " + found.sql() + ")"
 	if c.acceptsEmpty() {
 		text += " OR " + hasEmptyElement(st, c.Field)
@@ -26,22 +25,22 @@ func (c *condition) inAnyElement(st *statement, r *record, now time.Time) (strin
 }
 
 // byColumns returns a condition on columns that holds if an element meets a group. It can use indexes.
-func (c *condition) byColumns(st *statement, r *record, now time.Time) (string, error) {
+func (c *condition) byColumns(st *statement, r *record) (string, error) {
 	return c.join(func(inner *condition) (string, error) {
 		switch {
 		case inner.Not:
 			return "true", nil
 		case inner.IsGroup():
-			return inner.byColumns(st, r, now)
+			return inner.byColumns(st, r)
 		}
-		return inner.sql(st, r, now)
+		return inner.sql(st, r)
 	})
 }
 
 // matchingElements returns the elements of the row t that meet a pair of braces, and the name of one.
-func (c *condition) matchingElements(st *statement, r *record, now time.Time) (found matches, element string, err error) {
+func (c *condition) matchingElements(st *statement, r *record) (found matches, element string, err error) {
 	found, element = matches{packedElements(st, c.Field), "true"}, "n.v"
-	text, err := c.inElement(st, r, element, now)
+	text, err := c.inElement(st, r, element)
 	found.where += " AND " + text
 	return found, element, err
 }
@@ -52,16 +51,16 @@ func packedElements(st *statement, nest string) string {
 }
 
 // inElement returns the condition on one element, without Not.
-func (c *condition) inElement(st *statement, r *record, element string, now time.Time) (string, error) {
+func (c *condition) inElement(st *statement, r *record, element string) (string, error) {
 	if c.numbers != nil {
-		return c.textsOrNumbers(st, element, func(one *condition) (string, error) { return one.inElement(st, r, element, now) })
+		return c.textsOrNumbers(st, element, func(one *condition) (string, error) { return one.inElement(st, r, element) })
 	}
 	if !c.IsGroup() {
 		from, value := c.column.eachPacked(st, element)
-		return c.compareAny(st, from, value, now)
+		return c.compareAny(st, from, value)
 	}
 	return c.join(func(inner *condition) (string, error) {
-		text, err := inner.inElement(st, r, element, now)
+		text, err := inner.inElement(st, r, element)
 		return inner.signed(text), err
 	})
 }

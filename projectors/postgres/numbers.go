@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -14,11 +13,11 @@ import (
 const numbersMark = "....."
 
 // holdsWithNumbers is holds for a condition that has numbers.
-func (c *condition) holdsWithNumbers(s *statement, r *record, now time.Time) (string, error) {
+func (c *condition) holdsWithNumbers(s *statement, r *record) (string, error) {
 	if c.Op == query.In || c.column.Nest == "" {
-		return c.textsOrNumbers(s, "t._packed", func(one *condition) (string, error) { return one.holds(s, now) })
+		return c.textsOrNumbers(s, "t._packed", func(one *condition) (string, error) { return one.holds(s) })
 	}
-	text, err := c.inElement(s, r, "n.v", now)
+	text, err := c.inElement(s, r, "n.v")
 	return fmt.Sprintf("EXISTS (SELECT FROM %s WHERE %s)", packedElements(s, c.column.Nest), text), err
 }
 

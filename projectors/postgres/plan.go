@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // plan checks a query and translates it. current is the layout that a new generation would get.
-func (r *record) plan(asked query.Query, current *layout, now time.Time) (*request, error) {
+func (r *record) plan(asked query.Query, current *layout) (*request, error) {
 	if !r.Searched {
 		return nil, fmt.Errorf("%w: the view has no search section", query.ErrNotReady)
 	}
@@ -21,8 +20,8 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 		return nil, err
 	}
 	q := &request{
-		query: p.Normalized(), notes: p.Notes, now: now, countsAll: asked.ExactTotal,
-		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), grouping: r.groupingOf(p),
+		query: p.Normalized(), notes: p.Notes, countsAll: asked.ExactTotal,
+		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), bounds: p.Bounds, grouping: r.groupingOf(p),
 	}
 	if p.Boost != nil {
 		q.boost = r.columnOf(p.Boost)

@@ -68,7 +68,7 @@ func (d Searcher) search(ctx context.Context, asked query.Query) (result *query.
 		d.store.live.CompareAndSwap(r, nil)
 	}
 	err = d.store.readLive(ctx, "search", func(ctx context.Context, r *record) error {
-		q, err := r.plan(asked, &d.store.layout, began)
+		q, err := r.plan(asked, &d.store.layout)
 		if err != nil {
 			return d.store.unlessMoved(ctx, r, err)
 		}

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -11,7 +10,6 @@ import (
 type selection struct {
 	record *record
 	braces condition
-	now    time.Time
 
 	// The SQL of the elements is written once for each statement, because the number of parameters is limited.
 	statement *statement
@@ -38,7 +36,7 @@ func (q *request) selectElements(r *record, p *query.Plan) error {
 		}
 		c := **at
 		if braces := p.Selection(c.Nest); braces != nil && byList[c.Nest] == nil {
-			byList[c.Nest] = &selection{record: r, braces: r.conditionOf(*braces), now: q.now}
+			byList[c.Nest] = &selection{record: r, braces: r.conditionOf(*braces)}
 			if err := byList[c.Nest].write(&statement{}); err != nil {
 				return fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 			}
@@ -52,7 +50,7 @@ func (q *request) selectElements(r *record, p *query.Plan) error {
 
 func (s *selection) write(st *statement) (err error) {
 	s.statement = st
-	s.elements, s.element, err = s.braces.matchingElements(st, s.record, s.now)
+	s.elements, s.element, err = s.braces.matchingElements(st, s.record)
 	return err
 }
 

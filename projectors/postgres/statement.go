@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/views/match"
 	"github.com/lanternist/lanternist/views/query"
@@ -22,20 +21,20 @@ type request struct {
 	facets      []*column
 	stats       []*column
 	ranges      []*column
-	grouping    *grouping     // may be nil
-	place       *column       // of query.Near
-	boost       *column       // may be nil
-	sample      *sample       // nil if all matches are ranked
-	indexed     *match.Node   // the part of the text that the index is asked for; nil stands for all
-	scans       bool          // see scanning
-	frequencies frequencies   // see loadFrequencies
-	fraction    fraction      // in which the matches are looked for
-	estimate    *query.Result // replaces the total, the facets and the ranges; may be nil
-	countsAll   bool          // the total does not stop at totalMax
-	marked      []column      // texts whose matches are highlighted
-	from        *cursor       // nil on the first page
-	notes       []string      // see query.Result.Notes
-	now         time.Time
+	bounds      [][]query.Period // see query.Plan.Bounds
+	grouping    *grouping        // may be nil
+	place       *column          // of query.Near
+	boost       *column          // may be nil
+	sample      *sample          // nil if all matches are ranked
+	indexed     *match.Node      // the part of the text that the index is asked for; nil stands for all
+	scans       bool             // see scanning
+	frequencies frequencies      // see loadFrequencies
+	fraction    fraction         // in which the matches are looked for
+	estimate    *query.Result    // replaces the total, the facets and the ranges; may be nil
+	countsAll   bool             // the total does not stop at totalMax
+	marked      []column         // texts whose matches are highlighted
+	from        *cursor          // nil on the first page
+	notes       []string         // see query.Result.Notes
 }
 
 // totalMax is how far matches are counted unless the reader asks for the exact number.
@@ -179,7 +178,7 @@ func (q *request) visible(st *statement, c *Client, r *record) (matches, error) 
 
 func (q *request) conditionsSQL(st *statement, r *record, conditions []condition) (list []string, err error) {
 	for i := range conditions {
-		text, err := conditions[i].sql(st, r, q.now)
+		text, err := conditions[i].sql(st, r)
 		if err != nil {
 			return nil, fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 		}

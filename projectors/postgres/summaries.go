@@ -26,14 +26,14 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 	}
 	for i, c := range q.ranges {
 		rows, from, value := rangeValues(st, c, base)
-		counts, err := q.rangeCounts(st, c, from, value, q.query.Ranges[i].Bounds)
+		counts, err := rangeCounts(st, c, from, value, q.query.Ranges[i].Bounds, q.bounds[i])
 		if err != nil {
 			return nil, fmt.Errorf("%w: ranges: %w", query.ErrBadQuery, err)
 		}
 		add("0", strings.Join(counts, ", "), rows.sql())
 	}
 	if q.grouping != nil {
-		part, err := q.grouping.sql(st, base, q.now)
+		part, err := q.grouping.sql(st, base)
 		return append(parts, part), err
 	}
 	return parts, nil
@@ -76,13 +76,16 @@ func rangeValues(st *statement, c *column, base matches) (rows matches, from, va
 }
 
 // rangeCounts returns an aggregate for each range. The bounds are compared as those of filters are.
-func (q *request) rangeCounts(st *statement, c *column, from, value string, bounds []string) (counts []string, err error) {
+func rangeCounts(st *statement, c *column, from, value string, bounds []string, periods []query.Period) (counts []string, err error) {
 	for i := range len(bounds) + 1 {
 		var between []string
 		for j, op := range []query.Op{query.Gte, query.Lt} {
 			if at := i - 1 + j; at >= 0 && at < len(bounds) {
 				one := condition{Filter: query.Filter{Field: c.Path, Op: op, Values: bounds[at : at+1]}, column: c}
-				text, err := one.compare(st, value, q.now)
+				if periods != nil {
+					one.periods = periods[at : at+1]
+				}
+				text, err := one.compare(st, value)
 				if err != nil {
 					return nil, err
 				}

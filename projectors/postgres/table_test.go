@@ -145,7 +145,7 @@ func (l liveTable) explain(request string) string {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	q, err := r.plan(l.query(request), &l.layout, earliest)
+	q, err := r.plan(l.query(request), &l.layout)
 	if err != nil {
 		l.t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func (p *plan) addAggregations(body object) {
 		all[statsName(i)] = statsBody(f)
 	}
 	for i, f := range p.Ranges {
-		ranges := object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}}
+		ranges := object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds, p.Bounds[i])}}
 		if p.Selection(f.Nest) != nil {
 			ranges = p.ofSelected(f, ofDocuments(ranges))
 		}
@@ -61,12 +61,10 @@ func (p *plan) facetBody(f *query.Field, terms object) object {
 }
 
 // rangeClauses returns a query for each range. The aggregation "range" would compare large integers as doubles.
-func rangeClauses(f *query.Field, bounds []string) []object {
+func rangeClauses(f *query.Field, bounds []string, periods []query.Period) []object {
 	bounds = query.WithoutNegativeZero(bounds)
-	for i := range bounds {
-		if f.Kind == query.KindDate {
-			bounds[i] = dateBound(bounds[i], false)
-		}
+	for i, period := range periods {
+		bounds[i] = dateBound(period.From)
 	}
 	clauses := make([]object, len(bounds)+1)
 	for i := range clauses {

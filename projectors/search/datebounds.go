@@ -1,52 +1,38 @@
 package search
 
 import (
-	"cmp"
-	"regexp"
-	"strings"
+	"fmt"
+	"time"
+
+	"github.com/lanternist/lanternist/views/query"
 )
 
-var (
-	// yearOrMonth is a date without its day.
-	yearOrMonth = regexp.MustCompile(`^([+-]?\d{4,9})(-\d\d)?( BC)?$`)
-	// dateWithTime has the date with the hour, the year, and then minute, second, fraction, zone and era.
-	dateWithTime = regexp.MustCompile(`^((\d+)-\d\d-\d\dT\d\d)(:\d\d)?(:\d\d)?(?:[.,](\d+))?(Z|[+-][\d:]+)?( BC)?$`)
-)
-
-// dateBound returns a date of a filter in a form that Elasticsearch reads as its first moment, or as its last.
-// Elasticsearch would use the first day of a year or a month, also for an upper bound. It completes days and times by
-// itself, but for years BC and beyond 9999 dateFormat has only the form in which documents have a time.
-func dateBound(value string, last bool) string {
-	if parts := yearOrMonth.FindStringSubmatch(value); parts != nil {
-		if parts[2] == "" {
-			return parts[1] + "-01-01" + parts[3] + "||/y"
-		}
-		return parts[1] + parts[2] + "-01" + parts[3] + "||/M"
+// dateBound writes a time in a form of dateFormat. For years BC and beyond 9999, that is the form of documents. No
+// document has a year of more digits than dateFormat reads.
+func dateBound(t time.Time) string {
+	const afterYear = "-01-02T15:04:05.000000+00:00"
+	switch t = t.UTC(); {
+	case t.Year() < -9998:
+		return "9999-01-01 BC"
+	case t.Year() > 9_999_999:
+		return "9999999-12-31"
+	case t.Year() < 1:
+		return fmt.Sprintf("%04d%s BC", 1-t.Year(), t.Format(afterYear))
+	case t.Year() > 9999:
+		return fmt.Sprint(t.Year(), t.Format(afterYear))
 	}
-	parts := dateWithTime.FindStringSubmatch(value)
-	if parts == nil || len(parts[2]) == 4 && parts[7] == "" {
-		return value
-	}
-	hour, minute, second, fraction, zone, era := parts[1], parts[3], parts[4], parts[5], parts[6], parts[7]
-	missing := ":00"
-	if last {
-		missing = ":59"
-	}
-	if fraction != "" {
-		fraction = "." + fraction[:min(len(fraction), 6)]
-	}
-	if len(zone) > 1 {
-		zone = zone[:3] + ":" + cmp.Or(strings.TrimPrefix(zone[3:], ":"), "00")
-	}
-	return hour + cmp.Or(minute, missing) + cmp.Or(second, missing) + fraction + zone + era
+	return t.Format("2006-01-02T15:04:05.000000000Z")
 }
 
-// sameDates returns a clause that matches all of the time that a value names: 2026-01-31 is a whole day, 2026-01 a
-// whole month.
-func sameDates(path string, values []string) object {
-	clauses := make([]object, len(values))
-	for i, v := range values {
-		clauses[i] = object{"range": object{path: object{"gte": dateBound(v, false), "lte": dateBound(v, true)}}}
+// lastOf returns the last moment of a period. Its end would not do: Elasticsearch cuts both bounds to milliseconds, and a
+// shorter period would be empty.
+func lastOf(p query.Period) string { return dateBound(p.To.Add(-time.Nanosecond)) }
+
+// inPeriods returns a clause that matches the times in any of some periods.
+func inPeriods(path string, periods []query.Period) object {
+	clauses := make([]object, len(periods))
+	for i, p := range periods {
+		clauses[i] = object{"range": object{path: object{"gte": dateBound(p.From), "lte": lastOf(p)}}}
 	}
 	return object{"bool": object{"should": clauses, "minimum_should_match": 1}}
 }

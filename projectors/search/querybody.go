@@ -115,10 +115,13 @@ func operatorClause(f *query.PlannedFilter) object {
 	}
 	path, values := on.Exact, f.Values
 	bound := func(last bool) string {
-		if f.On.Kind == query.KindDate {
-			return dateBound(values[0], last)
+		switch {
+		case f.On.Kind != query.KindDate:
+			return values[0]
+		case last:
+			return lastOf(f.Periods[0])
 		}
-		return values[0]
+		return dateBound(f.Periods[0].From)
 	}
 	switch f.Op {
 	case query.Exists:
@@ -137,7 +140,7 @@ func operatorClause(f *query.PlannedFilter) object {
 		return rangeClause(on, "lte", bound(true))
 	}
 	if f.On.Kind == query.KindDate {
-		return sameDates(path, values)
+		return inPeriods(path, f.Periods)
 	}
 	return object{"terms": object{path: values}}
 }

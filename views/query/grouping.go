@@ -3,11 +3,9 @@ package query
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // for systems that have no rules of time zones
 )
 
 // Grouping asks for the count and the statistics of each group of the matching documents.
@@ -28,7 +26,7 @@ type Grouping struct {
 type GroupKey struct {
 	Field  string
 	Period string // one of periods, or ""
-	Zone   string // of the IANA database; "" is UTC
+	Zone   string // of the IANA database; "" is Query.Zone
 }
 
 // GroupOrder orders groups. Their keys decide between equal ones, in ascending order. Null comes last.
@@ -167,7 +165,7 @@ func (g *PlannedGrouping) Fields() []*Field {
 // planGrouping finds the fields of the groups, and returns their problems.
 func (p *Plan) planGrouping() (problems []string) {
 	g := &PlannedGrouping{Grouping: *p.Query.Grouping}
-	g.Size, p.Grouping = cmp.Or(g.Size, groupSizeDefault), g
+	g.Keys, g.Size, p.Grouping = slices.Clone(g.Keys), cmp.Or(g.Size, groupSizeDefault), g
 	switch {
 	case len(g.Keys) > groupKeysMax || len(g.Stats) > facetsMax:
 		return []string{fmt.Sprintf("groups have at most %d keys and %d stats", groupKeysMax, facetsMax)}
@@ -189,8 +187,10 @@ func (p *Plan) planGrouping() (problems []string) {
 		if err == nil {
 			err = key.check(f, g.Keys[:i])
 		}
-		add("group_by", f, err)
-		zone, err := loadZone(key.Zone)
+		if add("group_by", f, err); err == nil && key.Period != "" && !f.DateOnly {
+			g.Keys[i].Zone = cmp.Or(key.Zone, p.Query.Zone)
+		}
+		zone, err := loadZone(g.Keys[i].Zone)
 		add("group_by", &Field{}, err)
 		g.KeyFields, g.Zones = append(g.KeyFields, f), append(g.Zones, zone)
 	}
@@ -203,18 +203,6 @@ func (p *Plan) planGrouping() (problems []string) {
 		g.StatFields = append(g.StatFields, f)
 	}
 	return problems
-}
-
-// zoneName excludes names such as CET, which Postgres reads as a fixed offset.
-var zoneName = regexp.MustCompile(`^(UTC|[A-Z][A-Za-z]{1,15}(/[A-Z][\w+-]{1,31}){1,2})$`)
-
-func loadZone(name string) (*time.Location, error) {
-	if name == "" || zoneName.MatchString(name) {
-		if zone, err := time.LoadLocation(name); err == nil {
-			return zone, nil
-		}
-	}
-	return nil, fmt.Errorf("%.64q is not a time zone; write UTC, or a name such as Europe/Berlin", name)
 }
 
 // check returns the problem of a key. before has the keys that it follows.

@@ -30,16 +30,19 @@ var (
 	nowStep  = regexp.MustCompile(`([+-])(\d+)([yMwdhHms])`)
 )
 
-// ParsePeriod reads a date, a time, or a time relative to now, such as now-7d/d.
+// ParsePeriod reads a date, a time, or a time relative to now, such as now-7d/d. Unless the text has an offset, it is in
+// the zone of now.
 func ParsePeriod(text string, now time.Time) (Period, error) {
 	if m := nowForm.FindStringSubmatch(text); m != nil {
 		return relative(m[1], m[2], now)
 	}
-	return ParseDate(text)
+	return parseDate(text, now.Location())
 }
 
-// ParseDate reads a year, a month, a day or a time.
-func ParseDate(text string) (Period, error) {
+// ParseDate reads a year, a month, a day or a time. Unless the text has an offset, it is in UTC.
+func ParseDate(text string) (Period, error) { return parseDate(text, time.UTC) }
+
+func parseDate(text string, zone *time.Location) (Period, error) {
 	m := dateForm.FindStringSubmatch(text)
 	if m == nil {
 		return Period{}, fmt.Errorf("%.64q is not a date such as 2026-01-31, 2026-01-31T12:00:00Z or now-7d", text)
@@ -51,9 +54,8 @@ func ParseDate(text string) (Period, error) {
 	if m[9] != "" {
 		year = 1 - year
 	}
-	zone, err := parseZone(m[8])
-	if err != nil {
-		return Period{}, fmt.Errorf("%.64q: %w", text, err)
+	if m[8] != "" {
+		zone = fixedZone(m[8])
 	}
 	parts := [6]int{year, 1, 1}
 	given := 1
@@ -64,36 +66,31 @@ func ParseDate(text string) (Period, error) {
 		}
 	}
 	fraction, _ := strconv.Atoi((m[7] + "000000000")[:9])
-	from := time.Date(parts[0], time.Month(parts[1]), parts[2], parts[3], parts[4], parts[5], fraction, zone)
+	from := time.Date(parts[0], time.Month(parts[1]), parts[2], parts[3], parts[4], parts[5], fraction, time.UTC)
 	if from.Month() != time.Month(parts[1]) || from.Day() != parts[2] || parts[4] > 59 || parts[5] > 59 {
 		return Period{}, fmt.Errorf("%.64q is not in the calendar", text)
 	}
 	if m[7] != "" { // a fraction names one moment, to the microsecond
-		from = from.Truncate(time.Microsecond)
+		from = whenClocksShow(from.Truncate(time.Microsecond), zone)
 		return Period{from, from.Add(time.Microsecond)}, nil
 	}
-	return Period{from, after(from, "yMdhms"[given-1])}, nil
+	return periodFrom(from, "yMdhms"[given-1], zone), nil
 }
 
-// parseZone reads Z, +02, +0200 or +02:00. No zone is UTC.
-func parseZone(text string) (*time.Location, error) {
-	digits := strings.ReplaceAll(text, ":", "")
-	if digits == "" || digits == "Z" {
-		return time.UTC, nil
-	}
-	n, err := strconv.Atoi((digits[1:] + "00")[:4])
-	if err != nil {
-		return nil, fmt.Errorf("read zone: %w", err)
-	}
+// fixedZone reads Z, +02, +0200 or +02:00.
+func fixedZone(text string) *time.Location {
+	n, _ := strconv.Atoi((strings.ReplaceAll(text[1:], ":", "") + "0000")[:4]) // dateForm has matched digits
 	seconds := (n/100*60 + n%100) * 60
-	if digits[0] == '-' {
+	if text[0] == '-' {
 		seconds = -seconds
 	}
-	return time.FixedZone("", seconds), nil
+	return time.FixedZone("", seconds)
 }
 
-// after returns the beginning of the next unit.
-func after(t time.Time, unit byte) time.Time { return step(t, 1, unit) }
+// periodFrom returns the unit that begins when the clocks of a zone show a time.
+func periodFrom(clock time.Time, unit byte, zone *time.Location) Period {
+	return Period{whenClocksShow(clock, zone), whenClocksShow(step(clock, 1, unit), zone)}
+}
 
 // step adds units to a time. One month after January 31 is the last day of February.
 func step(t time.Time, n int, unit byte) time.Time {
@@ -119,9 +116,12 @@ func step(t time.Time, n int, unit byte) time.Time {
 	return time.Unix(t.Unix()+seconds, int64(t.Nanosecond())).In(t.Location()) // a Duration ends after 292 years
 }
 
-// relative returns now, plus and minus steps, rounded down to a unit.
-func relative(steps, round string, now time.Time) (Period, error) {
-	t := now.UTC()
+// calendarUnits have no fixed length, because a day can have 23 or 25 hours.
+const calendarUnits = "yMwd"
+
+// relative returns t, plus and minus steps, rounded down to a unit.
+func relative(steps, round string, t time.Time) (Period, error) {
+	zone := t.Location()
 	for _, m := range nowStep.FindAllStringSubmatch(steps, -1) {
 		n, err := strconv.Atoi(m[2])
 		if err != nil || n > 1_000_000_000 {
@@ -130,29 +130,29 @@ func relative(steps, round string, now time.Time) (Period, error) {
 		if m[1] == "-" {
 			n = -n
 		}
-		if t = step(t, n, m[3][0]); t.Year() > 2_000_000_000 || t.Year() < -2_000_000_000 {
+		if strings.Contains(calendarUnits, m[3]) {
+			t = whenClocksShow(step(clockAt(t), n, m[3][0]), zone)
+		} else {
+			t = step(t, n, m[3][0])
+		}
+		if t.Year() > 2_000_000_000 || t.Year() < -2_000_000_000 {
 			return Period{}, fmt.Errorf("now%s is too far away", steps)
 		}
 	}
-	if round == "" {
-		return Period{t, t.Add(time.Microsecond)}, nil
-	}
 	y, m, d := t.Date()
-	switch round[0] {
-	case 'y':
-		t = time.Date(y, 1, 1, 0, 0, 0, 0, time.UTC)
-	case 'M':
-		t = time.Date(y, m, 1, 0, 0, 0, 0, time.UTC)
-	case 'w':
-		t = time.Date(y, m, d-(int(t.Weekday())+6)%7, 0, 0, 0, 0, time.UTC)
-	case 'd':
-		t = time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
-	case 'h', 'H':
-		t = t.Truncate(time.Hour)
-	case 'm':
-		t = t.Truncate(time.Minute)
-	default:
-		t = t.Truncate(time.Second)
+	switch round {
+	case "":
+		return Period{t, t.Add(time.Microsecond)}, nil
+	case "y":
+		m, d = time.January, 1
+	case "M":
+		d = 1
+	case "w":
+		d -= (int(t.Weekday()) + 6) % 7
+	case "h", "H", "m", "s":
+		length, clock := step(t, 1, round[0]).Sub(t), clockAt(t)
+		t = t.Add(clock.Truncate(length).Sub(clock))
+		return Period{t, t.Add(length)}, nil
 	}
-	return Period{t, after(t, round[0])}, nil
+	return periodFrom(time.Date(y, m, d, 0, 0, 0, 0, time.UTC), round[0], zone), nil
 }

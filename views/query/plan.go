@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/sqlvalue"
 	"github.com/lanternist/lanternist/views/match"
@@ -19,6 +20,7 @@ type Plan struct {
 	Sorts   []PlannedSort
 	// Facets, Stats and Ranges are in the order of the lists of Query.
 	Facets, Stats, Ranges []*Field
+	Bounds                [][]Period       // of each of Ranges; nil for numbers
 	Grouping              *PlannedGrouping // may be nil
 
 	Place *Field   // of Query.Near
@@ -28,6 +30,8 @@ type Plan struct {
 	Text  *match.Syntax // of Query.Text; nil if it has nothing to look for
 	Words *match.Query  // nil unless the view has a text section and the query a text
 	Scope match.Scope   // where Words are looked for
+
+	now time.Time // in Query.Zone
 }
 
 // PlannedFilter is a filter with its field, and with its values in their usual form.
@@ -36,6 +40,8 @@ type PlannedFilter struct {
 	On *Field // nil for a group
 	// Planned has the alternatives of a group.
 	Planned [][]PlannedFilter
+	// Periods has the span of time that each of Values names, if the field is a date.
+	Periods []Period
 	// Keys is set if Values are keys, which are compared with those of the field's values.
 	Keys *sqlvalue.Comparer
 	// Numbers is the same comparison for the JSON numbers at a path, without Not; it may be nil. With In, either may hold.
@@ -102,6 +108,11 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 		if *value < 1 || *value > most {
 			add("%s is %d, want %d to %d", name, *value, least, most)
 		}
+	}
+	zone, err := loadZone(q.Zone)
+	if p.now = time.Now().In(zone); err != nil {
+		add("%v", err)
+		return nil, refusal()
 	}
 	if q.NoHits {
 		p.Query.Size, p.Query.SinglePage = 0, true

@@ -88,6 +88,11 @@ func (p *filterPlanner) leaf(f Filter, list string) (PlannedFilter, error) {
 	case list != "" && planned.On.Nest != list:
 		return planned, fmt.Errorf("%q is not a nested list, so it cannot have braces: add \"%[1]s: {type: nested}\" to search.mappings in the view", list)
 	}
+	if planned.On.Kind == KindDate {
+		if planned.Periods, err = p.periods(planned.On, f.Values); err != nil {
+			return planned, err
+		}
+	}
 	p.Notes = append(p.Notes, p.Fields.notes(&planned)...)
 	p.compareNumbers(&planned)
 	err = planned.compareAsSQL()

@@ -52,6 +52,8 @@ type Query struct {
 	Ranges []Ranges
 	// Grouping asks for the totals of groups of the matching documents. Default: nil, none.
 	Grouping *Grouping
+	// Zone is the time zone of the dates in Filters and Ranges, and of periods that name none. Default: UTC.
+	Zone string
 	// Near is the place for DistanceField and for a greatest distance. Default: nil, none.
 	Near *Near
 	// Numbered asks for the page that begins after Offset hits, which must end within WindowMax. Like SinglePage it has

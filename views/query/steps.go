@@ -163,6 +163,9 @@ func (q *Query) Fingerprint() string {
 	if q.Typed != nil {
 		fmt.Fprintf(&b, "text %q %t\n", q.Typed.Text, q.Typed.Prefix)
 	}
+	if q.Zone != "" {
+		fmt.Fprintf(&b, "zone %q\n", q.Zone)
+	}
 	if len(q.In) > 0 {
 		fmt.Fprintf(&b, "in %q\n", q.In)
 	}

@@ -5,7 +5,6 @@ import (
 	"math/big"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Ranges asks for the numbers of documents below the first bound, from each bound to below the next, and from the last.
@@ -59,13 +58,14 @@ func (p *Plan) planSummaries() (problems []string) {
 	}
 	for _, r := range q.Ranges {
 		f, err := p.Fields.orNumbers(p.Fields.documentField(r.Field, "counted"))
+		var periods []Period
 		if err == nil {
-			err = f.checkBounds(r.Bounds)
+			periods, err = p.planBounds(f, r.Bounds)
 		}
 		if err != nil {
 			problems = append(problems, "ranges: "+err.Error())
 		}
-		p.Ranges = append(p.Ranges, f)
+		p.Ranges, p.Bounds = append(p.Ranges, f), append(p.Bounds, periods)
 	}
 	if q.Grouping != nil {
 		problems = append(problems, p.planGrouping()...)
@@ -91,32 +91,34 @@ func (c *Catalog) singleNumber(path, what string) (*Field, error) {
 	return f, nil
 }
 
-func (f *Field) checkBounds(bounds []string) error {
+// planBounds checks the bounds of ranges. It returns the periods of dates.
+func (p *Plan) planBounds(f *Field, bounds []string) (periods []Period, err error) {
 	if !f.isNumber() && f.Kind != KindDate {
-		return fmt.Errorf("%q is neither a number nor a date; count its values with facets", f.Path)
+		return nil, fmt.Errorf("%q is neither a number nor a date; count its values with facets", f.Path)
 	}
 	if len(bounds) == 0 || len(bounds) > boundsMax {
-		return fmt.Errorf("%q has %d bounds, want 1 to %d", f.Path, len(bounds), boundsMax)
+		return nil, fmt.Errorf("%q has %d bounds, want 1 to %d", f.Path, len(bounds), boundsMax)
 	}
-	now := time.Now()
-	for i, bound := range bounds {
+	for _, bound := range bounds {
 		if err := f.check(bound, Gte); err != nil {
-			return fmt.Errorf("%q: %w", f.Path, err)
-		}
-		if i > 0 && !f.isBefore(bounds[i-1], bound, now) {
-			return fmt.Errorf("%q: the bounds must ascend, but %.64q follows %.64q", f.Path, bound, bounds[i-1])
+			return nil, fmt.Errorf("%q: %w", f.Path, err)
 		}
 	}
-	return nil
+	if f.Kind == KindDate {
+		if periods, err = p.periods(f, bounds); err != nil {
+			return nil, err
+		}
+	}
+	for i := 1; i < len(bounds); i++ {
+		if periods != nil && !periods[i-1].From.Before(periods[i].From) || periods == nil && !isLess(bounds[i-1], bounds[i]) {
+			return nil, fmt.Errorf("%q: the bounds must ascend, but %.64q follows %.64q", f.Path, bounds[i], bounds[i-1])
+		}
+	}
+	return periods, nil
 }
 
-// isBefore compares two valid bounds.
-func (f *Field) isBefore(a, b string, now time.Time) bool {
-	if f.Kind == KindDate {
-		x, errX := ParsePeriod(a, now)
-		y, errY := ParsePeriod(b, now)
-		return errX == nil && errY == nil && x.From.Before(y.From)
-	}
+// isLess compares two valid numbers.
+func isLess(a, b string) bool {
 	x, okX := new(big.Rat).SetString(a)
 	y, okY := new(big.Rat).SetString(b)
 	return okX && okY && x.Cmp(y) < 0

@@ -133,13 +133,15 @@ export interface SearchQuery<S> {
   stats?: readonly PathOf<S, "number">[] | undefined;
   /** Ascending bounds by path. The documents below, between and above them are counted. */
   ranges?: { readonly [P in keyof S]?: (S[P] extends "number" | "date" | "any" ? readonly Value<S[P]>[] : never) | Inherited<P> } | undefined;
+  /** The time zone of the dates in filter and ranges, and of periods, such as "Europe/Berlin". Default: that of groupBy, or UTC. */
+  zone?: string | undefined;
   /** Paths of facets, stats or ranges that are counted without the conditions on themselves. */
   ignoreOwnFilter?: readonly ExactPath<S>[] | undefined;
   /** The most documents of a page. With 0, the answer has only the total and the facets. Default: 20. */
   size?: number | undefined;
   /** The number of the page, from 1. It excludes cursor. */
   page?: number | undefined;
-  /** The cursor of the previous page. The words, in, boost, filter, near, within and sort must stay the same. */
+  /** The cursor of the previous page. The words, in, boost, filter, zone, near, within and sort must stay the same. */
   cursor?: string | undefined;
   /** No further page is needed, so the answer has no cursor. */
   singlePage?: boolean | undefined;

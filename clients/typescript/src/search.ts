@@ -6,7 +6,7 @@ import { type Query, textOf } from "./url.js";
 /** Returns the parameters of a search. */
 export function searchParameters<S>(query: SearchQuery<S>): Query {
   const {
-    q, text, prefix, in: searched, boost, meaning, vectors, filter, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
+    q, text, prefix, in: searched, boost, meaning, vectors, filter, zone, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
     groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, approximate, ...rest
   } = query;
   const [unknown] = Object.keys(rest);
@@ -20,6 +20,7 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
     meaning,
     vectors,
     filter: filter === undefined ? undefined : filterText(filter) || undefined,
+    zone,
     near: near === undefined ? undefined : nearText(near),
     within: typeof within === "number" ? `${within}m` : within,
     sort: pathList("sort", sort),

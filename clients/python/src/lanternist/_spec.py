@@ -53,6 +53,7 @@ class Query[FilterT = Filter, SortT: str = str](TypedDict, total=False):
     meaning: float | None
     vectors: Literal["wait"] | None
     filter: FilterT | Sequence[FilterT] | str | None
+    zone: str | None  # of dates, and of times without an offset: "Europe/Berlin"
     near: tuple[str, Number, Number] | None  # field, latitude, longitude
     within: Number | str | None  # metres, or a text such as "5km"
     sort: SortT | Literal["_distance"] | Sequence[SortT | Literal["_distance"]] | None
