@@ -1,0 +1,56 @@
+"""The sessions of the application and of its users. All share the connections of one client."""
+
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from django.core.serializers.json import DjangoJSONEncoder
+from django.http import HttpRequest
+from django.utils.module_loading import import_string
+
+from .._clients import Lanternist, Session
+from .._tokens import Tokens
+from .._transport import Credential
+from ._settings import Settings, current
+from ._writes import AllCommits, Writes, of_request
+
+_JWT_SECONDS = 300
+
+
+@cache
+def _client(url: str, wait: float | None) -> Lanternist:
+    return Lanternist(url, wait=wait)
+
+
+def _session(settings: Settings, credential: Credential, tokens: Tokens) -> Session:
+    client = _client(settings.url, settings.wait)
+    return Session(replace(client._caller, credential=credential, tokens=tokens), client._pool)
+
+
+def application() -> Session:
+    """Return a session with the credential TOKEN, which no access rule restricts.
+
+    During a request, its reads reflect the writes of that request's user. Elsewhere they reflect all earlier commits.
+    """
+    settings = current()
+    return _session(settings, settings.token, of_request.get() or AllCommits())
+
+
+def of_user(request: HttpRequest, writes: Writes) -> Session:
+    """Return the session of a request. With CLAIMS, it never has the credential of the application."""
+    settings = current()
+    if settings.claims is None:
+        return _session(settings, settings.token, writes)
+    import jwt  # the fixtures for pytest work without it
+
+    claims_of: Callable[[HttpRequest], Mapping[str, Any]] = import_string(settings.claims)
+
+    def credential() -> str:  # called for each read, because a login can change the user
+        user = getattr(getattr(request, "user", None), "pk", None)
+        claims = {"sub": "anonymous" if user is None else str(user), **claims_of(request)}
+        claims |= {"iss": settings.issuer, "aud": settings.audience, "exp": int(time.time()) + _JWT_SECONDS}
+        return jwt.encode(claims, settings.secret or "", json_encoder=DjangoJSONEncoder)
+
+    return _session(settings, credential, writes)
