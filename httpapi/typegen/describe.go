@@ -69,6 +69,8 @@ var classKinds = map[row.Class]Kind{
 	row.Bool: Bool, row.Money: Money, row.JSON: JSON, row.Point: Point, row.Vector: Vector, row.HStore: HStore, row.Geometry: Geometry,
 }
 
+var classTimes = map[row.Class]string{row.Date: "date", row.Timestamp: "datetime", row.TimestampTZ: "datetime"}
+
 // valueType returns the type of what row.AppendJSON, or an expression, writes for a column type.
 func valueType(t *row.Type, traits views.Traits) Type {
 	switch {
@@ -87,7 +89,7 @@ func valueType(t *row.Type, traits views.Traits) Type {
 	case t.Class == row.Float || t.Class == row.Numeric:
 		return Type{Kind: Decimal}
 	}
-	return Type{Kind: classKinds[t.Class]}
+	return Type{Kind: classKinds[t.Class], Time: classTimes[t.Class]}
 }
 
 // exactDigits is the number of decimal digits that a double always keeps.

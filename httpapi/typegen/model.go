@@ -34,6 +34,7 @@ type Field struct {
 type Type struct {
 	Kind   Kind
 	Null   bool    // null is one of the values; always false for JSON, which includes null
+	Time   string  // of a String: "date", "datetime", or "" for another text
 	Elem   *Type   // of a List or an Array
 	Fields []Field // of an Object
 

@@ -46,7 +46,7 @@ func Python(m Model) []byte {
 	if m.Rule != "" {
 		out = fmt.Appendf(out, "# It has what the rule %s shows.\n", pyString(m.Rule))
 	}
-	out = append(out, "# fmt: off\n# ruff: noqa\n\nimport decimal\nimport typing\n\nimport lanternist\n"...)
+	out = append(out, "# fmt: off\n# ruff: noqa\n\nimport datetime\nimport decimal\nimport typing\n\nimport lanternist\n"...)
 	return append(out, w.body.String()...)
 }
 
@@ -112,7 +112,9 @@ func (w *pyWriter) typeOf(t *Type, owner, field string) (text, numbers string) {
 		text, numbers = w.typeOf(t.Elem, owner, field)
 		text = "lanternist.SqlArray[" + text + "]"
 	default:
-		text, numbers = pyKinds[t.Kind].text, pyKinds[t.Kind].number
+		if text, numbers = pyKinds[t.Kind].text, pyKinds[t.Kind].number; t.Time != "" {
+			text, numbers = "datetime."+t.Time, "datetime."+t.Time
+		}
 	}
 	if t.Null {
 		text += " | None"

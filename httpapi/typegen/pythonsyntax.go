@@ -15,7 +15,7 @@ var (
 	// pyNoAttributes are the keywords, and the names that the types of later members may need.
 	pyNoAttributes = strings.Fields(`and as assert async await break class continue def del elif else except finally for
 		from global if import in is lambda nonlocal not or pass raise return try while with yield
-		bool decimal dict float int lanternist list str typing`)
+		bool datetime decimal dict float int lanternist list str typing`)
 )
 
 // pyMember is a key of a TypedDict with the text of its type.

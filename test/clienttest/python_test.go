@@ -90,7 +90,7 @@ func installWheel(t *testing.T, tools, source string, others ...string) string {
 func writeOddPython(t *testing.T, dir string) {
 	t.Helper()
 	names := []string{
-		"class", "None", "match", "list", "decimal", "lanternist", "a b", "a-b", "a_b", "AB", "1st", "", "__private", "filter",
+		"class", "None", "match", "list", "decimal", "datetime", "lanternist", "a b", "a-b", "a_b", "AB", "1st", "", "__private", "filter",
 		`"'\`, `"""`, "\n\r\t\x00\x7f", "größe", "ﬁ", "名前", "\u2028\u0085", "😀", "{x}%s", "total", "keys", "or",
 	}
 	odd := typegen.View{Name: "none", Searched: true, Consumed: true}

@@ -1,14 +1,15 @@
-"""Decodes JSON without rounding, and gives the numbers of documents their declared types."""
+"""Decodes JSON without rounding, and gives the numbers and times of documents their declared types."""
 
 import json
 from collections.abc import Mapping
+from datetime import date
 from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from ._errors import ProtocolError
 
-type Numbers = Mapping[str, type[Decimal] | type[float] | Numbers]
-"""The fields of an object that are decimals or floats, or have some. A list has the entry of its elements."""
+type Numbers = Mapping[str, type[Decimal | float | date] | Numbers]
+"""The fields of an object that are decimals, floats or times, or have some. A list has the entry of its elements."""
 
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
 
@@ -36,8 +37,8 @@ def _loads(text: bytes) -> Any:
         return json.loads(text, parse_float=Decimal, parse_int=lambda digits: int(Decimal(digits)))
 
 
-def convert(value: Any, numbers: type[Decimal] | type[float] | Numbers) -> Any:
-    """Return a decoded value whose numbers have their declared types. It changes objects in place.
+def convert(value: Any, numbers: type[Decimal | float | date] | Numbers) -> Any:
+    """Return a decoded value whose numbers and times have their declared types. It changes objects in place.
 
     The daemon writes 570 for a decimal without a fraction, and "NaN" as text. A value of another form stays as it is,
     because the view may have changed since its types were generated.
@@ -45,7 +46,7 @@ def convert(value: Any, numbers: type[Decimal] | type[float] | Numbers) -> Any:
     if isinstance(value, list):
         return [convert(element, numbers) for element in value]
     if isinstance(numbers, type):
-        return _number(value, numbers)
+        return _time(value, numbers) if issubclass(numbers, date) else _number(value, numbers)
     if isinstance(value, dict):
         for name, inner in numbers.items():
             if name in value:
@@ -53,7 +54,14 @@ def convert(value: Any, numbers: type[Decimal] | type[float] | Numbers) -> Any:
     return value
 
 
-def _number(value: Any, kind: type[Decimal] | type[float]) -> Any:
+def _time(value: Any, kind: type[date]) -> Any:
+    try:
+        return kind.fromisoformat(value)
+    except TypeError, ValueError:  # null, infinity, or a year that Python lacks
+        return value
+
+
+def _number(value: Any, kind: type[Decimal | float]) -> Any:
     if isinstance(value, bool) or not isinstance(value, int | Decimal | str):
         return value
     if kind is float and isinstance(value, str) and value not in _NOT_FINITE:

@@ -37,7 +37,7 @@ class ViewSpec[
     numbers: Numbers = field(default_factory=dict)
 
     def document(self, decoded: Any) -> Document:
-        """Return a decoded document with the declared types of its numbers."""
+        """Return a decoded document with the declared types of its numbers and times."""
         document: Document = convert(decoded, self.numbers)
         return document
 

@@ -37,6 +37,7 @@ class DaemonTest(unittest.TestCase):
         self.assertEqual((str(order["total"]), order["serial"]), ("12345678901234567890.10", 2**53 + 1))
         self.assertEqual(order["extra"], {"big": 2**53 + 1, "price": Decimal("0.10"), "list": [1, None, "a"]})
         self.assertEqual(order["customer"], {"name": "North Cafe"})
+        self.assertEqual(order["placed_at"], datetime(2026, 1, 5, 10, 30, tzinfo=UTC))
 
     def test_values_have_the_generated_types(self) -> None:
         page = self.orders.lookup({"customer_id": 1}, limit=2)
