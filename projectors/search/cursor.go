@@ -34,7 +34,7 @@ const cursorBytesMax = 64 << 10
 
 var (
 	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
-	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
+	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, zone, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 )
 
 func (c cursor) encode() (string, error) {

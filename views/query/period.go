@@ -24,6 +24,11 @@ func (p Period) Compare(t time.Time) int {
 	return 1
 }
 
+// precedes reports whether p begins before another period. One that the clocks skip is empty, and precedes its end.
+func (p Period) precedes(other Period) bool {
+	return p.From.Before(other.From) || p.To.Equal(other.From)
+}
+
 var (
 	dateForm = regexp.MustCompile(`^([+-]?\d{4,9})(?:-(\d\d)(?:-(\d\d)(?:T(\d\d)(?::(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?)?(Z|[+-]\d\d:?(?:\d\d)?)?)?)?)?( BC)?$`)
 	nowForm  = regexp.MustCompile(`^now((?:[+-]\d+[yMwdhHms])*)(?:/([yMwdhHms]))?$`)
@@ -89,7 +94,11 @@ func fixedZone(text string) *time.Location {
 
 // periodFrom returns the unit that begins when the clocks of a zone show a time.
 func periodFrom(clock time.Time, unit byte, zone *time.Location) Period {
-	return Period{whenClocksShow(clock, zone), whenClocksShow(step(clock, 1, unit), zone)}
+	p := Period{whenClocksShow(clock, zone), whenClocksShow(step(clock, 1, unit), zone)}
+	if end := step(p.From, 1, unit); strings.IndexByte(calendarUnits, unit) < 0 && end.Before(p.To) {
+		p.To = end // the clocks were set back after it
+	}
+	return p
 }
 
 // step adds units to a time. One month after January 31 is the last day of February.

@@ -18,7 +18,8 @@ func TestPeriods(t *testing.T) {
 		{"Europe/Berlin", "2026-03-29T12:00", "now-24h/h", "2026-03-28T12:00", "2026-03-28T13:00"},
 		{"Europe/Berlin", "2026-10-25T01:30", "now/h", "2026-10-25T01:00", "2026-10-25T02:00"},
 		{"Europe/Berlin", "2026-01-01T00:00", "2026", "2025-12-31T23:00", "2026-12-31T23:00"},
-		{"Europe/Berlin", "2026-01-01T00:00", "2026-10-25T02", "2026-10-25T00:00", "2026-10-25T02:00"},
+		{"Europe/Berlin", "2026-01-01T00:00", "2026-10-25T02", "2026-10-25T00:00", "2026-10-25T01:00"},
+		{"Europe/Berlin", "2026-01-01T00:00", "2026-10-25T02:59", "2026-10-25T00:59", "2026-10-25T01:00"},
 		{"Europe/Berlin", "2026-01-01T00:00", "2026-03-29T02:30", "2026-03-29T01:00", "2026-03-29T01:00"},
 		{"Europe/Berlin", "2026-01-01T00:00", "2026-03-29T03", "2026-03-29T01:00", "2026-03-29T02:00"},
 		{"Europe/Berlin", "2026-01-01T00:00", "2026-03-29T02Z", "2026-03-29T02:00", "2026-03-29T03:00"},
@@ -33,6 +34,16 @@ func TestPeriods(t *testing.T) {
 		p, err := ParsePeriod(c.text, now.In(zone))
 		if from, to := p.From.UTC().Format(layout), p.To.UTC().Format(layout); errors.Join(errZone, errNow, err) != nil || from != c.from || to != c.to {
 			t.Errorf("%+v: from %s to %s, %v", c, from, to, errors.Join(errZone, errNow, err))
+		}
+	}
+}
+
+func TestBoundsMayBeSkippedByTheClocks(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "at", Type: "date"}})
+	for zone, valid := range map[string]bool{"Europe/Berlin": true, "Europe/London": false} {
+		ranges := []Ranges{{Field: "at", Bounds: []string{"2026-03-29T02:00", "2026-03-29T01:00Z"}}}
+		if _, err := c.Plan(Query{Zone: zone, Ranges: ranges}); (err == nil) != valid {
+			t.Errorf("%s: %v", zone, err)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (p *Plan) planBounds(f *Field, bounds []string) (periods []Period, err erro
 		}
 	}
 	for i := 1; i < len(bounds); i++ {
-		if periods != nil && !periods[i-1].From.Before(periods[i].From) || periods == nil && !isLess(bounds[i-1], bounds[i]) {
+		if periods != nil && !periods[i-1].precedes(periods[i]) || periods == nil && !isLess(bounds[i-1], bounds[i]) {
 			return nil, fmt.Errorf("%q: the bounds must ascend, but %.64q follows %.64q", f.Path, bounds[i], bounds[i-1])
 		}
 	}

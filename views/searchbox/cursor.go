@@ -43,7 +43,7 @@ func (s *steps) decode() (c cursor, err error) {
 	case s.NoHits:
 		return c, fmt.Errorf("%w: a page after the first has documents: leave out size=0 or the cursor", query.ErrBadQuery)
 	case err != nil || json.Unmarshal(raw, &c) != nil || !slices.Equal(c.Query, s.fingerprint()):
-		return c, fmt.Errorf("%w: cursor belongs to another query: repeat text, prefix, meaning, filter, near and sort of the first page; "+
+		return c, fmt.Errorf("%w: cursor belongs to another query: repeat text, prefix, meaning, filter, zone, near and sort of the first page; "+
 			"if your rights have changed, begin with the first page", query.ErrBadQuery)
 	case c.Matched == Some && !c.Reading.IsPartial():
 		return c, errOtherReading
