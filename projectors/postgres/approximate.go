@@ -52,9 +52,11 @@ func (f fraction) suffices(count int64) bool {
 	return counted >= countedMin || int64(counted+3*math.Sqrt(counted)+3)<<f < preciseCountMin
 }
 
-// mayEstimate reports whether an estimate is allowed and can save time. Statistics and groups read all matches anyway.
+// mayEstimate reports whether an estimate is allowed and can save time. Statistics and groups read all matches anyway,
+// and a cursor has the total.
 func (q *request) mayEstimate(r *record) bool {
-	return q.query.Approximate && r.Format >= prefixesFormat && q.query.List == nil && len(q.stats) == 0 && q.grouping == nil
+	return q.query.Approximate && r.Format >= prefixesFormat && q.query.List == nil && len(q.stats) == 0 && q.grouping == nil &&
+		(q.from == nil || q.query.HasSummaries())
 }
 
 // approximate answers a search whose counts may be estimates. If the dictionary expects few matches, it first tries to

@@ -156,6 +156,19 @@ func TestEstimates(t *testing.T) {
 		}
 	})
 
+	t.Run("leave the total of the first page on the next", func(t *testing.T) {
+		for _, approximate := range []bool{false, true} {
+			r := searchbox.Request{Query: query.Query{Approximate: approximate, Size: 1}}
+			first, err := p.box.Search(t.Context(), r)
+			p.check(err)
+			r.Cursor, r.Approximate = first.Cursor, !approximate
+			next, err := p.box.Search(t.Context(), r)
+			if p.check(err); next.Total != first.Total || next.Approximate != approximate {
+				t.Errorf("%d after %d, approximate %t", next.Total, first.Total, next.Approximate)
+			}
+		}
+	})
+
 	t.Run("do not depend on forbidden documents", func(t *testing.T) {
 		few := with(func(r *searchbox.Request) { r.Typed, r.Restriction = &typed.Input{Text: "ch", Prefix: true}, own })
 		ask := func() []*query.Result {

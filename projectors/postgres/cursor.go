@@ -20,6 +20,8 @@ type cursor struct {
 	Query []byte `json:"q"` // fingerprint of what was asked
 	Total int64  `json:"t"`
 	Exact bool   `json:"e"`
+	// Estimated reports that Total is an estimate.
+	Estimated bool `json:"a,omitempty"`
 	// Orders has the ordering of each sort key.
 	Orders []string `json:"o,omitempty"`
 	// Statistics are those of the first page; nil if its order needs none.
@@ -68,7 +70,7 @@ func (q *request) decodeCursor(text string) error {
 	case string(c.Query) == string(q.fingerprint()) && !slices.Equal(c.Orders, q.orderings()):
 		return fmt.Errorf("%w: the type or the order of a sort field, or the format of the words, has changed", query.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
-		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
+		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, zone, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 	}
 	if len(c.Long) >= len(c.After) || slices.ContainsFunc(c.Long, func(i int) bool { return i < 0 || i >= len(q.sorts) || c.After[i] == nil || q.sorts[i].column == nil }) {
 		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)

@@ -183,8 +183,11 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 	result := q.emptyResult()
 	if q.estimate != nil {
 		result = q.estimate
-	} else if q.from != nil {
-		result.Total, result.Exact = q.from.Total, q.from.Exact
+	}
+	estimated := result.Approximate
+	if q.from != nil {
+		result.Total, result.Exact, estimated = q.from.Total, q.from.Exact, q.from.Estimated
+		result.Approximate = result.Approximate || estimated
 	}
 	var last []*string
 	var groups []query.GroupRow
@@ -230,7 +233,10 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 		}
 	}
 	if more && last != nil && !q.query.SinglePage {
-		next := cursor{After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Orders: q.orderings(), Statistics: q.usedStatistics()}
+		next := cursor{
+			After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Estimated: estimated,
+			Orders: q.orderings(), Statistics: q.usedStatistics(),
+		}
 		result.Cursor, err = next.encode()
 	}
 	return result, err

@@ -54,23 +54,31 @@ func missingValues(filters []query.Filter, facet *query.Facet) (missing []string
 			missing = append(missing, slices.DeleteFunc(slices.Clone(f.Values), func(value string) bool { return listed[value] })...)
 		}
 	}
-	return missing[:min(len(missing), query.FacetSizeMax)]
+	return missing[:min(len(missing), query.FilterValuesMax)]
 }
 
-// bucketOf finds the value of a filter. A filter may spell a number with other digits, and a UUID in another case.
+// bucketOf finds the value of a filter. It prefers the same spelling.
 func bucketOf(value string, buckets []query.Bucket) (query.Bucket, bool) {
 	i := slices.IndexFunc(buckets, func(b query.Bucket) bool { return textOf(b) == value })
 	if i < 0 {
-		number, notNumber := strconv.ParseFloat(value, 64)
-		i = slices.IndexFunc(buckets, func(b query.Bucket) bool {
-			other, err := strconv.ParseFloat(textOf(b), 64)
-			return strings.EqualFold(textOf(b), value) || notNumber == nil && err == nil && other == number
-		})
+		usual := usualSpelling(value)
+		i = slices.IndexFunc(buckets, func(b query.Bucket) bool { return usualSpelling(textOf(b)) == usual })
 	}
 	if i < 0 {
 		return query.Bucket{}, false
 	}
 	return buckets[i], true
+}
+
+// usualSpelling returns one text for all spellings of a number, a time or a UUID.
+func usualSpelling(value string) string {
+	if number, err := strconv.ParseFloat(value, 64); err == nil {
+		return strconv.FormatFloat(number, 'g', -1, 64)
+	}
+	if period, err := query.ParseDate(value); err == nil {
+		return period.From.UTC().String()
+	}
+	return strings.ToLower(value)
 }
 
 // textOf returns the value of a bucket as a filter has it.
