@@ -11,11 +11,11 @@ import (
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
-// TestDjango runs the project of docs/guides/django.md with the oldest and the newest Django: by its test runner, under
+// TestDjango runs the project of docs/reading/django.md with the oldest and the newest Django: by its test runner, under
 // gunicorn and under uvicorn.
 func TestDjango(t *testing.T) {
 	testplan.Subject(t, "clients")
-	const guide = "docs/guides/django.md"
+	const guide = "docs/reading/django.md"
 	t.Setenv("PATH", filepath.Dir(harness.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, version := range []string{"5.2.20", "6.1.4"} {
 		t.Run(version, func(t *testing.T) {

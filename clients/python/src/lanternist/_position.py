@@ -3,11 +3,10 @@
 from collections.abc import Mapping
 from typing import Any
 
-POSITION_EXPRESSION = (
-    "CASE current_setting('synchronous_commit') "
-    "WHEN 'off' THEN pg_current_wal_insert_lsn() ELSE pg_current_wal_flush_lsn() END::text"
+TOKEN_QUERY = (
+    "SELECT coalesce('xid:' || pg_current_xact_id_if_assigned(), CASE current_setting('synchronous_commit') "
+    "WHEN 'off' THEN pg_current_wal_insert_lsn() ELSE pg_current_wal_flush_lsn() END::text) AS token"
 )
-TOKEN_QUERY = f"SELECT coalesce('xid:' || pg_current_xact_id_if_assigned(), {POSITION_EXPRESSION}) AS token"
 
 
 def position_token(cursor: Any) -> str:

@@ -1,4 +1,4 @@
-"""Lanternist in a Django project. docs/guides/django.md describes the setting LANTERNIST.
+"""Lanternist in a Django project. docs/reading/django.md describes the setting LANTERNIST.
 
 Middleware gives each request a session for its user, whose reads reflect that user's writes:
 

@@ -9,10 +9,12 @@ from django.core.signals import request_started
 from django.db import connections
 from django.dispatch import receiver
 
-from .._position import POSITION_EXPRESSION
+from .._position import TOKEN_QUERY
 from .._tokens import Tokens
 from ._settings import current
 
+# With the id of its open transaction, a read would wait for itself.
+_POSITION_QUERY = TOKEN_QUERY.replace("pg_current_xact_id_if_assigned()", "NULL")
 _READ = re.compile(r"[\s(]*(SELECT|SAVEPOINT|RELEASE|ROLLBACK|SET|SHOW)\b", re.IGNORECASE)
 
 
@@ -26,7 +28,7 @@ class AllCommits(Tokens):
     def take_position(self) -> str:
         """Add and return a token for all that is committed."""
         with connections[current().database].cursor() as cursor:
-            cursor.execute("SELECT " + POSITION_EXPRESSION)
+            cursor.execute(_POSITION_QUERY)
             token: str = cursor.fetchone()[0]
         self.add(token)
         return token

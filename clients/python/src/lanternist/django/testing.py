@@ -69,8 +69,8 @@ class TestCase(TransactionTestCase):  # type: ignore[misc]
         return application()
 
     @classmethod
-    def setUpClass(cls) -> None:  # noqa: N802
+    def setUpClass(cls) -> None:
         """Refuse to read the views of another database."""
         if not Writes.in_test:
-            raise RuntimeError('no daemon reads the test database; set TEST_RUNNER to "lanternist.django.testing.Runner"')
+            raise RuntimeError("no daemon reads the test database; set TEST_RUNNER to lanternist.django.testing.Runner")
         super().setUpClass()
