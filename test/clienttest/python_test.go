@@ -26,6 +26,7 @@ func TestPython(t *testing.T) {
 	python := installWheel(t, tools, source)
 	programs := filepath.Join(source, "programs")
 	copyFolder(t, "testdata/python", programs)
+	copyFolder(t, "testdata/djangoshop", filepath.Join(source, "djangoshop")) // TestDjango runs it
 	indexer := fileOfPage(t, "docs/guides/meilisearch.md", "indexer.py") // the tests of the manual run it
 	writeFile(t, filepath.Join(programs, "indexer.py"), indexer)
 	if lines := strings.Count(indexer, "\n"); lines > 40 {
@@ -35,7 +36,7 @@ func TestPython(t *testing.T) {
 
 	t.Run("ruff", func(t *testing.T) {
 		run(t, source, nil, tools, "-m", "ruff", "check", "src", "tests", "services.py")
-		run(t, source, nil, tools, "-m", "ruff", "check", "--extend-ignore=D1", "programs")
+		run(t, source, nil, tools, "-m", "ruff", "check", "--extend-ignore=D1", "programs", "djangoshop")
 		run(t, source, nil, tools, "-m", "ruff", "format", "--diff", ".")
 	})
 	t.Run("mypy", func(t *testing.T) { run(t, source, nil, tools, "-m", "mypy", "src", "tests", "services.py") })

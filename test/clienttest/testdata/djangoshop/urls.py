@@ -2,10 +2,10 @@ from asgiref.sync import sync_to_async
 from django.db import connection, transaction
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.urls import path
-from lanternist.django import wrote
-
 from shop.models import Product
 from shop.views import NewProduct, Products
+
+from lanternist.django import wrote
 
 
 @transaction.non_atomic_requests

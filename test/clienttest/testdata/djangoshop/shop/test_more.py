@@ -7,6 +7,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.paginator import Paginator
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
+
 from lanternist.django import Search, application
 from lanternist.django._writes import Writes
 from lanternist.django.testing import TestCase
