@@ -27,7 +27,7 @@ func TestPython(t *testing.T) {
 	programs := filepath.Join(source, "programs")
 	copyFolder(t, "testdata/python", programs)
 	copyFolder(t, "testdata/djangoshop", filepath.Join(source, "djangoshop")) // TestDjango runs it
-	indexer := fileOfPage(t, "docs/guides/meilisearch.md", "indexer.py") // the tests of the manual run it
+	indexer := fileOfPage(t, "docs/guides/meilisearch.md", "indexer.py")      // the tests of the manual run it
 	writeFile(t, filepath.Join(programs, "indexer.py"), indexer)
 	if lines := strings.Count(indexer, "\n"); lines > 40 {
 		t.Errorf("indexer.py has %d lines, want at most 40", lines)
