@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/test/searchtest"
@@ -139,7 +140,9 @@ func TestEstimates(t *testing.T) {
 	})
 
 	t.Run("list a chosen value", func(t *testing.T) {
-		for filter, ignored := range map[string][]string{"brand:rare,none": {"brand"}, "(brand:rare,none | price>=0)": nil} {
+		for filter, ignored := range map[string][]string{
+			"brand:rare,none": {"brand"}, "(brand:rare,none | price>=0)": nil, "brand:" + strings.Repeat("none,", 1000) + "rare": {"brand"},
+		} {
 			got := p.search(with(func(r *searchbox.Request) { r.Filters, r.IgnoreOwnFilter = filtersOf(t, filter), ignored }), true)
 			if counts := countsOf(got); !got.Approximate || counts[`brand"rare"`] != 1 || len(got.Facets[0].Buckets) != summaries.FacetSize+1 {
 				t.Errorf("%s: approximate %t, %v", filter, got.Approximate, counts)
