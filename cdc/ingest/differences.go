@@ -96,13 +96,18 @@ func (c *chunker) chunk(keys [][]byte, last []byte, end pglogrepl.LSN) (events [
 	if !c.valid() {
 		return nil, errChangedAgain
 	}
+	now, err := c.comparison.Begin(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, now.Close()) }()
 	size := 0
 	for i, key := range keys {
 		if size >= c.bytes || len(events) >= c.rows {
 			last = keys[i-1]
 			break
 		}
-		ev, differs, err := c.comparison.Difference(key)
+		ev, differs, err := now.Difference(key)
 		if err != nil {
 			return nil, err
 		}

@@ -36,7 +36,7 @@ type Pass struct {
 }
 
 // Begin begins a pass over the keys that follow after, or over all keys if after is nil. Both mirrors must be at the
-// same position during the call. The caller must call Keys.
+// same position during the call. The caller must call Keys or Close.
 func (c *Comparison) Begin(after []byte) (*Pass, error) {
 	old, err := c.Old.rowsAfter(c.oldOID(), after)
 	if err != nil {
@@ -71,7 +71,7 @@ const passRows = 1 << 18
 // Keys returns the first keys whose rows differ, in order, and ends the pass. It stops when it has found most keys, or
 // when their rows reach maxBytes. last is the last key that was read, or nil at the end of both tables.
 func (p *Pass) Keys(most, maxBytes int) (keys [][]byte, last []byte, err error) {
-	defer func() { err = errors.Join(err, p.old.Close(), p.new.Close()) }()
+	defer func() { err = errors.Join(err, p.Close()) }()
 	p.old.First()
 	p.new.First()
 	for rows := 1; p.old.Valid() || p.new.Valid(); rows++ {
@@ -111,16 +111,28 @@ func (p *Pass) current() (key, was, is []byte) {
 	return key, was, is
 }
 
-// Difference returns the change of one key as the tables are now, without a transaction, and reports whether there is
-// one. Both mirrors must be at the same position during the call.
-func (c *Comparison) Difference(key []byte) (event.Event, bool, error) {
-	was, errOld := c.Old.value(spaceKey(spaceRow, c.oldOID(), key))
-	is, errNew := c.New.value(spaceKey(spaceRow, c.NewTable.OID, key))
+// Difference returns the change of one key, without a transaction, and reports whether there is one. It is fastest for
+// ascending keys.
+func (p *Pass) Difference(key []byte) (event.Event, bool, error) {
+	was, errOld := seekValue(p.old, spaceKey(spaceRow, p.c.oldOID(), key))
+	is, errNew := seekValue(p.new, spaceKey(spaceRow, p.c.NewTable.OID, key))
 	if err := errors.Join(errOld, errNew); err != nil {
 		return event.Event{}, false, err
 	}
-	return c.difference(key, was, is)
+	return p.c.difference(key, was, is)
 }
+
+// seekValue returns a copy of the value of a key, or nil.
+func seekValue(it keyvalue.Iterator, key []byte) ([]byte, error) {
+	if !it.SeekGE(key) || !bytes.Equal(it.Key(), key) {
+		return nil, it.Error()
+	}
+	value, err := it.ValueAndErr()
+	return bytes.Clone(value), err
+}
+
+// Close ends the pass.
+func (p *Pass) Close() error { return errors.Join(p.old.Close(), p.new.Close()) }
 
 // difference compares two records. The event may share their memory.
 func (c *Comparison) difference(key, was, is []byte) (ev event.Event, differs bool, err error) {
