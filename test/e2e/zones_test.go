@@ -22,10 +22,10 @@ func TestZones(t *testing.T) {
 	database.Exec(`CREATE TABLE sales (id serial PRIMARY KEY, at timestamptz, plain timestamp, due date)`,
 		`INSERT INTO sales (at, plain, due) SELECT t, t AT TIME ZONE 'UTC', t AT TIME ZONE 'UTC'
 			FROM generate_series(timestamptz '2026-10-22 00:00Z', '2026-11-04 00:00Z', '30 minutes') t`)
-	const fields = "from: sales\nfields: [at, plain, due]\nsearch:\n"
+	const fields = "from: sales\nfields: [at, plain, due]\n"
 	in := install(t, options{
 		database: database, tables: []string{"public.sales"}, more: "postgres: {url: \"${DATABASE_URL}\"}\n",
-		views: map[string][]byte{"there": []byte("view: there\n" + fields), "here": []byte("view: here\n" + fields + "postgres:\n")},
+		views: map[string][]byte{"there": []byte("view: there\n" + fields + "search:\n"), "here": []byte("view: here\n" + fields + "postgres:\n")},
 	})
 	d := in.start()
 	d.ready()
