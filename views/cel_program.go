@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/cel"
@@ -89,6 +90,9 @@ func (c *compiler) exprEnv(def *exprDef, cfg expr.Config) *expr.Env {
 func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) (string, diag.Kind)) *program {
 	compiled, problems := c.exprEnv(def, cfg).Compile(def.text)
 	if compiled == nil {
+		if slices.ContainsFunc(problems, func(p expr.Problem) bool { return c.env.unite(p.Message) }) {
+			return c.expression(def, cfg, meant)
+		}
 		if hint := celHint(def.text); hint != "" {
 			c.failf(def.line, "CEL is not SQL: %s", hint)
 			return nil
@@ -100,7 +104,7 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 	}
 	for _, problem := range problems {
 		hint, kind := meant(problem.Message)
-		c.failAs(kind, def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), hint)
+		c.failAs(kind, def.line+problem.Line, "%s%s%s", problem, typeHint(problem.Message), hint)
 	}
 	if compiled == nil {
 		return nil
@@ -159,10 +163,13 @@ var (
 	undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
 )
 
-// nullHint returns how to write a conditional whose results are a list or an object and null, or "" for another problem.
-func nullHint(message string) string {
+// typeHint returns how to give the results of a conditional, or two lists, one type. It returns "" for another problem.
+func typeHint(message string) string {
 	if strings.Contains(message, "'_?_:_'") && strings.Contains(message, "null") {
 		return "; write dyn(…) around the value that is not null"
+	}
+	if concatenation.MatchString(message) {
+		return "; give both joins the same fields, with the same types and in the same order"
 	}
 	return ""
 }

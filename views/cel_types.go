@@ -21,13 +21,14 @@ type celTypes struct {
 	line    int                           // of the expression that is compiled
 	objects map[string]*object            // by the type name of its documents
 	rows    map[string]*object            // by the type name of its rows
+	alike   map[*object][]*object         // see unite
 	members map[*object]map[string]*field // fields that expressions may use so far; nil when broken
 }
 
 func newCELTypes(view string) *celTypes {
 	return &celTypes{
 		Provider: expr.StandardTypes(), view: view,
-		objects: map[string]*object{}, rows: map[string]*object{}, members: map[*object]map[string]*field{},
+		objects: map[string]*object{}, rows: map[string]*object{}, members: map[*object]map[string]*field{}, alike: map[*object][]*object{},
 	}
 }
 
@@ -77,17 +78,20 @@ func (t *celTypes) FindStructFieldNames(name string) ([]string, bool) {
 // FindStructFieldType returns the type of a field and how to read it. It marks a requested column as used.
 func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, bool) {
 	if o := t.objects[name]; o != nil {
-		f := t.members[o][member]
-		if f == nil {
-			return nil, false
+		objects, fields := t.ofType(o), []*field{}
+		for _, one := range objects {
+			f := t.members[one][member]
+			if fields = append(fields, f); f == nil || !fieldCELType(f).IsExactType(fieldCELType(fields[0])) {
+				return nil, false
+			}
+			switch f.kind {
+			case joinField:
+				f.join.inExpr = true
+			case columnField:
+				one.input(f.slot)
+			}
 		}
-		switch f.kind {
-		case joinField:
-			f.join.inExpr = true
-		case columnField:
-			o.input(f.slot)
-		}
-		return documentField(f), true
+		return documentField(objects, fields), true
 	}
 	if o := t.rows[name]; o != nil {
 		column := o.column(member)
@@ -100,17 +104,18 @@ func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 	return t.Provider.FindStructFieldType(name, member)
 }
 
-// documentField reads a field of a document or of a joined object. The fields of an absent object are null.
-func documentField(f *field) *types.FieldType {
+// documentField reads a field of a document or of a joined object. The fields of an absent object are null. fields
+// has the field in each of the objects of one type.
+func documentField(objects []*object, fields []*field) *types.FieldType {
 	get := func(target any) (any, error) {
 		d, ok := target.(*documentValue)
 		if !ok {
 			return types.NullValue, nil
 		}
-		return (*instance)(d).fieldValue(f)
+		return (*instance)(d).fieldValue(fields[max(0, slices.Index(objects, d.object))])
 	}
 	return &types.FieldType{
-		Type: fieldCELType(f),
+		Type: fieldCELType(fields[0]),
 		IsSet: func(target any) bool {
 			v, err := get(target)
 			return err != nil || v != types.NullValue

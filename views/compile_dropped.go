@@ -93,6 +93,8 @@ func (o *object) droppedIn(f *field, path string) (column string) {
 		return ""
 	case f.join.value >= 0:
 		return f.join.target.droppedAt(f.join.value)
+	case f.join.key != nil:
+		below = "" // each path shows both fields
 	}
 	for _, child := range f.join.target.fields {
 		column = cmp.Or(column, f.join.target.droppedIn(child, cmp.Or(below, child.name)))

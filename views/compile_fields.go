@@ -159,6 +159,9 @@ func (c *compiler) exprField(o *object, def *fieldDef) *field {
 	p.what = "field " + joinPath(o.path, def.name.text)
 	c.keepColumn(o, p)
 	f := &field{name: def.name.text, kind: exprField, as: def.as, program: p, typ: p.typ, computed: len(o.exprs)}
+	if def.as == "nested" && p.celType.Kind() == types.ListKind {
+		f.elements = c.env.objects[p.celType.Parameters()[0].TypeName()]
+	}
 	o.exprs = append(o.exprs, f)
 	return f
 }

@@ -46,7 +46,7 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 	o.joins = append(o.joins, j)
 	c.joinContent(j, d)
 	c.joinOrder(j, d)
-	return &field{name: def.name.text, kind: joinField, join: j}
+	return &field{name: def.name.text, kind: joinField, as: def.as, join: j}
 }
 
 // ForeignKey is a foreign key of the source: Columns of Table reference RefColumns of RefTable, in order.
@@ -79,6 +79,9 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 		if i := c.column(j.target, d.value); i >= 0 {
 			j.value = j.target.shownSlot(i)
 		}
+	}
+	if d.member.text != "" {
+		c.joinKey(j, d)
 	}
 	c.joinFilters(j, d)
 }

@@ -160,6 +160,9 @@ type joinDef struct {
 	to      []pairDef
 	fields  []*fieldDef
 	value   word // the one column whose values the list has, or ""
+	key     word // with member, the fields that make one object of the list; see keyed.go
+	member  word
+	as      string // "nested", or ""
 	orderBy []orderDef
 	limit   int // 0 is none
 	where   *exprDef

@@ -134,7 +134,7 @@ func shownPaths(prefix string, fields []*fieldDef) (paths []string) {
 	for _, f := range fields {
 		switch path := prefix + f.name.text; {
 		case f.hidden:
-		case f.kind == joinField && len(f.join.fields) > 0 && f.join.value.text == "":
+		case f.kind == joinField && len(f.join.fields) > 0 && f.join.value.text == "" && f.join.key.text == "":
 			paths = append(paths, shownPaths(path+".", f.join.fields)...)
 		default:
 			paths = append(paths, path)

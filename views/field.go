@@ -20,6 +20,7 @@ type field struct {
 	aggregate *aggregate // aggregateField
 	program   *program   // exprField
 	merge     *merge     // mergeField
+	elements  *object    // an exprField with as: nested whose value is a list of joined rows
 	computed  int        // exprField, or mergeField with a function of values: index into object.exprs
 }
 
@@ -35,6 +36,8 @@ type join struct {
 	limit  int
 	order  []orderColumn // the columns of order_by, then the primary key
 	unique bool          // at most one row matches: nothing to order
+
+	key, member *field // of the target, if the document shows the list as one object; see keyed.go
 
 	// ownOrder is set if the rows stay in the order in which they are read. Such a join is not reduced.
 	ownOrder bool
@@ -61,25 +64,35 @@ func (o *object) describe(path string) []Field {
 		d.Decimal = f.isEvaluated() && f.typ.Class == row.Float && !f.origin().IsBinary()
 		switch f.kind {
 		case joinField:
-			d.Many = f.join.many
-			if f.join.value < 0 {
-				d.Children = f.join.target.describe(d.Path)
-				break
+			if d.Many = f.join.many; f.join.key != nil {
+				d.Type, d.As, d.Many, d.Keyed = jsonbType, "flattened", false, true
+			} else if f.join.value >= 0 {
+				d.Type = f.join.target.slots[f.join.value].typ
 			}
-			d.Type = f.join.target.slots[f.join.value].typ
 		case aggregateField:
 			d.Many = f.isList()
 		case exprField:
 			d.Many, d.isDuration = f.program.many, f.program.celType.Kind() == types.DurationKind
 		case mergeField:
 			d.Many = f.merge.many()
-			if f.merge.result == wholeRow {
-				d.Children = f.merge.join.target.describe(d.Path)
-			}
+		}
+		if inner := f.shownObject(); inner != nil {
+			d.Children = inner.describe(d.Path)
 		}
 		list = append(list, d)
 	}
 	return list
+}
+
+// shownObject returns the object whose fields the document has below the field, or nil.
+func (f *field) shownObject() *object {
+	switch {
+	case f.kind == joinField && f.join.value < 0 && f.join.key == nil:
+		return f.join.target
+	case f.kind == mergeField && f.merge.result == wholeRow:
+		return f.merge.join.target
+	}
+	return f.elements
 }
 
 // joinPath returns the path of a field in the object at path.

@@ -30,7 +30,7 @@ func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
 		case f.kind == columnField:
 			return is(o, f.slot)
 		case f.kind == joinField:
-			return f.join.value >= 0 && is(f.join.target, f.join.value)
+			return f.join.value >= 0 && is(f.join.target, f.join.value) || f.join.key != nil && reaches[f.join.target]
 		case f.kind == mergeField:
 			return reaches[f.merge.join.target]
 		case f.kind == exprField:

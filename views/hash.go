@@ -196,5 +196,8 @@ func (h hasher) join(j *joinDef) {
 	for _, column := range j.parent { // only ancestors have one
 		h.add("parent", column.text)
 	}
+	if j.key.text != "" {
+		h.add("keyed", j.key.text, j.member.text)
+	}
 	h.fields(j.fields)
 }

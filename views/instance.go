@@ -128,6 +128,9 @@ func (in *instance) appendJoin(dst []byte, j *join) ([]byte, error) {
 		return dst, err
 	}
 	shown := r.shown(j)
+	if j.key != nil {
+		return in.appendKeyed(dst, j, shown)
+	}
 	if !j.many {
 		if len(shown) == 0 {
 			return append(dst, "null"...), nil

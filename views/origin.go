@@ -178,14 +178,15 @@ func (w *originWalk) join(in *instance, j *join, path string, shown bool, feeds 
 		if i > 0 {
 			feeds = others
 		}
-		if j.many {
+		if j.many && j.key == nil {
 			at = fmt.Sprintf("%s[%d]", at, i)
 		}
 		visible := shown && i < len(rows.shown(j))
-		if visible && j.value >= 0 {
+		whole := j.value >= 0 || j.key != nil // the row has no place of its own
+		if visible && whole {
 			feeds = append(slices.Clone(feeds), feed{place: at})
 		}
-		if err := w.joinedRow(&rows.all[i], j, at, visible && j.value < 0, feeds); err != nil {
+		if err := w.joinedRow(&rows.all[i], j, at, visible && !whole, feeds); err != nil {
 			return err
 		}
 	}

@@ -252,6 +252,9 @@ func joinText(j *joinDef) string {
 	if j.value.text != "" {
 		b.WriteString(", value " + j.value.text)
 	}
+	if j.key.text != "" {
+		b.WriteString(", key " + j.key.text + ", value " + j.member.text)
+	}
 	if j.hidden {
 		b.WriteString(", hidden")
 	}

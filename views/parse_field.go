@@ -16,7 +16,7 @@ var (
 	exprKeys   = []string{"cel", "as", "hidden"}
 	joinKinds  = []string{"one", "many", "ancestors"}
 	joinKeys   = slices.Concat(joinKinds, []string{
-		"on", "through", "to", "parent", "fields", "value", "order_by", "limit", "where", "when", "through_where", "hidden",
+		"on", "through", "to", "parent", "fields", "key", "value", "order_by", "limit", "where", "when", "through_where", "as", "hidden",
 	})
 	aggregateOps  = []string{"count", "sum", "avg", "min", "max", "list"}
 	aggregateKeys = slices.Concat(aggregateOps, []string{"value", "distinct", "as", "hidden"})
@@ -97,7 +97,7 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 		ok = f.merge != nil
 	case slices.ContainsFunc(joinKinds, has):
 		f.kind, f.join = joinField, p.join(what, n, depth)
-		f.hidden, ok = f.join.hidden, f.join.table.text != ""
+		f.as, f.hidden, ok = f.join.as, f.join.hidden, f.join.table.text != ""
 	case has("cel"):
 		ok = p.exprField(what, n, f)
 	case slices.ContainsFunc(aggregateOps, has) || isValuePath(n):

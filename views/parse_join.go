@@ -56,6 +56,10 @@ func (p *parser) joinKey(j *joinDef, key, value *yaml.Node, depth int) {
 		j.fields = p.fieldList(value, depth+1)
 	case "value":
 		j.value = p.text(value, "value")
+	case "key":
+		j.key = p.text(value, "key")
+	case "as":
+		j.as = p.text(value, "as").text
 	case "order_by":
 		j.orderBy = p.orderBy(value)
 	case "limit":
@@ -77,10 +81,15 @@ func (p *parser) checkJoin(what string, n *yaml.Node, j *joinDef, keys map[strin
 	if lacks("on") {
 		p.fail(n, "%s has no on: the columns of %s, each with the column that it equals in the table it is joined to", what, j.table.text)
 	}
-	if keys["fields"] != nil && keys["value"] != nil {
+	if keys["as"] != nil && (j.as != "nested" || !j.many || keys["value"] != nil) {
+		p.fail(keys["as"], "%s: a join takes only as: nested, and only if it is a list with fields", what)
+	}
+	if keys["key"] != nil {
+		p.keyedJoin(what, keys["key"], j)
+	} else if keys["fields"] != nil && keys["value"] != nil {
 		p.fail(n, "%s has both fields and value", what)
 	}
-	if lacks("fields") && lacks("value") && !j.hidden && !intended(n, "hidden", joinKeys) {
+	if lacks("fields") && lacks("value") && keys["key"] == nil && !j.hidden && !intended(n, "hidden", joinKeys) {
 		p.fail(n, "%s has neither fields nor value; add one of them, or add hidden: true, also inside a hidden join", what)
 	}
 	if keys["limit"] != nil && !j.many {

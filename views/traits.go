@@ -58,13 +58,11 @@ func (o *object) shownField(path string) (*object, *field) {
 	if i < 0 {
 		return o, nil
 	}
-	switch f := o.fields[i]; {
-	case !nested:
-		return o, f
-	case f.kind == joinField && f.join.value < 0:
-		return f.join.target.shownField(tail)
-	case f.kind == mergeField && f.merge.result == wholeRow:
-		return f.merge.join.target.shownField(tail)
+	if !nested {
+		return o, o.fields[i]
+	}
+	if inner := o.fields[i].shownObject(); inner != nil {
+		return inner.shownField(tail)
 	}
 	return nil, nil
 }

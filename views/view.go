@@ -115,6 +115,8 @@ type Field struct {
 	Rounded bool
 	// Decimal is set for a computed double that would be a numeric in SQL. Its Type is that of a float.
 	Decimal bool
+	// Keyed is set for a join with key and value. Searches can list the keys of such an object.
+	Keyed bool
 
 	isDuration bool // the text is a computed duration, such as "90s"
 }

@@ -155,6 +155,7 @@ definitions:
       to: {$ref: "#/definitions/pairs", description: "{column of the joined table: column of the link table}."}
       parent: {$ref: "#/definitions/texts", description: "With ancestors, the columns that have the primary key of the row above."}
       fields: {$ref: "#/definitions/fields", description: The fields of each joined row.}
+      key: {$ref: "#/definitions/text", description: "In a many join with value, the column or field that names each value. The rows become one object."}
       value:
         $ref: "#/definitions/text"
         description: In a join or a merge, the one value that stands for the row. Alone, a path through one joins, such as customer.country.
