@@ -22,6 +22,7 @@ type searchBody struct {
 	Documents   []searchHit   `json:"documents"`
 	Facets      []facet       `json:"facets,omitempty"`
 	Stats       []fieldStats  `json:"stats,omitempty"`
+	Distinct    []distinct    `json:"distinct,omitempty"`
 	Ranges      []fieldRanges `json:"ranges,omitempty"`
 	Groups      []group       `json:"groups,omitzero" doc:"With group_by."`
 	MoreGroups  bool          `json:"more_groups,omitempty" doc:"There are more groups than group_size."`
@@ -53,19 +54,28 @@ type bucket struct {
 }
 
 type group struct {
-	Key   map[string]json.RawMessage `json:"key" doc:"The value of each key, by its field. A period is given by its beginning."`
-	Count int64                      `json:"count" doc:"How many documents the group has."`
-	Stats []fieldStats               `json:"stats,omitempty"`
+	Key      map[string]json.RawMessage `json:"key" doc:"The value of each key, by its field. A period is given by its beginning."`
+	Count    int64                      `json:"count" doc:"How many documents the group has."`
+	Stats    []fieldStats               `json:"stats,omitempty"`
+	Distinct []distinct                 `json:"distinct,omitempty"`
+}
+
+type distinct struct {
+	Field       string `json:"field"`
+	Count       int64  `json:"count" doc:"How many different values the field has."`
+	Approximate bool   `json:"approximate,omitempty" doc:"The count is an estimate. Never in Postgres."`
 }
 
 type fieldStats struct {
-	Field   string    `json:"field"`
-	Count   int64     `json:"count" doc:"How many documents, or elements of a nested list, have a finite value."`
-	Min     statistic `json:"min,omitzero" doc:"Absent if count is 0, as are max and avg."`
-	Max     statistic `json:"max,omitzero"`
-	Sum     statistic `json:"sum,omitzero" doc:"Absent if it is too large for a double, as is avg."`
-	Avg     statistic `json:"avg,omitzero"`
-	Rounded bool      `json:"rounded,omitempty" doc:"The numbers were computed as doubles, so their last digits may be wrong. Otherwise min, max and sum are exact."`
+	Field    string    `json:"field"`
+	Count    int64     `json:"count" doc:"How many documents, or elements of a nested list, have a finite value."`
+	Min      statistic `json:"min,omitzero" doc:"Absent if count is 0, as are max and avg."`
+	Max      statistic `json:"max,omitzero"`
+	Sum      statistic `json:"sum,omitzero" doc:"Absent if it is too large for a double, as is avg."`
+	Avg      statistic `json:"avg,omitzero"`
+	Earliest string    `json:"earliest,omitempty" doc:"Of a date or a time, which has only count, earliest and latest. A time is in UTC."`
+	Latest   string    `json:"latest,omitempty"`
+	Rounded  bool      `json:"rounded,omitempty" doc:"The numbers were computed as doubles, so their last digits may be wrong. Otherwise min, max and sum are exact."`
 }
 
 // statistic is a JSON number, which may have more digits than a double.
@@ -124,9 +134,7 @@ func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selectio
 		}
 		body.Facets = append(body.Facets, facet{Field: f.Field, Values: values, Other: f.Other})
 	}
-	for _, s := range a.Stats {
-		body.Stats = append(body.Stats, statsOf(s))
-	}
+	body.Stats, body.Distinct = allStatsOf(a.Stats)
 	for _, r := range a.Ranges {
 		body.Ranges = append(body.Ranges, rangesOf(r))
 	}
@@ -143,11 +151,27 @@ func groupsOf(rows []query.GroupRow, keys []query.GroupKey) []group {
 		for j, key := range keys {
 			groups[i].Key[key.Field] = row.Key[j]
 		}
-		for _, s := range row.Stats {
-			groups[i].Stats = append(groups[i].Stats, statsOf(s))
-		}
+		groups[i].Stats, groups[i].Distinct = allStatsOf(row.Stats)
 	}
 	return groups
+}
+
+func allStatsOf(list []query.Stats) (stats []fieldStats, counts []distinct) {
+	for _, s := range list {
+		switch {
+		case s.Distinct:
+			counts = append(counts, distinct{s.Field, s.Count, s.Rounded})
+		case s.Time:
+			span := fieldStats{Field: s.Field, Count: s.Count, Rounded: s.Rounded}
+			if s.Count > 0 {
+				span.Earliest, span.Latest = s.Span()
+			}
+			stats = append(stats, span)
+		default:
+			stats = append(stats, statsOf(s))
+		}
+	}
+	return stats, counts
 }
 
 func statsOf(s query.Stats) fieldStats {

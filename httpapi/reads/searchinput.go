@@ -3,6 +3,7 @@ package reads
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/httpapi/route"
@@ -24,15 +25,19 @@ type searchInput struct {
 	Near        string   `query:"near" format:"name" doc:"A geo_point field, a latitude and a longitude. Each document gets its distance from there." example:"place:59.91,10.75"`
 	Within      string   `query:"within" format:"name" doc:"Only documents up to this distance from near, in m, km or mi." example:"5km"`
 	Sort        string   `query:"sort" format:"sort" doc:"Fields, separated by commas, - before one for descending order; _score is relevance, _distance the distance from near." example:"-placed_at,id"`
-	Facets      []string `query:"facets" format:"name" doc:"Fields whose most frequent values are counted, separated by commas." example:"status,customer.country"`
+	Facets      []string `query:"facets" format:"name" doc:"Fields whose most frequent values are counted, separated by commas. attrs.* counts the keys of a join with key and value, and adds a facet for each." example:"status,customer.country"`
+	ByValue     []string `query:"facets_by_value" format:"name" doc:"The facets that list their values in the order of a sort, and not by their counts, separated by commas."`
 	FacetSize   int      `query:"facet_size" minimum:"0" doc:"How many values are returned for each field in facets. 0 or none: 10."`
-	Stats       []string `query:"stats" format:"name" doc:"Numbers whose count, minimum, maximum, sum and average are returned, separated by commas. With group_by, they are returned for each group." example:"total"`
-	GroupBy     string   `query:"group_by" format:"keys" doc:"Up to 4 keys by which the matches are counted, separated by commas: fields, or the hour, day, week, month, quarter or year of a time." example:"country,month(placed_at,Europe/Berlin)"`
+	Stats       []string `query:"stats" format:"name" doc:"Numbers whose count, minimum, maximum, sum and average are returned, separated by commas. With group_by, they are returned for each group. A time has its earliest and latest value." example:"total"`
+	Distinct    []string `query:"distinct" format:"name" doc:"Fields whose different values are counted, separated by commas. With group_by, they are counted in each group." example:"customer.id"`
+	GroupBy     string   `query:"group_by" format:"keys" doc:"Up to 4 keys by which the matches are counted, separated by commas: fields, or the minute, 5minutes, 15minutes, hour, day, week, month, quarter or year of a time." example:"country,month(placed_at,Europe/Berlin)"`
 	GroupSort   string   `query:"group_sort" format:"name" doc:"The order of the groups: key, count, or the sum, avg, min or max of a field, - before it for descending order. None: key." example:"-sum(total)"`
 	GroupSize   int      `query:"group_size" minimum:"0" doc:"How many groups are returned. 0 or none: 1,000."`
 	Ranges      []string `query:"ranges,explode" format:"name" doc:"A number or a date, and ascending bounds between which documents are counted, as in total:0,50,200. May be repeated."`
 	Zone        string   `query:"zone" format:"name" doc:"The time zone of dates and times in filter and ranges, and of periods in group_by. None: the zone that group_by names, or UTC." example:"Europe/Berlin"`
 	IgnoreOwn   []string `query:"ignore_own_filter" format:"name" doc:"Fields of facets, stats or ranges that are counted without the filters on the same field, separated by commas."`
+	Pin         []string `query:"pin,explode" doc:"The id of a document that comes first if it passes filter and the access rules, whatever q or text is. May be repeated."`
+	Matching    string   `query:"only_matching" format:"name" doc:"A nested list of which documents have only the elements that filter selects." example:"variants"`
 	Size        int      `query:"size" minimum:"0" default:"20" doc:"How many documents a page has. 0: only the total and the facets."`
 	Page        int      `query:"page" minimum:"1" doc:"The number of the page, within the first 10,000 documents. The answer has no cursor."`
 	Cursor      string   `query:"cursor" format:"cursor" maxLength:"131072" doc:"The cursor that the previous page returned. All other parameters except size, fields and facets must be the same as for that page."`
@@ -48,12 +53,14 @@ type searchInput struct {
 // sends its other parameters before anything is typed.
 func (in *searchInput) request() (searchbox.Request, error) {
 	r := searchbox.Request{IgnoreOwnFilter: in.IgnoreOwn, Query: query.Query{
+		ByValue: in.ByValue, Distinct: in.Distinct, OnlyMatching: in.Matching,
 		Text: in.Text, Facets: in.Facets, FacetSize: in.FacetSize, Stats: in.Stats, Size: in.Size, NoHits: in.Size == 0,
 		SinglePage: in.SinglePage, Highlight: in.Highlight, ExactTotal: in.ExactTotal, Approximate: in.Approximate, In: in.In, Boost: in.Boost,
 	}}
 	if strings.TrimSpace(in.Typed) != "" {
 		r.Typed, r.Share = &typed.Input{Text: in.Typed, Prefix: in.Prefix}, in.Meaning
 	}
+	r.Pin = slices.DeleteFunc(slices.Clone(in.Pin), func(id string) bool { return id == "" })
 	if in.Page > 0 { // the capped offset is still refused, like any larger one
 		r.Numbered, r.Offset = true, min(in.Page-1, query.WindowMax)*min(in.Size, math.MaxInt16)
 	}

@@ -43,6 +43,8 @@ func randomSearch(random *rand.Rand) url.Values {
 		{"boost", oneOf(random, "revision", "revision", "_none", field())},
 		{"sort", oneOf(random, "", "-") + oneOf(random, field(), field(), "_score")},
 		{"facets", field()},
+		{"distinct", field()},
+		{"pin", strconv.Itoa(random.IntN(ticketIDs))},
 		{"stats", oneOf(random, "revision", "revision", field())},
 		{"group_by", oneOf(random, field(), "status,"+field(), "day("+field()+")")},
 		{"after", oneOf(random, "0/10", "0/10", "0/10", "0/20")},
@@ -50,6 +52,9 @@ func randomSearch(random *rand.Rand) url.Values {
 		if random.IntN(2) == 0 {
 			query.Set(parameter[0], parameter[1])
 		}
+	}
+	if query.Has("facets") && random.IntN(2) == 0 {
+		query.Set("facets_by_value", query.Get("facets"))
 	}
 	if query.Has("group_by") {
 		query.Set("group_sort", oneOf(random, "key", "-count", "-sum(revision)", "max(revision)", "avg("+field()+")"))

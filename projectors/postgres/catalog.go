@@ -51,7 +51,7 @@ func (l *layout) catalog(unindexed []string) *query.Catalog {
 	fields := query.CatalogOf(types)
 	for _, f := range fields.Fields {
 		c := &l.Columns[f.Origin]
-		f.Nest, f.DateOnly, f.Contains = c.Nest, c.Type == sqlDate, c.Folded > 0
+		f.Nest, f.DateOnly, f.Contains, f.HasKeys = c.Nest, c.Type == sqlDate, c.Folded > 0, c.HasKeys
 	}
 	fields.Text, fields.Embedding, fields.Numbers = l.Text, l.Embedding, true
 	return fields
@@ -62,6 +62,12 @@ func (l *layout) columnOf(f *query.Field) *column {
 	switch {
 	case f.Path == query.IgnoredField:
 		return &ignoredColumn
+	case f.Path == query.IDField:
+		return &column{Name: "_id", Type: sqlText}
+	case f.Keys, f.Distinct:
+		c := *l.compared(&l.Columns[f.Origin], f.EqualsByKey())
+		c.keys, c.distinct = f.Keys, f.Distinct
+		return &c
 	case f.Keyed:
 		inner := l.Columns[f.Origin]
 		if inner.Path = f.Path; f.IsJSONNumber() {
@@ -100,7 +106,7 @@ func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) 
 
 // namedPaths returns the paths in a query as the reader wrote them.
 func namedPaths(asked *query.Query) []string {
-	named := slices.Concat(asked.Facets, asked.Stats, asked.Grouping.Paths())
+	named := slices.Concat(asked.Facets, asked.Stats, asked.Distinct, asked.Grouping.Paths())
 	for _, ranges := range asked.Ranges {
 		named = append(named, ranges.Field)
 	}

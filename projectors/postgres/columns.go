@@ -57,6 +57,11 @@ type column struct {
 	// Folded is the index of the column that the filter ~ compares, or 0; see contains.go.
 	Folded int `json:"folded,omitempty"`
 
+	// HasKeys is views.Field.Keyed.
+	HasKeys bool `json:"has_keys,omitempty"`
+
+	// keys and distinct are set in a copy of the column, and are those of query.Field.
+	keys, distinct bool
 	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
 	selection *selection
 }
@@ -128,7 +133,7 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 			as = asNone
 		}
 		if as == asFlattened {
-			l.Columns = append(l.Columns, column{Path: f.Path, Type: sqlText, List: true, Nest: c.Nest, As: as, Packed: true, Hidden: true})
+			l.Columns = append(l.Columns, column{Path: f.Path, Type: sqlText, List: true, Nest: c.Nest, As: as, Packed: true, Hidden: true, HasKeys: f.Keyed})
 		}
 		if !c.List && isPlace(as, &f.Type) && l.places() < placesMax {
 			l.Columns = append(l.Columns, column{Path: f.Path, Type: sqlPoint, As: asPlace, Hidden: true})
@@ -136,15 +141,19 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 				continue
 			}
 		}
-		if len(f.Children) > 0 {
+		children := f.Children
+		if len(children) == 0 && as == "nested" {
+			children = own.fieldsBelow(f.Path)
+		}
+		if len(children) > 0 {
 			switch as {
 			case "", "object":
 			case "nested":
-				c.Nest = f.Path
+				c.Nest, c.List = f.Path, c.List || len(f.Children) == 0
 			default:
 				c.As = asNone
 			}
-			l.deriveColumns(f.Children, own, c)
+			l.deriveColumns(children, own, c)
 			continue
 		}
 		t := f.Type.Element()

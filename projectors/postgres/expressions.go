@@ -36,6 +36,10 @@ func (c *column) each(s *statement) (from, value string) {
 
 // eachPacked is each for the values in _packed, or in an element of it.
 func (c *column) eachPacked(s *statement, object string) (from, value string) {
+	if c.keys {
+		return fmt.Sprintf("LATERAL (SELECT pg_catalog.substr(k, pg_catalog.length(%s) + 1) FROM pg_catalog.jsonb_object_keys(%s) AS k "+
+			"WHERE pg_catalog.starts_with(k, %[1]s)) AS e(v)", s.arg(c.packedKey()+"."), object), c.cast("e.v")
+	}
 	return fmt.Sprintf("pg_catalog.jsonb_array_elements_text(%s -> %s) AS e(v)", object, s.arg(c.packedKey())), c.cast("e.v")
 }
 

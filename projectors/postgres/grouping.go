@@ -26,11 +26,7 @@ func (r *record) groupingOf(p *query.Plan) *grouping {
 	if g == nil {
 		return nil
 	}
-	braces := condition{Filter: query.Filter{Op: query.Element, Field: g.Nest}, alternatives: [][]condition{nil}}
-	if selected := p.Selection(g.Nest); selected != nil {
-		braces = r.conditionOf(*selected)
-	}
-	return &grouping{g, r, r.columnsOf(g.KeyFields), r.columnsOf(g.StatFields), braces}
+	return &grouping{g, r, r.columnsOf(g.KeyFields), r.columnsOf(g.StatFields), r.bracesOf(p, g.Nest)}
 }
 
 // sources returns the columns of the table t that the groups read.
@@ -78,7 +74,7 @@ func (g *grouping) sql(st *statement, base matches) (string, error) {
 			part := elements.aggregates(c)
 			stats[i] = combine([4]string{elements.export(part[0]), elements.export(part[1]), elements.export(part[2]), elements.export(part[3])})
 		}
-		for j, typ := range [4]string{sqlBigint, c.Type, c.Type, sqlNumeric} {
+		for j, typ := range [4]string{sqlBigint, c.summedType(), c.summedType(), sqlNumeric} {
 			add(stats[i][j], typ)
 		}
 	}
@@ -175,6 +171,8 @@ func periodOf(st *statement, k query.GroupKey, value string) string {
 	switch {
 	case k.Period == "":
 		return value
+	case k.Minutes() > 0:
+		return fmt.Sprintf("pg_catalog.to_timestamp(pg_catalog.floor(EXTRACT(epoch FROM %s) / %d) * %[2]d)::timestamp", value, 60*k.Minutes())
 	case k.Zone == "":
 		return fmt.Sprintf("pg_catalog.date_trunc(%s, %s::timestamp)", literal(k.Period), value)
 	case k.Period == query.Hour:
@@ -196,6 +194,9 @@ func (r *groupedRows) aggregates(c *column) [4]string {
 		return aggregatesOf(c, "t."+quote(c.Name))
 	}
 	from, value := r.each(c)
+	if c.distinct { // it has one value, in _packed
+		return aggregatesOf(c, "(SELECT "+value+" FROM "+from+")")
+	}
 	part := aggregatesOf(c, value)
 	name := r.join("SELECT " + selectList(part[:]) + " FROM " + from)
 	return combine([4]string{name + ".c1", name + ".c2", name + ".c3", name + ".c4"})
@@ -206,13 +207,24 @@ func aggregatesOf(c *column, value string) (list [4]string) {
 	if c.hasNaN() { // a sum of doubles can overflow
 		summed = "::numeric"
 	}
-	if c.Narrow {
-		value = c.ordered(value)
+	switch value = c.ordered(value); {
+	case c.distinct:
+		return [4]string{"pg_catalog.count(DISTINCT " + value + ")", "0", "0", "0"}
+	case isTimeType(c.Type):
+		value = "(EXTRACT(epoch FROM " + value + ")::numeric * 1000)"
 	}
 	for i, call := range [4]string{"count(" + value, "min(" + value, "max(" + value, "sum(" + value + summed} {
 		list[i] = "pg_catalog." + call + ")"
 	}
 	return list
+}
+
+// summedType returns the type of the minimum and the maximum in aggregatesOf.
+func (c *column) summedType() string {
+	if c.distinct || isTimeType(c.Type) {
+		return sqlNumeric
+	}
+	return c.Type
 }
 
 // combine returns the aggregates over rows that each have those of some values.
@@ -237,9 +249,9 @@ func (g *grouping) read(row *searchRow) (query.GroupRow, error) {
 	}
 	for i, c := range g.stats {
 		values := row.values[len(g.keys)+4*i:]
-		count, err := strconv.ParseInt(*values[0], 10, 64)
-		stats := query.Stats{Field: g.Stats[i], Count: count}
-		if err == nil {
+		var err error
+		stats := query.NewStats(g.StatFields[i])
+		if stats.Count, err = strconv.ParseInt(*values[0], 10, 64); err == nil {
 			err = readStats(&stats, c, values[1:])
 		}
 		if err != nil {

@@ -3,6 +3,7 @@ package postgres
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
@@ -36,6 +37,16 @@ func (m mappings) add(prefix string, properties map[string]any) {
 			m.add(path+".", below)
 		}
 	}
+}
+
+// fieldsBelow returns the fields that only mappings describe, in the objects of a JSON value.
+func (m mappings) fieldsBelow(object string) (fields []views.Field) {
+	for _, path := range slices.Sorted(maps.Keys(m)) {
+		if isBelow(path, object) && !strings.Contains(path[len(object)+1:], ".") {
+			fields = append(fields, views.Field{Path: path, Type: row.Type{Class: row.JSON}, Children: m.fieldsBelow(path)})
+		}
+	}
+	return fields
 }
 
 // typeOf returns the type that a mapping or as: gives a field, by the names of Elasticsearch; "" for the default of a

@@ -20,7 +20,7 @@ func (r *record) plan(asked query.Query, current *layout) (*request, error) {
 		return nil, err
 	}
 	q := &request{
-		query: p.Normalized(), notes: p.Notes, countsAll: asked.ExactTotal,
+		plan: p, query: p.Normalized(), notes: p.Notes, countsAll: asked.ExactTotal,
 		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), bounds: p.Bounds, grouping: r.groupingOf(p),
 	}
 	if p.Boost != nil {

@@ -75,6 +75,10 @@ func (d Searcher) search(ctx context.Context, asked query.Query) (result *query.
 		if result, err = q.answer(ctx, d.store.client, r); refusesData(err) {
 			return q.refused(err)
 		}
+		if err == nil && asked.Nearest == nil && asked.Step() != typed.AnyWord { // their hits have no documents
+			q.plan.DescribeFacets(result)
+			err = q.keepMatching(ctx, d.store.client, r, result.Hits)
+		}
 		if errors.Is(err, context.DeadlineExceeded) || time.Since(began) >= d.store.client.slow && (err == nil || ctx.Err() != nil) {
 			d.store.adviseIndex(ctx, r, q)
 		}

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -17,7 +18,7 @@ type selection struct {
 	element   string
 }
 
-// selectElements replaces the columns of facets, ranges and sorts on nested lists by copies that have a selection.
+// selectElements replaces the columns of facets, statistics, ranges and sorts on nested lists by copies that have a selection.
 func (q *request) selectElements(r *record, p *query.Plan) error {
 	var columns []**column
 	for i := range q.facets {
@@ -25,6 +26,9 @@ func (q *request) selectElements(r *record, p *query.Plan) error {
 	}
 	for i := range q.ranges {
 		columns = append(columns, &q.ranges[i])
+	}
+	for i := range q.stats {
+		columns = append(columns, &q.stats[i])
 	}
 	for i := range q.sorts {
 		columns = append(columns, &q.sorts[i].column)
@@ -35,17 +39,26 @@ func (q *request) selectElements(r *record, p *query.Plan) error {
 			continue
 		}
 		c := **at
-		if braces := p.Selection(c.Nest); braces != nil && byList[c.Nest] == nil {
-			byList[c.Nest] = &selection{record: r, braces: r.conditionOf(*braces)}
+		if c.Nest == "" || p.Selection(c.Nest) == nil && !slices.Contains(q.stats, *at) { // a column has each value once
+			continue
+		}
+		if byList[c.Nest] == nil {
+			byList[c.Nest] = &selection{record: r, braces: r.bracesOf(p, c.Nest)}
 			if err := byList[c.Nest].write(&statement{}); err != nil {
 				return fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 			}
 		}
-		if c.selection = byList[c.Nest]; c.selection != nil {
-			*at = &c
-		}
+		c.selection, *at = byList[c.Nest], &c
 	}
 	return nil
+}
+
+// bracesOf returns the condition that selects the elements of a nested list. It may select all.
+func (r *record) bracesOf(p *query.Plan, list string) condition {
+	if selected := p.Selection(list); selected != nil {
+		return r.conditionOf(*selected)
+	}
+	return condition{Filter: query.Filter{Op: query.Element, Field: list}, alternatives: [][]condition{nil}}
 }
 
 func (s *selection) write(st *statement) (err error) {

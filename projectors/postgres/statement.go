@@ -12,6 +12,7 @@ import (
 
 // request is a query.Plan, translated to the columns of the live generation.
 type request struct {
+	plan        *query.Plan
 	query       query.Query
 	text        *textQuery // nil when nothing is searched for
 	conditions  []condition

@@ -21,8 +21,8 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
   FROM (%s) AS c WHERE c.value IS NOT NULL ORDER BY c.n DESC, c.value LIMIT %d) AS f`, facetSQL(st, facet, base), q.query.FacetSize))
 	}
 	for _, c := range q.stats {
-		values := sendable("pg_catalog.min(s.v)", c.Type) + ", " + sendable("pg_catalog.max(s.v)", c.Type) + ", pg_catalog.sum(s.v::numeric)::text"
-		add("pg_catalog.count(*)", values, presentValues(st, c, base))
+		all := aggregatesOf(c, "s.v")
+		add(all[0], sendable(all[1], c.summedType())+", "+sendable(all[2], c.summedType())+", "+sendable(all[3], sqlNumeric), presentValues(st, c, base))
 	}
 	for i, c := range q.ranges {
 		rows, from, value := rangeValues(st, c, base)
@@ -59,7 +59,7 @@ func presentValues(st *statement, c *column, base matches) string {
 		from, value = c.each(st)
 		base.from += ", " + from
 	}
-	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE s.v IS NOT NULL", c.ordered(value), base.sql())
+	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE s.v IS NOT NULL", value, base.sql())
 }
 
 // rangeValues returns the rows whose ranges are counted, and column.each for one of them. from is "" for a single value.
@@ -107,8 +107,8 @@ func (q *request) emptyResult() *query.Result {
 	for _, name := range q.query.Facets {
 		result.Facets = append(result.Facets, query.Facet{Field: name, Buckets: []query.Bucket{}})
 	}
-	for _, name := range q.query.Stats {
-		result.Stats = append(result.Stats, query.Stats{Field: name})
+	for _, f := range q.plan.Stats {
+		result.Stats = append(result.Stats, query.NewStats(f))
 	}
 	for _, asked := range q.query.Ranges {
 		result.Ranges = append(result.Ranges, query.RangeCounts{Ranges: asked})
@@ -160,11 +160,11 @@ func readStats(stats *query.Stats, c *column, values []*string) error {
 	if stats.Count == 0 {
 		return nil
 	}
-	if stats.Rounded = c.Type == sqlFloat; !stats.Rounded {
+	if stats.Rounded = c.summedType() == sqlFloat; !stats.Rounded {
 		stats.Digits.Min, stats.Digits.Max, stats.Digits.Sum = *values[0], *values[1], *values[2]
 	}
 	for i, into := range []*float64{&stats.Min, &stats.Max, &stats.Sum} {
-		value, err := receive(*values[i], []string{c.Type, c.Type, sqlNumeric}[i])
+		value, err := receive(*values[i], []string{c.summedType(), c.summedType(), sqlNumeric}[i])
 		if err == nil {
 			*into, err = strconv.ParseFloat(inputText(value), 64)
 		}

@@ -22,7 +22,9 @@ func (p *plan) addAggregations(body object) {
 		all[facetName(i)] = p.facetBody(f, object{})
 	}
 	for i, f := range p.Stats {
-		all[statsName(i)] = statsBody(f)
+		if all[statsName(i)] = statsBody(f, distinctExactMax); f.Nest != "" {
+			all[statsName(i)] = p.ofElements(f.Nest, "inner", object{"inner": all[statsName(i)]})
+		}
 	}
 	for i, f := range p.Ranges {
 		ranges := object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds, p.Bounds[i])}}
@@ -37,7 +39,20 @@ func (p *plan) addAggregations(body object) {
 	body["aggs"] = all
 }
 
-func statsBody(f *query.Field) object {
+// Up to so many different values, their estimate is almost always exact. Each count needs about 8 bytes for each.
+const (
+	distinctExactMax        = 40_000
+	distinctExactMaxInGroup = 3000
+)
+
+func statsBody(f *query.Field, threshold int) object {
+	if f.Distinct {
+		field := f.Exact
+		if f.EqualsByKey() {
+			field = keyField(f)
+		}
+		return object{"cardinality": object{"field": field, "precision_threshold": threshold}}
+	}
 	if f.IsJSONNumber() {
 		n := numbersOf(f)
 		return n.inside(object{"stats": object{"field": n.field(numberValue)}})
@@ -86,14 +101,13 @@ func rangeClauses(f *query.Field, bounds []string, periods []query.Period) []obj
 
 // readSummaries adds statistics, ranges and groups to a result.
 func (a *searchAnswer) readSummaries(p *plan, r *query.Result) (err error) {
-	for i, name := range p.Query.Stats {
+	for i, f := range p.Stats {
 		agg, ok := a.Facets[statsName(i)]
 		if !ok {
-			return fmt.Errorf("search answer has no statistics of %s", name)
+			return fmt.Errorf("search answer has no statistics of %s", f.Path)
 		}
 		agg = agg.unwrapped()
-		stats := query.Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)}
-		r.Stats = append(r.Stats, rounded(p.Stats[i], stats))
+		r.Stats = append(r.Stats, statsOf(f, agg.Count+agg.Value, float64(agg.Min), float64(agg.Max), float64(agg.Sum)))
 	}
 	for i, asked := range p.Query.Ranges {
 		counts := a.Facets[rangesName(i)].unwrapped().counts()

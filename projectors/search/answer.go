@@ -40,6 +40,7 @@ type answerHit struct {
 	Ignored   []string            `json:"_ignored"`
 	Sort      json.RawMessage     `json:"sort"`
 	Fields    map[string][]any    `json:"fields"`
+	Inner     innerHits           `json:"inner_hits"`
 }
 
 // answerFacet is an aggregation: terms, filters or stats.
@@ -58,6 +59,7 @@ type answerFacet struct {
 	// ErrorBound is 0 if the counts are exact.
 	ErrorBound int64 `json:"doc_count_error_upper_bound"`
 
+	Value int64        `json:"value"` // of cardinality
 	Count int64        `json:"count"`
 	Min   answerNumber `json:"min"`
 	Max   answerNumber `json:"max"`
@@ -88,6 +90,9 @@ func (a *searchAnswer) result(p *plan) (*query.Result, error) {
 			r.Hits[i].Highlight = marker.Mark(r.Hits[i].Source)
 		}
 	}
+	if err := a.keepMatching(p, r.Hits); err != nil {
+		return nil, err
+	}
 	for i, f := range p.Facets {
 		agg, ok := a.Facets[facetName(i)]
 		if !ok {
@@ -98,6 +103,7 @@ func (a *searchAnswer) result(p *plan) (*query.Result, error) {
 			return nil, errOtherPaths
 		}
 	}
+	p.DescribeFacets(r)
 	return r, a.readSummaries(p, r)
 }
 

@@ -3,6 +3,7 @@ package search
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 
@@ -19,7 +20,7 @@ func newCatalog(props properties, dynamic bool) *query.Catalog {
 	return query.NewCatalog(index)
 }
 
-// markLists sets Field.Many, Field.DateOnly and Field.Lossy. inList reports that the fields belong to an object in a list.
+// markLists sets what a mapping does not tell of a query.Field. inList reports that the fields belong to an object in a list.
 func markLists(index *query.Index, fields []views.Field, inList bool) {
 	for i := range fields {
 		described := &fields[i]
@@ -28,6 +29,9 @@ func markLists(index *query.Index, fields []views.Field, inList bool) {
 			f.Many = many || described.Type.Class == row.Array && !(f.Point && holdsNumbers(&described.Type))
 			class := described.Type.Element().Class
 			f.DateOnly = f.Kind == query.KindDate && class == row.Date
+			if f.HasKeys = described.Keyed; f.Double && class == row.Numeric && described.Type.Mod >= 4 {
+				f.Unit = math.Pow10(int(described.Type.Mod-4) & 0x7ff) // infinite for a negative scale
+			}
 			f.Lossy = f.Lossy || (f.Kind == query.KindNumber || f.Kind == query.KindDate) && slices.Contains(unboundedClasses, class)
 		}
 		markLists(index, described.Children, many)

@@ -94,6 +94,8 @@ func fewValues(keys []query.GroupKey) int {
 	for _, key := range keys {
 		if key.Period == "" {
 			fields++
+		} else if key.Minutes() > 0 {
+			return 0
 		} else {
 			room /= 3 * periodsPerYear[key.Period]
 		}
@@ -151,6 +153,10 @@ func (g *grouping) source(i int) (kind string, body object) {
 	if g.Keys[i].Period == "" {
 		return "terms", body
 	}
+	if n := g.Keys[i].Minutes(); n > 0 {
+		body["fixed_interval"] = strconv.Itoa(n) + "m"
+		return "date_histogram", body
+	}
 	body["calendar_interval"], body["time_zone"] = g.Keys[i].Period, cmp.Or(g.Keys[i].Zone, "UTC")
 	return "date_histogram", body
 }
@@ -196,11 +202,7 @@ func (g *grouping) tree(levels []int, inElements bool) object {
 }
 
 func (g *grouping) intoElements(aggs object) object {
-	selected := object{"match_all": object{}}
-	if braces := g.plan.Selection(g.Nest); braces != nil {
-		selected = groupClause(braces, true)
-	}
-	return object{elementsName: object{"nested": object{"path": g.Nest}, "aggs": object{elementsName: object{"filter": selected, "aggs": aggs}}}}
+	return object{elementsName: g.plan.ofElements(g.Nest, elementsName, aggs)}
 }
 
 // statistics returns the statistics on the fields of a nested list, or with "" on those of the document.
@@ -208,7 +210,7 @@ func (g *grouping) statistics(nest string) object {
 	aggs := object{}
 	for i, f := range g.StatFields {
 		if f.Nest == nest {
-			aggs[statsName(i)] = statsBody(f)
+			aggs[statsName(i)] = statsBody(f, distinctExactMaxInGroup)
 		}
 	}
 	return aggs

@@ -143,7 +143,7 @@ func (r *groupReader) setKey(i int, value any) {
 		var milliseconds int64
 		milliseconds, err = number.Int64()
 		t := time.UnixMilli(milliseconds).In(r.Zones[i])
-		if period := r.Keys[i].Period; period != "" && period != query.Hour {
+		if r.Keys[i].IsDate() {
 			t = t.Add(12 * time.Hour) // by the engine's rules of the zone, the day may begin at another time
 		}
 		r.key[i] = r.Keys[i].TimeValue(r.KeyFields[i], t)
@@ -167,15 +167,29 @@ func (r *groupReader) add(documents, elements groupNode) {
 			n = elements.child(statsName(i))
 		}
 		n = n.innermost()
-		row.Stats = append(row.Stats, rounded(f, query.Stats{
-			Field: r.Stats[i], Count: int64(n.number("count")), Min: n.number("min"), Max: n.number("max"), Sum: n.number("sum"),
-		}))
+		row.Stats = append(row.Stats, statsOf(f, int64(n.number("count")+n.number("value")), n.number("min"), n.number("max"), n.number("sum")))
 	}
 	r.rows = append(r.rows, row)
 }
 
-// rounded sets Stats.Rounded. The engine adds doubles, which hold integers of up to 53 bits.
-func rounded(f *query.Field, s query.Stats) query.Stats {
-	s.Rounded = s.Count > 0 && (f.Kind != query.KindInteger || math.Max(s.Max, -s.Min)*float64(s.Count) >= 1<<53)
+// statsOf returns the statistics of an answer. The engine adds doubles, which hold integers of up to 53 bits.
+func statsOf(f *query.Field, count int64, least, most, sum float64) query.Stats {
+	s := query.NewStats(f)
+	s.Count, s.Min, s.Max, s.Sum = count, least, most, sum
+	bound := math.Max(most, -least) * float64(count)
+	switch {
+	case count == 0:
+	case s.Time:
+		s.Rounded = f.Rounded
+	case f.Kind == query.KindInteger && !f.Distinct:
+		s.Rounded = bound >= 1<<53
+	default:
+		// The engine compensates its sum, so the error is below slack. A migration may have changed the scale.
+		exact, slack := math.Round(sum*f.Unit)/f.Unit+0, bound/(1<<50)
+		if s.Rounded = f.Distinct || !(slack*f.Unit < 0.25 && math.Abs(exact-sum) <= slack); !s.Rounded {
+			digits := func(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
+			s.Sum, s.Digits.Min, s.Digits.Max, s.Digits.Sum = exact, digits(least), digits(most), digits(exact)
+		}
+	}
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -33,6 +34,9 @@ const (
 // such a path in _ignored.
 const longMark = "l"
 
+// keysMark is the path of an element whose pathTexts has the paths of all values. Only a join with a key has it.
+const keysMark = "k"
+
 // Limits of the server that the companions count towards.
 const (
 	nestedFieldsMax  = 100
@@ -50,7 +54,9 @@ func (s *Store) numbersCompanions() (list []companion) {
 		pathTexts: object{"type": "keyword", "index": false, "ignore_above": keywordIgnoreAbove},
 	}}
 	for _, f := range s.fields.Open {
-		list = append(list, companion{f.Path, mapping, s.appendPaths})
+		if list = append(list, companion{f.Path, mapping, s.appendPaths}); f.HasKeys {
+			list[len(list)-1].elements = s.appendPathsAndKeys
+		}
 	}
 	if s.fields.Numbers = len(list) > 0; s.fields.Numbers {
 		s.index.setDefault("index.mapping.nested_fields.limit", nestedFieldsMax+len(list))
@@ -61,28 +67,38 @@ func (s *Store) numbersCompanions() (list []companion) {
 
 var pathTable = crc64.MakeTable(crc64.ECMA)
 
-// findValues adds the JSON of the scalars in the next value, by the checksums of their paths. at is that of the value itself.
-func findValues(s *jsonscan.Scanner, at uint64, found map[uint64][][]byte) {
+// eachScalar visits the JSON of the scalars in the next value. at stands for the path of that value, and below extends it.
+func eachScalar[Path any](s *jsonscan.Scanner, at Path, below func(Path, []byte) Path, visit func(Path, []byte)) {
 	switch s.Peek() {
 	case '[':
 		for s.Enter(); s.More(); {
-			findValues(s, at, found)
+			eachScalar(s, at, below, visit)
 		}
 	case '{':
 		for s.Enter(); s.More(); {
-			findValues(s, crc64.Update(at, pathTable, append([]byte("."), jsonscan.Unquote(s.Name())...)), found)
+			eachScalar(s, below(at, append([]byte("."), jsonscan.Unquote(s.Name())...)), below, visit)
 		}
 	case 'n':
 		s.Value()
 	default:
-		found[at] = append(found[at], s.Value())
+		visit(at, s.Value())
 	}
+}
+
+// appendPathsAndKeys is appendPaths for a field with query.Field.HasKeys.
+func (s *Store) appendPathsAndKeys(dst, value []byte) []byte {
+	var keys [][]byte
+	eachScalar(new(jsonscan.New(value)), nil, func(path, name []byte) []byte { return slices.Concat(path, name) }, func(path, _ []byte) {
+		keys = append(keys, row.AppendJSONString(nil, bytes.TrimPrefix(path, []byte("."))))
+	})
+	return fmt.Appendf(s.appendPaths(dst, value), `{"`+numberPath+`":"`+keysMark+`","`+pathTexts+`":[%s]},`, bytes.Join(keys, []byte(",")))
 }
 
 // appendPaths is companion.elements.
 func (s *Store) appendPaths(dst, value []byte) []byte {
 	found := map[uint64][][]byte{}
-	findValues(new(jsonscan.New(value)), 0, found)
+	below := func(at uint64, name []byte) uint64 { return crc64.Update(at, pathTable, name) }
+	eachScalar(new(jsonscan.New(value)), 0, below, func(at uint64, scalar []byte) { found[at] = append(found[at], scalar) })
 	for _, at := range slices.Sorted(maps.Keys(found)) {
 		var keys, doubles []string
 		path := fmt.Sprintf("%016x", at)
@@ -152,6 +168,9 @@ func numbersOf(f *query.Field) jsonNumbers {
 
 // textsOf returns the texts at the path of a field, or nil if the field itself serves to sort and to count them.
 func (p *plan) textsOf(f *query.Field) *jsonNumbers {
+	if f.Keys {
+		return &jsonNumbers{companionField(f.Object), keysMark, pathTexts}
+	}
 	if !p.pathTexts || !f.Keyed {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/typed"
 )
 
 // Facets, ranges and sorts on a nested list see only some of its elements; see query.Plan.Selection.
@@ -15,12 +16,60 @@ const selectedValuesMax = 2000
 
 // ofSelected applies an aggregation with buckets to the selected elements of a field's list, if it has a selection.
 func (p *plan) ofSelected(f *query.Field, aggregation object) object {
-	braces := p.Selection(f.Nest)
-	if braces == nil {
+	if p.Selection(f.Nest) == nil {
 		return aggregation
 	}
-	selected := object{"filter": groupClause(braces, true), "aggs": object{"inner": aggregation}}
-	return object{"nested": object{"path": f.Nest}, "aggs": object{"inner": selected}}
+	return p.ofElements(f.Nest, "inner", object{"inner": aggregation})
+}
+
+// ofElements applies aggregations to the selected elements of a list, or to all. name is that of the step between.
+func (p *plan) ofElements(list, name string, aggs object) object {
+	selected := object{"match_all": object{}}
+	if braces := p.Selection(list); braces != nil {
+		selected = groupClause(braces, true)
+	}
+	return object{"nested": object{"path": list}, "aggs": object{name: object{"filter": selected, "aggs": aggs}}}
+}
+
+// matchingMax is how many matching elements of a hit the server returns: the default of index.max_inner_result_window.
+const matchingMax = 100
+
+// innerHits has the positions of the elements that matchingClause has found in a hit.
+type innerHits struct {
+	Matching struct {
+		Hits struct {
+			Total total
+			Hits  []struct {
+				Nested struct{ Offset int } `json:"_nested"`
+			}
+		}
+	}
+}
+
+// matchingClause returns the filter that finds the elements for query.Query.OnlyMatching, or nil. Every match meets it.
+func (p *plan) matchingClause() object {
+	braces := p.Selection(p.Query.OnlyMatching)
+	if braces == nil || p.Query.NoHits || p.Query.Nearest != nil || p.Query.Step() == typed.AnyWord {
+		return nil
+	}
+	inner := object{"name": "matching", "size": matchingMax, "_source": false}
+	return object{"nested": object{"path": braces.Field, "query": groupClause(braces, true), "inner_hits": inner}}
+}
+
+// keepMatching removes the elements that matchingClause has not found from the hits of the answer.
+func (a *searchAnswer) keepMatching(p *plan, hits []query.Hit) error {
+	for i := 0; i < len(hits) && p.matchingClause() != nil; i++ {
+		found := a.Hits.Hits[i].Inner.Matching.Hits
+		if found.Total.Value > matchingMax {
+			return fmt.Errorf("%w: only_matching: Elasticsearch finds at most %d elements in a document; add a condition, or leave it out", query.ErrBadQuery, matchingMax)
+		}
+		var positions []int
+		for _, element := range found.Hits {
+			positions = append(positions, element.Nested.Offset)
+		}
+		hits[i].KeepElements(p.Query.OnlyMatching, positions)
+	}
+	return nil
 }
 
 // ofDocuments makes the buckets of an aggregation on elements count their documents, too.
@@ -53,7 +102,7 @@ func (p *plan) bySelected(f *query.Field, order object) object {
 
 // checkNestedKeys refuses a query that needs the keys of single elements of a nested list. Keys belong to the document.
 func (p *plan) checkNestedKeys() error {
-	conditions, read := p.Conditions(), slices.Concat(p.Facets, p.Ranges, p.Grouping.Fields())
+	conditions, read := p.Conditions(), slices.Concat(p.Facets, p.Stats, p.Ranges, p.Grouping.Fields(), []*query.Field{{Nesting: query.Nesting{Nest: p.Query.OnlyMatching}}})
 	for _, s := range p.Sorts {
 		if s.On == nil {
 			continue

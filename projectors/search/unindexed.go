@@ -17,7 +17,7 @@ func (s *Store) CheckIndexed(ctx context.Context, q query.Query) (notes []string
 		return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
 	p, err := reader.plan(query.Query{
-		Filters: q.Filters, Sort: q.Sort, Facets: q.Facets, Stats: q.Stats, Ranges: q.Ranges, Grouping: q.Grouping, Zone: q.Zone, Near: q.Near,
+		Filters: q.Filters, Sort: q.Sort, Facets: q.Facets, Stats: q.Stats, Distinct: q.Distinct, Ranges: q.Ranges, Grouping: q.Grouping, Zone: q.Zone, Near: q.Near,
 		Restriction: q.Restriction,
 	})
 	if err != nil {

@@ -47,6 +47,9 @@ func NewCatalog(index Index) *Catalog {
 // writes it.
 const IgnoredField = "_ignored"
 
+// IDField stands for the id of a document, in a filter with In. No field of a view has a path that begins with a dot.
+const IDField = ".id"
+
 // Find returns the field with a path, or nil.
 func (c *Catalog) Find(path string) *Field {
 	if path == IgnoredField && !c.partial { // its values name hidden fields

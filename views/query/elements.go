@@ -1,8 +1,12 @@
 package query
 
 import (
+	"bytes"
+	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/jsonscan"
 )
 
 // Conditions on a nested list that stand side by side must hold for one element, as if they had braces. This excludes
@@ -79,6 +83,41 @@ func (p *Plan) Selection(list string) *PlannedFilter {
 		return nil
 	}
 	return &braces
+}
+
+// checkOnlyMatching returns the problems of Query.OnlyMatching.
+func (p *Plan) checkOnlyMatching() []string {
+	list, known, inner := p.Query.OnlyMatching, false, false
+	for _, f := range p.Fields.Fields {
+		known, inner = known || f.Nest == list, inner || f.Nest != "" && strings.HasPrefix(list, f.Nest+".")
+	}
+	if list != "" && (!known || inner) {
+		return []string{fmt.Sprintf("only_matching: %.64q is not a nested list, or is inside another one; name a list that has as: nested", list)}
+	}
+	return nil
+}
+
+// KeepElements removes the objects of a list from the document, except those at some positions.
+func (h *Hit) KeepElements(list string, positions []int) {
+	var cut []byte
+	copied, at := 0, 0
+	jsonscan.NewPaths([]string{list}).Members(h.Source, func(_ int, value []byte, end int) {
+		s := jsonscan.New(value)
+		if s.Peek() != '[' {
+			return
+		}
+		var kept [][]byte
+		for s.Enter(); s.More(); {
+			if element := s.Value(); element[0] == '{' {
+				if slices.Contains(positions, at) {
+					kept = append(kept, element)
+				}
+				at++
+			}
+		}
+		cut, copied = fmt.Appendf(cut, "%s[%s]", h.Source[copied:end-len(value)], bytes.Join(kept, []byte(","))), end
+	})
+	h.Source = append(cut, h.Source[copied:]...)
 }
 
 // SameField reports whether two names have the same values. A text has its exact value beside it.

@@ -29,12 +29,20 @@ type Field struct {
 	Words bool   // q searches it
 	Text  bool   // it is analyzed: can be highlighted
 	Keyed bool   // it is a path in a flattened object
+	Keys  bool   // it stands for the keys of a flattened object; see allKeys
 	Half  bool   // it is a half_float
 	Point bool   // it is a geo_point
 	Many  bool   // a document can have several values
 	Nesting
-	// Object is the path of the flattened object around a Keyed field.
+	// Object is the path of the flattened object around a Keyed field, or of Keys.
 	Object string
+	// HasKeys reports that the field is a flattened object whose keys are indexed.
+	HasKeys bool
+	// Distinct reports that the field's statistic is the number of its different values.
+	Distinct bool
+	// Double reports that the index has doubles. Unit is then 10 to the power of the column's scale, or 0 without one.
+	Double bool
+	Unit   float64
 	// Contains reports that the view lists the field for the operator of that name.
 	Contains bool
 	// Origin is the field's index in the list of CatalogOf. The keyword beside a text has that of the text, and a path
@@ -72,7 +80,7 @@ func NewField(path, typ string, at Nesting) *Field {
 	case "byte", "short", "integer", "long":
 		f.Kind, f.bits = KindInteger, map[string]int{"byte": 8, "short": 16, "integer": 32, "long": 64}[typ]
 	case "half_float", "float", "double", "scaled_float", "unsigned_long":
-		f.Kind, f.Half = KindNumber, typ == "half_float"
+		f.Kind, f.Half, f.Double = KindNumber, typ == "half_float", typ == "double"
 	case "boolean":
 		f.Kind = KindBool
 	case "date", "date_nanos":

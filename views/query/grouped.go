@@ -25,7 +25,7 @@ type Grouped struct {
 type GroupRow struct {
 	Key   []json.RawMessage // a JSON string, number, boolean or null for each of Grouping.Keys
 	Count int64             // documents
-	Stats []Stats           // in the order of Grouping.Stats
+	Stats []Stats           // in the order of PlannedGrouping.StatFields
 }
 
 // FormatTime writes a time as Elasticsearch does in a facet: in UTC, with at least milliseconds, and with a sign before
@@ -46,7 +46,7 @@ func formatYear(t time.Time) string {
 
 // TimeValue returns the key for a time of a field, or for the beginning of a period. It takes a date from the zone of t.
 func (k GroupKey) TimeValue(f *Field, t time.Time) json.RawMessage {
-	if f.DateOnly || k.Period != "" && k.Period != Hour {
+	if f.DateOnly || k.IsDate() {
 		return json.RawMessage(`"` + formatYear(t) + t.Format(`-01-02"`))
 	}
 	return json.RawMessage(`"` + FormatTime(t) + `"`)

@@ -49,10 +49,18 @@ const (
 	ByAvg   Measure = "avg"
 )
 
-// Hour is the only period that begins at a time, and not on a date.
+// Hour is the longest period that begins at a time, and not on a date.
 const Hour = "hour"
 
-var periods = []string{Hour, "day", "week", "month", "quarter", "year"}
+// Minutes returns the length of a period that is shorter than an hour, or 0. These begin at the same moments in all zones.
+func (k GroupKey) Minutes() int { return minutes[k.Period] }
+
+// IsDate reports whether the key is a period that begins on a date.
+func (k GroupKey) IsDate() bool { return k.Period != "" && k.Period != Hour && k.Minutes() == 0 }
+
+var minutes = map[string]int{"minute": 1, "5minutes": 5, "15minutes": 15}
+
+var periods = []string{"minute", "5minutes", "15minutes", Hour, "day", "week", "month", "quarter", "year"}
 
 const (
 	groupKeysMax     = 4
@@ -194,27 +202,27 @@ func (p *Plan) planGrouping() (problems []string) {
 		add("group_by", &Field{}, err)
 		g.KeyFields, g.Zones = append(g.KeyFields, f), append(g.Zones, zone)
 	}
-	for _, name := range g.Stats {
-		f, err := p.Fields.orNumbers(p.Fields.exactField(name, "summed"))
-		if err == nil && (f.Nest == "" || !f.isNumber()) {
-			f, err = p.Fields.singleNumber(name, "summed")
-		}
-		add("stats", f, err)
-		g.StatFields = append(g.StatFields, f)
+	stats, unfit := p.planStats(g.Stats)
+	for _, f := range stats {
+		add("stats", f, nil)
 	}
-	return problems
+	if len(p.Query.Distinct) > 0 && slices.ContainsFunc(g.KeyFields, (*Field).EqualsByKey) {
+		problems = append(problems, "distinct: a key of group_by has equal values with different spellings; add a field with one spelling to the view, and name that")
+	}
+	g.StatFields = stats
+	return append(problems, unfit...)
 }
 
 // check returns the problem of a key. before has the keys that it follows.
 func (k GroupKey) check(f *Field, before []GroupKey) error {
-	switch c := f.comparer(); {
+	switch {
 	case slices.ContainsFunc(before, func(other GroupKey) bool { return other.Field == k.Field }):
 		return fmt.Errorf("%q is in two keys; leave out one of them", k.Field)
-	case c != nil && c.EqualsByKey() && f.Many:
+	case f.EqualsByKey() && f.Many:
 		return fmt.Errorf("%q is a list in which equal values can have different spellings; add a field with one spelling to the view, and name that", k.Field)
 	case k.Period != "" && f.Kind != KindDate:
 		return fmt.Errorf("%q is not a date or a time, so it has no %s", k.Field, k.Period)
-	case f.DateOnly && (k.Period == Hour || k.Zone != ""):
+	case f.DateOnly && (k.Period != "" && !k.IsDate() || k.Zone != ""):
 		return fmt.Errorf("%q is a date without a time, so it has neither hours nor a time zone; write a key such as month(%s)", k.Field, k.Field)
 	}
 	return nil
@@ -224,6 +232,6 @@ func (k GroupKey) check(f *Field, before []GroupKey) error {
 func (g *PlannedGrouping) NeedsAll() bool {
 	return slices.ContainsFunc(g.KeyFields, func(f *Field) bool {
 		c := f.comparer()
-		return c != nil && c.EqualsByKey() || g.Order.By == ByKey && (f.Keyed || c != nil && c.Ordering() != "")
+		return f.EqualsByKey() || g.Order.By == ByKey && (f.Keyed || c != nil && c.Ordering() != "")
 	})
 }

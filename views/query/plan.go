@@ -18,7 +18,7 @@ type Plan struct {
 	Granted []PlannedFilter
 	Filters []PlannedFilter // engines translate Conditions
 	Sorts   []PlannedSort
-	// Facets, Stats and Ranges are in the order of the lists of Query.
+	// Facets, Stats and Ranges are in the order of the lists of Result.
 	Facets, Stats, Ranges []*Field
 	Bounds                [][]Period       // of each of Ranges; nil for numbers
 	Grouping              *PlannedGrouping // may be nil
@@ -128,14 +128,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)
 		return nil, refusal() // each of thousands of names could add a problem
 	}
-	problems = slices.Concat(problems, p.planFilters(), p.planOrder())
-	for _, name := range q.Facets {
-		f, err := c.documentField(name, "counted")
-		if err != nil {
-			add("facets: %v", err)
-		}
-		p.Facets = append(p.Facets, f)
-	}
+	problems = slices.Concat(problems, p.planFilters(), p.planOrder(), p.planFacets(), p.checkOnlyMatching())
 	if problems = append(problems, p.planSummaries()...); len(problems) > 0 {
 		return nil, refusal()
 	}
@@ -194,9 +187,12 @@ func (c *Catalog) planFilter(f Filter) (PlannedFilter, error) {
 	}
 	planned := PlannedFilter{Filter: f}
 	var err error
-	if f.Op == Exists {
+	switch {
+	case f.Field == IDField && f.Op == In:
+		planned.On = &Field{Path: IDField, Exact: "_id"}
+	case f.Op == Exists:
 		planned.On, err = c.field(f.Field)
-	} else {
+	default:
 		planned.On, err = c.exactField(f.Field, "compared")
 	}
 	if err != nil {

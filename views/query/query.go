@@ -19,6 +19,8 @@ type Query struct {
 	Sort []Sort
 	// Facets are fields whose most frequent values are counted over everything that matches. At most 16.
 	Facets []string
+	// ByValue has the facets that Facet.Sort orders by their values.
+	ByValue []string
 	// FacetSize is how many values of each facet are returned, at most 1,000. Default: 10.
 	FacetSize int
 	// Size is how many hits a page has, at most 1,000. Default: 20.
@@ -46,8 +48,12 @@ type Query struct {
 	// Restriction limits the search to some documents and fields. Default: nil, all of them.
 	Restriction *Restriction
 
-	// Stats are numbers outside lists that are summed over everything that matches. They count as facets.
+	// Stats are numbers or times that are summed over everything that matches. They count as facets.
 	Stats []string
+	// Distinct has the fields whose different values are counted, with Grouping in each group. They count as facets.
+	Distinct []string
+	// OnlyMatching is a nested list of which hits have only the elements of Plan.Selection. Default: none.
+	OnlyMatching string
 	// Ranges count the matching documents between bounds. They count as facets.
 	Ranges []Ranges
 	// Grouping asks for the totals of groups of the matching documents. Default: nil, none.
@@ -84,7 +90,7 @@ type Query struct {
 
 // Paths returns the fields whose values the query compares, orders or counts.
 func (q *Query) Paths() []string {
-	paths := slices.Concat(q.Facets, q.Stats, q.Grouping.Paths(), []string{q.Boost})
+	paths := slices.Concat(q.Facets, q.Stats, q.Distinct, q.Grouping.Paths(), []string{q.Boost})
 	for _, f := range Leaves(q.Filters...) {
 		paths = append(paths, f.Field)
 	}

@@ -34,6 +34,10 @@ type Facet struct {
 	Field   string
 	Buckets []Bucket
 	Other   int64 // sum of Count over the values that have no bucket
+
+	// Keys reports that the values are the keys of an object; see allKeys.
+	Keys  bool
+	order *Field // see Sort
 }
 
 // Result is one page.
@@ -46,7 +50,7 @@ type Result struct {
 	Took   time.Duration // in the engine
 	Notes  []string      // hints for parts of the query that may have been meant otherwise
 
-	Stats  []Stats       // in the order of Query.Stats
+	Stats  []Stats       // those of Query.Stats, and then of Query.Distinct
 	Ranges []RangeCounts // in the order of Query.Ranges
 	// Approximate reports that counts are estimates; see Query.Approximate. Total is one of them unless it is exact.
 	Approximate bool

@@ -1,17 +1,43 @@
 package query
 
-import "math/big"
+import (
+	"math"
+	"math/big"
+	"strings"
+	"time"
+)
 
-// Stats describes the values of a number in all matching documents.
+// Stats describes the values of a number in all matching documents. Times count as milliseconds since 1970.
 type Stats struct {
-	Field         string
+	Field string
+	// Distinct reports that Count is the number of different values, and that the other numbers have no meaning.
+	Distinct bool
+	// Time reports that the values are times, and DateOnly that they are dates.
+	Time, DateOnly bool
+
 	Count         int64
 	Min, Max, Sum float64 // 0 if Count is 0; Sum may be infinite
 
 	// Digits has the same numbers as exact decimals. They are "" if Count is 0, and if the engine computes with doubles.
 	Digits struct{ Min, Max, Sum string }
-	// Rounded reports that the numbers may differ from the exact ones in their last digits.
+	// Rounded reports that the numbers may differ from the exact ones in their last digits, or with Distinct that Count is
+	// an estimate.
 	Rounded bool
+}
+
+// NewStats returns the statistics of a field without values.
+func NewStats(f *Field) Stats {
+	return Stats{Field: f.Path, Distinct: f.Distinct, Time: f.Kind == KindDate && !f.Distinct, DateOnly: f.DateOnly && !f.Distinct}
+}
+
+// Span returns Min and Max of times, in the form of a group's key.
+func (s Stats) Span() (earliest, latest string) {
+	format := func(milliseconds float64) string {
+		seconds := math.Floor(milliseconds / 1000)
+		t := time.Unix(int64(seconds), 1000*int64(math.Round(1000*(milliseconds-1000*seconds)))).UTC()
+		return strings.Trim(string(GroupKey{}.TimeValue(&Field{DateOnly: s.DateOnly}, t)), `"`)
+	}
+	return format(s.Min), format(s.Max)
 }
 
 // Avg returns the mean, or NaN if Count is 0.
@@ -40,7 +66,9 @@ func (s *Stats) add(other Stats) {
 		s.Max, s.Digits.Max = other.Max, other.Digits.Max
 	}
 	s.Count, s.Sum, s.Rounded = s.Count+other.Count, s.Sum+other.Sum, s.Rounded || other.Rounded
-	if s.Digits.Sum != "" {
+	if other.Digits.Sum == "" {
+		s.Digits = other.Digits
+	} else if s.Digits.Sum != "" {
 		sum := new(big.Rat).Add(decimal(s.Digits.Sum), decimal(other.Digits.Sum))
 		places, _ := sum.FloatPrec()
 		s.Digits.Sum = sum.FloatString(places)

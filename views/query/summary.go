@@ -40,21 +40,22 @@ type RangeCounts struct {
 
 // HasSummaries reports whether the query has facets, statistics, ranges or groups.
 func (q *Query) HasSummaries() bool {
-	return len(q.Facets)+len(q.Stats)+len(q.Ranges) > 0 || q.Grouping != nil
+	return q.Summaries() > 0 || q.Grouping != nil
+}
+
+// Summaries returns how many fields count towards the limit of facets.
+func (q *Query) Summaries() int {
+	return len(q.Facets) + len(q.Stats) + len(q.Distinct) + len(q.Ranges)
 }
 
 // planSummaries finds the fields of statistics, ranges and groups, and returns their problems.
 func (p *Plan) planSummaries() (problems []string) {
 	q := &p.Query
-	if n := len(q.Facets) + len(q.Stats) + len(q.Ranges); n > facetsMax {
+	if n := q.Summaries(); n > facetsMax {
 		return []string{fmt.Sprintf("facets, stats and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
 	}
-	for _, name := range q.Stats {
-		f, err := p.Fields.singleNumber(name, "summed")
-		if err != nil {
-			problems = append(problems, "stats: "+err.Error())
-		}
-		p.Stats = append(p.Stats, f)
+	if q.Grouping == nil {
+		p.Stats, problems = p.planStats(q.Stats)
 	}
 	for _, r := range q.Ranges {
 		f, err := p.Fields.orNumbers(p.Fields.documentField(r.Field, "counted"))
@@ -75,6 +76,45 @@ func (p *Plan) planSummaries() (problems []string) {
 
 func (f *Field) isNumber() bool { return f.Kind == KindInteger || f.Kind == KindNumber }
 
+// planStats finds the fields of some statistics, and then those of Query.Distinct. It leaves out those with a problem.
+func (p *Plan) planStats(names []string) (fields []*Field, problems []string) {
+	add := func(parameter string, f *Field, err error) {
+		if err != nil {
+			problems = append(problems, parameter+err.Error())
+		} else {
+			fields = append(fields, f)
+		}
+	}
+	for _, name := range names {
+		f, err := p.Fields.orNumbers(p.Fields.exactField(name, "summed"))
+		if err == nil && (!f.isNumber() && f.Kind != KindDate || f.Many && f.Nest == "") {
+			_, err = p.Fields.singleNumber(name, "summed")
+		}
+		add("stats: ", f, err)
+	}
+	for _, name := range p.Query.Distinct {
+		f, err := p.Fields.exactField(name, "counted")
+		switch {
+		case err != nil:
+		case f.Many || f.Keyed || f.Nest != "" || f.Path == IgnoredField || slices.ContainsFunc(p.Fields.Open, func(open *Field) bool { return open.Path == name }):
+			err = fmt.Errorf("%q is in a list or in JSON; name a field with one value, or count the values with facets", name)
+		case f.EqualsByKey() && f.SQL.NoKeys:
+			err = fmt.Errorf("%q has equal values with different spellings; remove its as: text from the view", name)
+		default:
+			f = new(*f)
+			f.Distinct = true
+		}
+		add("distinct: ", f, err)
+	}
+	return fields, problems
+}
+
+// EqualsByKey reports whether equal values can have different texts, so that their keys must be compared.
+func (f *Field) EqualsByKey() bool {
+	c := f.comparer()
+	return c != nil && c.EqualsByKey()
+}
+
 // singleNumber refuses a list, because Postgres stores each of its values only once.
 func (c *Catalog) singleNumber(path, what string) (*Field, error) {
 	f, err := c.orNumbers(c.documentField(path, what))
@@ -83,8 +123,6 @@ func (c *Catalog) singleNumber(path, what string) (*Field, error) {
 		return nil, err
 	case !f.isNumber():
 		return nil, fmt.Errorf("%q is not a number; count its values with facets", path)
-	case f.Nest != "" && what == "summed":
-		return nil, fmt.Errorf("%q is in a list; add group_by to the search, or a field with its min, max or sum to the view", path)
 	case f.Many:
 		return nil, fmt.Errorf("%q is in a list; add a field with its min, max or sum to the view, and name that", path)
 	}

@@ -1,7 +1,6 @@
 package searchbox
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -27,7 +26,7 @@ func (b *Box) listChosen(ctx context.Context, r Request, answer *Answer) error {
 		if len(query.Leaves(narrow.Filters...)) < query.FiltersMax {
 			narrow.Filters = append(slices.Clip(narrow.Filters), query.Filter{Field: facet.Field, Values: missing})
 		}
-		narrow.Facets, narrow.FacetSize, narrow.Stats, narrow.Ranges, narrow.Approximate = []string{facet.Field}, query.FacetSizeMax, nil, nil, false
+		narrow.Facets, narrow.FacetSize, narrow.Stats, narrow.Distinct, narrow.Ranges, narrow.Approximate = []string{facet.Field}, query.FacetSizeMax, nil, nil, nil, false
 		found, err := b.widen(ctx, narrow, answer)
 		if err != nil {
 			return err
@@ -38,7 +37,6 @@ func (b *Box) listChosen(ctx context.Context, r Request, answer *Answer) error {
 				facet.Buckets, facet.Other = append(facet.Buckets, bucket), max(0, facet.Other-bucket.Count)
 			}
 		}
-		slices.SortStableFunc(facet.Buckets, func(a, b query.Bucket) int { return cmp.Compare(b.Count, a.Count) })
 	}
 	return nil
 }

@@ -14,9 +14,17 @@ func (r Request) summariesOf(field string) Request {
 	other := func(name string) bool { return !query.SameField(name, field) }
 	r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), other)
 	r.Stats = slices.DeleteFunc(slices.Clone(r.Stats), other)
+	r.Distinct = slices.DeleteFunc(slices.Clone(r.Distinct), other)
 	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x query.Ranges) bool { return other(x.Field) })
-	r.Filters, r.Grouping = query.WithoutOwn(r.Filters, field), nil
-	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal = true, "", nil, false, 0, false
+	if r.Filters = query.WithoutOwn(r.Filters, field); r.Grouping != nil {
+		r.Distinct = nil // it belongs to the groups
+	}
+	return r.counting()
+}
+
+// counting returns the request without hits and groups.
+func (r Request) counting() Request {
+	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal, r.Grouping = true, "", nil, false, 0, false, nil
 	return r
 }
 
@@ -26,6 +34,9 @@ const fieldsMax = 16
 func (r Request) checkOwnFilters() error {
 	if len(r.IgnoreOwnFilter) > fieldsMax {
 		return fmt.Errorf("%w: ignore_own_filter names %d fields, at most %d are allowed", query.ErrBadQuery, len(r.IgnoreOwnFilter), fieldsMax)
+	}
+	if i := slices.IndexFunc(r.ByValue, func(name string) bool { return !slices.Contains(r.Facets, name) }); i >= 0 {
+		return fmt.Errorf("%w: facets_by_value: facets does not have %.64q; add it there, or leave it out", query.ErrBadQuery, r.ByValue[i])
 	}
 	var unused []string
 	for _, field := range r.IgnoreOwnFilter {
@@ -51,7 +62,7 @@ func (r Request) countsApart(field string) bool {
 // forHits returns the request without the facets that are counted apart. It keeps too many, so that the engine refuses
 // them.
 func (r Request) forHits() Request {
-	if len(r.Facets)+len(r.Stats)+len(r.Ranges) <= fieldsMax {
+	if r.Summaries() <= fieldsMax {
 		r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), r.countsApart)
 	}
 	return r

@@ -37,6 +37,8 @@ type Request struct {
 	Share float64
 	// IgnoreOwnFilter has the fields whose facets, statistics and ranges do not apply the filters on the same field.
 	IgnoreOwnFilter []string
+	// Pin has the ids of the documents that come first if they pass the filters, whatever the text is.
+	Pin []string
 }
 
 // Matched is how the documents of an answer match a typed text.
@@ -90,21 +92,36 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 		r.Restriction.SharedStatistics = b.Tuning.SharedStatistics
 	}
 	r.DefaultBoost = b.Tuning.Boost
-	began := time.Now()
-	answer, err := b.find(ctx, r.forHits())
-	if err == nil {
-		err = b.ignoreOwnFilters(ctx, r, answer)
+	began, find := time.Now(), b.find
+	if len(r.Pin) > 0 {
+		find = b.withPins
 	}
-	if err == nil && r.Approximate {
-		err = b.listChosen(ctx, r, answer)
+	answer, err := find(ctx, r.forHits())
+	if err == nil {
+		err = b.complete(ctx, r, answer)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if r.Typed != nil || len(r.IgnoreOwnFilter) > 0 || r.Approximate {
+	if r.Typed != nil || len(r.IgnoreOwnFilter) > 0 || r.Approximate || len(r.Pin) > 0 || len(answer.Facets) > len(r.Facets) {
 		answer.Took = time.Since(began)
 	}
 	return answer, nil
+}
+
+// complete adds the summaries that need further searches to the answer to forHits, and orders the values of its facets.
+func (b *Box) complete(ctx context.Context, r Request, answer *Answer) error {
+	err := b.ignoreOwnFilters(ctx, r, answer)
+	if err == nil && r.Approximate {
+		err = b.listChosen(ctx, r, answer)
+	}
+	if err == nil {
+		err = b.countKeys(ctx, r, answer)
+	}
+	for i := range answer.Facets {
+		answer.Facets[i].Sort()
+	}
+	return err
 }
 
 // Distance returns how many metres a document is from a place, or nil if it has none. The engines store places with

@@ -1,0 +1,62 @@
+package query
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// allKeys follows the path of an object in a facet. The values of that facet are the keys of the object.
+const allKeys = ".*"
+
+// planFacets finds the fields of the facets, and returns their problems.
+func (p *Plan) planFacets() (problems []string) {
+	for _, name := range p.Query.Facets {
+		f, err := p.Fields.documentField(name, "counted")
+		if err == nil && f.Keyed && name == f.Object+allKeys {
+			f.Keyed, f.Keys = false, true
+			if !p.Fields.Fields[f.Object].HasKeys {
+				err = fmt.Errorf("the keys of %q are not indexed, because it is no join with key and value; name each key", f.Object)
+			} else if !p.Fields.Numbers {
+				err = fmt.Errorf("the keys of %q are not indexed, because %s", f.Object, p.Fields.NumbersObstacle)
+			}
+		}
+		if err != nil {
+			problems = append(problems, "facets: "+err.Error())
+		}
+		p.Facets = append(p.Facets, f)
+	}
+	return problems
+}
+
+// DescribeFacets sets what the facets of a result take from their fields.
+func (p *Plan) DescribeFacets(r *Result) {
+	for i := range r.Facets {
+		if r.Facets[i].Keys = p.Facets[i].Keys; slices.Contains(p.Query.ByValue, r.Facets[i].Field) {
+			r.Facets[i].order = p.Facets[i]
+		}
+	}
+}
+
+// Sort orders the buckets by their values if Query.ByValue has the field, and otherwise by their counts.
+func (f *Facet) Sort() {
+	slices.SortStableFunc(f.Buckets, func(a, b Bucket) int {
+		if f.order == nil {
+			return cmp.Compare(b.Count, a.Count)
+		}
+		return f.order.rank(a.Value).compare(f.order.rank(b.Value), false)
+	})
+}
+
+// KeyPaths returns the path of each bucket of a facet with Keys.
+func (f *Facet) KeyPaths() (paths []string) {
+	for _, bucket := range f.Buckets {
+		var key string
+		if json.Unmarshal(bucket.Value, &key) == nil {
+			paths = append(paths, strings.TrimSuffix(f.Field, "*")+key)
+		}
+	}
+	return paths
+}
