@@ -29,8 +29,13 @@ type Query struct {
 	Within float64 // the greatest distance from Near, in metres; 0 is any
 	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
 
-	Facets          []string // fields whose most frequent values are counted
-	Stats           []string // fields whose numbers are summarized
+	Pin          []string // ids of the documents that come first if they pass Filter, whatever the words are
+	OnlyMatching string   // a nested list of which hits have only the elements that Filter selects
+
+	Facets          []string // fields whose most frequent values are counted; "attrs.*" stands for the keys of an object
+	FacetsByValue   []string // those of Facets that are ordered by their values, and not by their counts
+	Stats           []string // fields whose numbers or times are summarized
+	Distinct        []string // fields whose different values are counted
 	Ranges          []Bounds // fields whose documents are counted by range
 	IgnoreOwnFilter []string // fields of Facets, Stats or Ranges that are counted without the conditions on themselves
 
@@ -71,17 +76,18 @@ type Result struct {
 	Approximate bool `json:"approximate,omitempty"`
 	// Matched is set with Query.Typed. It is "all" if the hits have all words, "some" if no document has them all,
 	// and "hybrid" if the hits were also found by meaning.
-	Matched    string   `json:"matched"`
-	Corrected  string   `json:"corrected"`   // Query.Typed with the corrections that these hits show, or ""
-	RankingCut bool     `json:"ranking_cut"` // always false, because all matches are ranked
-	Pending    int64    `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
-	Documents  []Hit    `json:"documents"`
-	Facets     []Facet  `json:"facets"`
-	Stats      []Stats  `json:"stats"`
-	Ranges     []Ranges `json:"ranges"`
-	Notes      []string `json:"notes"`  // warnings, such as about probable mistakes in the query
-	Cursor     string   `json:"cursor"` // see Page
-	Position   string   `json:"-"`      // see Read
+	Matched    string     `json:"matched"`
+	Corrected  string     `json:"corrected"`   // Query.Typed with the corrections that these hits show, or ""
+	RankingCut bool       `json:"ranking_cut"` // always false, because all matches are ranked
+	Pending    int64      `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
+	Documents  []Hit      `json:"documents"`
+	Facets     []Facet    `json:"facets"`
+	Stats      []Stats    `json:"stats"`
+	Distinct   []Distinct `json:"distinct,omitempty"`
+	Ranges     []Ranges   `json:"ranges"`
+	Notes      []string   `json:"notes"`  // warnings, such as about probable mistakes in the query
+	Cursor     string     `json:"cursor"` // see Page
+	Position   string     `json:"-"`      // see Read
 
 	DeadLetters int `json:"dead_letters,omitempty"` // see Page
 
@@ -121,6 +127,16 @@ type Stats struct {
 	Max   *float64 `json:"max"`
 	Sum   *float64 `json:"sum"`
 	Avg   *float64 `json:"avg"`
+	// Earliest and Latest replace the numbers if the field is a date or a time.
+	Earliest string `json:"earliest,omitempty"`
+	Latest   string `json:"latest,omitempty"`
+}
+
+// Distinct is the number of different values of a field.
+type Distinct struct {
+	Field       string `json:"field"`
+	Count       int64  `json:"count"`
+	Approximate bool   `json:"approximate,omitempty"` // Count is an estimate; never in Postgres
 }
 
 // Ranges has the ranges of one field, in ascending order.
@@ -155,10 +171,14 @@ func (q *Query) addTo(query url.Values) {
 		"q": q.Text, "text": q.Typed, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ","),
 		"stats": strings.Join(q.Stats, ","), "ignore_own_filter": strings.Join(q.IgnoreOwnFilter, ","),
 		"in": strings.Join(q.In, ","), "boost": q.Boost, "group_by": q.GroupBy, "group_sort": q.GroupSort, "zone": q.Zone,
+		"only_matching": q.OnlyMatching, "facets_by_value": strings.Join(q.FacetsByValue, ","), "distinct": strings.Join(q.Distinct, ","),
 	} {
 		if value != "" {
 			query.Set(name, value)
 		}
+	}
+	for _, id := range q.Pin {
+		query.Add("pin", id)
 	}
 	for _, bounds := range q.Ranges {
 		query.Add("ranges", `"`+pathEscaper.Replace(bounds.Field)+`":`+strings.Join(bounds.Values, ","))

@@ -23,7 +23,7 @@ func TestSearchOfShop(t *testing.T) {
 			{Document: Document{ID: "1"}, Distance: new(0.0), Highlight: map[string][]string{"name": {"<em>Sofa</em>"}}},
 			{Document: Document{ID: "2"}},
 		},
-		Stats:  []Stats{{"price", 2, new(1.0), new(4.0), new(5.0), new(2.5)}, {Field: "weight", Sum: new(0.0)}},
+		Stats:  []Stats{{Field: "price", Count: 2, Min: new(1.0), Max: new(4.0), Sum: new(5.0), Avg: new(2.5)}, {Field: "weight", Sum: new(0.0)}},
 		Ranges: []Ranges{{"price", []Range{{"", "50", 1}, {"50", "", 1}}}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
@@ -36,16 +36,20 @@ func TestSearchOfShop(t *testing.T) {
 
 func TestSearchWithGroups(t *testing.T) {
 	c, a := daemon(t, answer{200, nil, `{"total": 2, "more_groups": true, "approximate_groups": true, "groups": [
-		{"key": {"country": null}, "count": 2, "stats": [{"field": "total", "count": 2, "sum": 12345678901234567890.1, "rounded": true}]}]}`})
+		{"key": {"country": null}, "count": 2, "stats": [{"field": "total", "count": 2, "sum": 12345678901234567890.1, "rounded": true}],
+		"distinct": [{"field": "buyer", "count": 2, "approximate": true}]}]}`})
 	got, err := c.Search(t.Context(), "sales", Query{
 		GroupBy: "country,month(at,Europe/Berlin)", GroupSort: "-sum(total)", GroupSize: 1, NoDocuments: true,
+		Distinct: []string{"buyer"}, FacetsByValue: []string{"a"}, OnlyMatching: "items", Pin: []string{"7", "a,b"},
 	}, Fields("id", "brand.name"))
 	want := &Result{Total: 2, MoreGroups: true, ApproximateGroups: true, Groups: []Group{{
 		Key: map[string]json.RawMessage{"country": []byte("null")}, Count: 2,
-		Stats: []GroupStats{{Field: "total", Count: 2, Sum: "12345678901234567890.1", Rounded: true}},
+		Stats:    []GroupStats{{Field: "total", Count: 2, Sum: "12345678901234567890.1", Rounded: true}},
+		Distinct: []Distinct{{"buyer", 2, true}},
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("result %+v, error %v; want %+v", got, err, want)
 	}
-	a.want("GET /v1/views/sales/search?fields=id%2Cbrand.name&group_by=country%2Cmonth%28at%2CEurope%2FBerlin%29&group_size=1&group_sort=-sum%28total%29&size=0")
+	a.want("GET /v1/views/sales/search?distinct=buyer&facets_by_value=a&fields=id%2Cbrand.name&group_by=country%2Cmonth%28at%2CEurope%2FBerlin%29" +
+		"&group_size=1&group_sort=-sum%28total%29&only_matching=items&pin=7&pin=a%2Cb&size=0")
 }

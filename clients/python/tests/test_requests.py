@@ -169,6 +169,14 @@ class SearchTest(Scripted):
         )
         self.assertEqual(sent, [want, "within=5km&in=a,b.c&boost=_none"])
 
+    def test_pins_different_values_and_minutes(self) -> None:
+        orders: Any = self.client(answer()).view("orders")
+        period = {"path": "at", "period": "5minutes"}
+        orders.search(pin=[7, "a,b"], only_matching="items", facets_by_value="a", distinct=["a", "b"], group_by=period)
+        sent = "&".join(map("=".join, self.requests[0].url.params.multi_items()))
+        want = 'pin=7&pin=a,b&only_matching=items&facets_by_value=a&distinct=a,b&group_by=5minutes("at")'
+        self.assertEqual(sent, want)
+
     def test_wrong_options_send_nothing(self) -> None:
         orders: Any = self.client().view("orders")
         for ranges in ("a:1", {"a": "1"}, {"a": {1}}, {"a": [None]}):

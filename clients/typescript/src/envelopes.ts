@@ -55,6 +55,7 @@ export interface SearchPage<D> {
   documents: Hit<D>[];
   facets?: Facet[];
   stats?: Stats[];
+  distinct?: Distinct[];
   ranges?: Ranges[];
   /** With groupBy. */
   groups?: Group[];
@@ -103,8 +104,19 @@ export interface Stats {
   /** Absent if it is too large for a double, as is avg. */
   sum?: number;
   avg?: number;
+  /** A date or a time has these in place of the numbers. */
+  earliest?: string;
+  latest?: string;
   /** The daemon has computed with doubles, so the last digits may be wrong. */
   rounded?: boolean;
+}
+
+/** The number of different values of a field. */
+export interface Distinct {
+  field: string;
+  count: number;
+  /** count is an estimate. Postgres never sets it. */
+  approximate?: boolean;
 }
 
 /** The matches that have the same values in the keys of groupBy. */
@@ -114,6 +126,7 @@ export interface Group {
   /** How many documents the group has. */
   count: number;
   stats?: GroupStats[];
+  distinct?: Distinct[];
 }
 
 /** The statistics of a group. Unless rounded is set, min, max and sum are exact: a string has more digits than a number can. */

@@ -90,10 +90,10 @@ export interface HistoryOptions extends ReadOptions {
 /** A key of groups: a path, or the period that contains its time. The zone is "UTC", or a name such as "Europe/Berlin". */
 export type GroupKey<S> =
   | ExactPath<S>
-  | { path: PathOf<S, "date">; period: "hour" | "day" | "week" | "month" | "quarter" | "year"; zone?: string | undefined };
+  | { path: PathOf<S, "date">; period: "minute" | "5minutes" | "15minutes" | "hour" | "day" | "week" | "month" | "quarter" | "year"; zone?: string | undefined };
 
 /** The order of groups, with "-" for descending order. */
-export type GroupSort<S> = `${"" | "-"}${"key" | "count" | `${"sum" | "avg" | "min" | "max"}(${PathOf<S, "number">})`}`;
+export type GroupSort<S> = `${"" | "-"}${"key" | "count" | `${"sum" | "avg" | "min" | "max"}(${PathOf<S, "number">})` | `${"min" | "max"}(${PathOf<S, "date">})`}`;
 
 /** A search. S has the kind of each path. */
 export interface SearchQuery<S> {
@@ -119,8 +119,14 @@ export interface SearchQuery<S> {
   within?: number | string | undefined;
   /** Paths, with "-" for descending order. "_score" is relevance, and "_distance" the distance from near. */
   sort?: readonly (ExactPath<S> | `-${ExactPath<S>}` | "_score" | "_distance")[] | undefined;
-  /** Paths whose most frequent values are counted. */
+  /** The ids of documents that come first if they pass filter, whatever the words are. */
+  pin?: readonly Id[] | undefined;
+  /** A nested list of which documents have only the elements that filter selects. */
+  onlyMatching?: string | undefined;
+  /** Paths whose most frequent values are counted. "attrs.*" counts the keys of a join with key and value, and adds a facet for each. */
   facets?: readonly ExactPath<S>[] | undefined;
+  /** The facets that are ordered by their values, and not by their counts. */
+  facetsByValue?: readonly ExactPath<S>[] | undefined;
   /** The most values of each facet. Default: 10. */
   facetSize?: number | undefined;
   /** Up to four keys by which the matches are counted. */
@@ -129,8 +135,10 @@ export interface SearchQuery<S> {
   groupSort?: GroupSort<S> | undefined;
   /** The most groups. Default: 1,000. */
   groupSize?: number | undefined;
-  /** Paths whose numbers are summarized. With groupBy, they are summarized for each group. */
-  stats?: readonly PathOf<S, "number">[] | undefined;
+  /** Paths whose numbers or times are summarized. With groupBy, they are summarized for each group. */
+  stats?: readonly PathOf<S, "number" | "date">[] | undefined;
+  /** Paths whose different values are counted. With groupBy, they are counted in each group. */
+  distinct?: readonly ExactPath<S>[] | undefined;
   /** Ascending bounds by path. The documents below, between and above them are counted. */
   ranges?: { readonly [P in keyof S]?: (S[P] extends "number" | "date" | "any" ? readonly Value<S[P]>[] : never) | Inherited<P> } | undefined;
   /** The time zone of the dates in filter and ranges, and of periods, such as "Europe/Berlin". Default: that of groupBy, or UTC. */
@@ -141,7 +149,7 @@ export interface SearchQuery<S> {
   size?: number | undefined;
   /** The number of the page, from 1. It excludes cursor. */
   page?: number | undefined;
-  /** The cursor of the previous page. The words, in, boost, filter, zone, near, within and sort must stay the same. */
+  /** The cursor of the previous page. The words, in, boost, filter, zone, near, within, sort and pin must stay the same. */
   cursor?: string | undefined;
   /** No further page is needed, so the answer has no cursor. */
   singlePage?: boolean | undefined;

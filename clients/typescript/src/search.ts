@@ -7,7 +7,7 @@ import { type Query, textOf } from "./url.js";
 export function searchParameters<S>(query: SearchQuery<S>): Query {
   const {
     q, text, prefix, in: searched, boost, meaning, vectors, filter, zone, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
-    groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, approximate, ...rest
+    pin, onlyMatching, facetsByValue, distinct, groupBy, groupSort, groupSize, size, page, cursor, singlePage, highlight, exactTotal, approximate, ...rest
   } = query;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw new TypeError(`search: unknown member "${unknown}"`);
@@ -25,6 +25,10 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
     within: typeof within === "number" ? `${within}m` : within,
     sort: pathList("sort", sort),
     facets: pathList("facets", facets),
+    pin: pin === undefined ? undefined : idTexts(pin),
+    only_matching: onlyMatching,
+    facets_by_value: pathList("facetsByValue", facetsByValue),
+    distinct: pathList("distinct", distinct),
     facet_size: facetSize,
     stats: pathList("stats", stats),
     ranges: ranges === undefined ? undefined : rangeTexts(ranges),
@@ -65,12 +69,17 @@ function keysText(keys: unknown): string | undefined {
   const keyText = (key: unknown) => {
     if (typeof key === "string") return quote(key);
     const { path, period, zone } = isPlain(key) ? key : {};
-    if (typeof path !== "string" || typeof period !== "string" || !/^[a-z]+$/.test(period)) {
+    if (typeof path !== "string" || typeof period !== "string" || !/^[a-z0-9]+$/.test(period)) {
       throw new TypeError('groupBy: want a path, or a period such as {path: "placed_at", period: "month"}');
     }
     return `${period}(${quote(path)}${zone === undefined ? "" : `,${quote(textOf(zone, "groupBy"))}`})`;
   };
   return Array.from(keys, keyText).join(",") || undefined;
+}
+
+function idTexts(ids: unknown): string[] {
+  if (!Array.isArray(ids)) throw new TypeError("pin: want a list of ids");
+  return Array.from(ids, (id) => textOf(id, "pin"));
 }
 
 function nearText(near: unknown): string {

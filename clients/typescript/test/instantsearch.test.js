@@ -76,12 +76,23 @@ test("filters are translated, and their values stay values", async () => {
   }
 });
 
+test("DynamicWidgets gets a facet for each key, and hits get their pins", async () => {
+  const facets = [facet("attrs.*", { fit: 2, cloth: 1 }), facet("brand", { A: 2 }), facet("attrs.fit", { slim: 2 }), facet("attrs.cloth", { linen: 1 })];
+  const options = { facets: ["attrs.*", "brand"], pin: (text) => (text === "shirt" ? [7, "a,b"] : []), onlyMatching: "variants" };
+  const { search, requests } = adapter([found({ facets })], options);
+  const [result] = await search({ query: "shirt", facets: ["*"] });
+  assert.deepEqual(requests[0].url.searchParams.getAll("pin"), ["7", "a,b"]);
+  assert.deepEqual([requests[0].query.facets, requests[0].query.only_matching], ["attrs.*,brand", "variants"]);
+  assert.deepEqual(result.facets, { brand: { A: 2 }, "attrs.fit": { slim: 2 }, "attrs.cloth": { linen: 1 } });
+  assert.deepEqual(result.renderingContent.facetOrdering.facets.order, ["attrs.fit", "attrs.cloth", "brand"]);
+});
+
 test("what cannot be served is refused before any request", async () => {
   const { api, client, search, requests } = adapter();
   for (const [params, message] of [
     [{ aroundLatLng: "1,2", distinct: true }, /does not support aroundLatLng, distinct/],
     [{ clickAnalytics: true }, /does not support clickAnalytics/],
-    [{ facets: ["*"] }, /DynamicWidgets/],
+    [{ facets: ["*"] }, /needs the option facets/],
     [{ hitsPerPage: 1001 }, /hitsPerPage is 1001; want a whole number from 0 to 1000/],
     [{ page: "2" }, /page is "2"/],
     [{ query: 5 }, /query: want a string/],

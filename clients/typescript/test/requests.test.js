@@ -83,6 +83,15 @@ test("parameters of a shop's search", async () => {
   assert.equal(requests.length, 2);
 });
 
+test("pins, different values and periods of minutes", async () => {
+  const { orders, requests } = scripted([answer({}, "")]);
+  await orders.search({ pin: [7n, "a,b"], onlyMatching: "items", facetsByValue: ["a"], distinct: ["a", "b"], groupBy: [{ path: "at", period: "5minutes" }] });
+  assert.deepEqual([...requests[0].url.searchParams].map((pair) => pair.join("=")), [
+    "pin=7", "pin=a,b", "only_matching=items", "facets_by_value=a", "distinct=a,b", 'group_by=5minutes("at")',
+  ]);
+  await assert.rejects(orders.search({ pin: "7" }), TypeError);
+});
+
 test("vectors is sent only with a token", async () => {
   const { orders, requests } = scripted(() => answer({}));
   for (const cursor of [undefined, undefined, "c"]) await orders.search({ text: "a", meaning: 1, vectors: "wait", cursor });

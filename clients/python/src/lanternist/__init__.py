@@ -10,6 +10,7 @@ Lanternist blocks, and AsyncLanternist is for asyncio. Both have the same method
 from ._answers import (
     Bucket,
     Change,
+    Distinct,
     Entry,
     ErrorDetail,
     Facet,
@@ -65,6 +66,7 @@ __all__ = [
     "Condition",
     "ConflictError",
     "Credential",
+    "Distinct",
     "Elements",
     "Entry",
     "ErrorDetail",

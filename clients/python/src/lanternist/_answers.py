@@ -75,6 +75,7 @@ class Stats(TypedDict):
     """A summary of the finite numbers of a field.
 
     If count is 0, min, max and avg are absent. If the sum is too large for a float, sum and avg are absent.
+    A date or a time has earliest and latest in place of the numbers.
     """
 
     field: str
@@ -83,7 +84,17 @@ class Stats(TypedDict):
     max: NotRequired[float]
     sum: NotRequired[float]
     avg: NotRequired[float]
+    earliest: NotRequired[str]
+    latest: NotRequired[str]
     rounded: NotRequired[bool]
+
+
+class Distinct(TypedDict):
+    """The number of different values of a field. If approximate is true, it is an estimate."""
+
+    field: str
+    count: int
+    approximate: NotRequired[bool]
 
 
 class GroupStats(TypedDict):
@@ -95,6 +106,8 @@ class GroupStats(TypedDict):
     max: NotRequired[Decimal]
     sum: NotRequired[Decimal]
     avg: NotRequired[float]
+    earliest: NotRequired[str]
+    latest: NotRequired[str]
     rounded: NotRequired[bool]
 
 
@@ -104,6 +117,7 @@ class Group(TypedDict):
     key: dict[str, Json]
     count: int
     stats: NotRequired[list[GroupStats]]
+    distinct: NotRequired[list[Distinct]]
 
 
 Range = TypedDict("Range", {"from": NotRequired[str], "to": NotRequired[str], "count": int})
@@ -130,6 +144,7 @@ class SearchPage[Document = dict[str, Any]](TypedDict):
     documents: list[Hit[Document]]
     facets: NotRequired[list[Facet]]
     stats: NotRequired[list[Stats]]
+    distinct: NotRequired[list[Distinct]]
     ranges: NotRequired[list[Ranges]]
     groups: NotRequired[list[Group]]
     more_groups: NotRequired[bool]

@@ -142,7 +142,7 @@ def _key_text(key: object) -> str:
     match key:
         case str(path):
             return _quote(path)
-        case {"path": str(path), "period": str(period), **rest} if period.isalpha() and rest.keys() <= {"zone"}:
+        case {"path": str(path), "period": str(period), **rest} if period.isalnum() and rest.keys() <= {"zone"}:
             zones = [value_text(zone, "group_by") for zone in rest.values() if zone is not None]
             return f"{period}({','.join(map(_quote, [path, *zones]))})"
     raise TypeError('group_by: want a field, or a period such as {"path": "placed_at", "period": "month"}')

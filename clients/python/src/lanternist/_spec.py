@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, NotRequired, TypedDict
+from uuid import UUID
 
 from ._filters import (
     Filter,
@@ -57,6 +58,8 @@ class Query[FilterT = Filter, SortT: str = str](TypedDict, total=False):
     near: tuple[str, Number, Number] | None  # field, latitude, longitude
     within: Number | str | None  # metres, or a text such as "5km"
     sort: SortT | Literal["_distance"] | Sequence[SortT | Literal["_distance"]] | None
+    pin: Sequence[str | int | UUID] | None  # ids of the documents that come first
+    only_matching: str | None  # a nested list
     size: int | None
     highlight: bool | None
     exact_total: bool | None
@@ -67,7 +70,7 @@ class Period[FieldT: str = str](TypedDict):
     """A key of groups: the period that contains a time. The zone is "UTC", or a name such as "Europe/Berlin"."""
 
     path: FieldT
-    period: Literal["hour", "day", "week", "month", "quarter", "year"]
+    period: Literal["minute", "5minutes", "15minutes", "hour", "day", "week", "month", "quarter", "year"]
     zone: NotRequired[str | None]
 
 
@@ -78,8 +81,10 @@ class PageQuery[FilterT = Filter, FieldT: str = str, SortT: str = str](Query[Fil
     """The options of search. None selects the default."""
 
     facets: FieldT | Sequence[FieldT] | None
+    facets_by_value: FieldT | Sequence[FieldT] | None
     facet_size: int | None
     stats: FieldT | Sequence[FieldT] | None
+    distinct: FieldT | Sequence[FieldT] | None
     ranges: Mapping[FieldT, Sequence[Number | Moment]] | None
     ignore_own_filter: FieldT | Sequence[FieldT] | None
     group_by: FieldT | Period[FieldT] | Sequence[FieldT | Period[FieldT]] | None
@@ -106,8 +111,10 @@ def parameters(options: Mapping[str, Any]) -> dict[str, str | list[str]]:
 def _parameter(name: str, value: Any) -> str | list[str]:
     if name == "filter":
         return filter_text(value)
-    if name in ("in_", "sort", "facets", "stats", "ignore_own_filter"):
+    if name in ("in_", "sort", "facets", "facets_by_value", "stats", "distinct", "ignore_own_filter"):
         return names_text(value, name)
+    if name == "pin":
+        return [value_text(one, name) for one in ([value] if isinstance(value, str) else value)]
     if name == "group_by":
         return keys_text(value)
     if name == "group_sort":

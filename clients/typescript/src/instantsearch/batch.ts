@@ -24,6 +24,8 @@ export interface SearchResult<T> {
   hitsPerPage: number;
   facets: Record<string, Record<string, number>>;
   facets_stats: Record<string, { min: number; max: number; avg?: number; sum?: number }>;
+  /** With the option facets: the order in which DynamicWidgets shows them. */
+  renderingContent?: { facetOrdering: { facets: { order: string[] } } };
   processingTimeMS: number;
   /** The members of the daemon's answer that InstantSearch has no name for. */
   lanternist: Pick<SearchPage<T>, "matched" | "corrected" | "pending" | "dead_letters" | "notes">;
@@ -79,7 +81,13 @@ async function run(api: Lanternist, { search, widened }: Plan, signal: AbortSign
   const view = api.view(search.view);
   const stats = search.facets.filter((field) => search.options.ranges?.includes(field));
   const facets = search.facets.filter((field) => !stats.includes(field));
-  const hits: AnyQuery = { sort: search.sort, page: search.page + 1, highlight: search.text.trim() !== "" && search.highlighted.length > 0 };
+  const hits: AnyQuery = {
+    sort: search.sort,
+    page: search.page + 1,
+    highlight: search.text.trim() !== "" && search.highlighted.length > 0,
+    pin: search.options.pin?.(search.text),
+    onlyMatching: search.options.onlyMatching,
+  };
   const query: AnyQuery = {
     ...matchesOf(search),
     ...(search.size > 0 ? hits : {}),
@@ -95,8 +103,17 @@ async function run(api: Lanternist, { search, widened }: Plan, signal: AbortSign
   return (path === undefined ? view : view.select(path, ...paths)).search(query, { signal });
 }
 
+/** Reports whether a name in facets asks for a field. "attrs.*" asks for each key, and not for the list of keys. */
+function standsFor(name: string, field: string): boolean {
+  return name.endsWith(".*") ? field !== name && field.startsWith(name.slice(0, -1)) : field === name;
+}
+
+function orderOf(names: readonly string[], counted: readonly { field: string }[]): string[] {
+  return [...new Set(names.flatMap((name) => counted.map(({ field }) => field).filter((field) => standsFor(name, field))))];
+}
+
 function resultOf(search: Search, { documents, total, exact, approximate = false, facets = [], stats = [], took_ms, ...notices }: Page): SearchResult<unknown> {
-  const asked = ({ field }: { field: string }) => search.facets.includes(field);
+  const asked = ({ field }: { field: string }) => search.facets.some((name) => standsFor(name, field));
   // InstantSearch reads the statistics only of a field that is among the facets.
   const counts = [...facets, ...stats.map(({ field }) => ({ field, values: [] }))].filter(asked);
   return {
@@ -115,6 +132,7 @@ function resultOf(search: Search, { documents, total, exact, approximate = false
     facets_stats: Object.fromEntries(
       stats.filter(asked).flatMap(({ field, min, max, ...more }) => (min === undefined || max === undefined ? [] : [[field, { ...more, min, max }]])),
     ),
+    ...(search.options.facets && { renderingContent: { facetOrdering: { facets: { order: orderOf(search.options.facets, counts) } } } }),
     processingTimeMS: Math.round(took_ms),
     lanternist: notices,
   };

@@ -58,13 +58,18 @@ export function searchClient<V extends Record<keyof V, ViewTypes>>(
   };
 }
 
+const optionNames = ["ranges", "facets", "meaning", "boost", "pin", "onlyMatching", "exactTotal"];
+
 function checkOptions(views: object): Map<string, ViewOptions> {
   const entries = Object.entries(views as Record<string, unknown>);
   for (const [view, options] of entries) {
     if (!isPlain(options)) throw new TypeError(`instantsearch: "${view}": want options by view, such as {products: {ranges: ["price"]}}`);
-    const unknown = Object.keys(options).find((name) => !["ranges", "meaning", "boost", "exactTotal"].includes(name));
-    if (unknown !== undefined) throw new TypeError(`instantsearch: ${view}: unknown option "${unknown}"; want ranges, meaning, boost or exactTotal`);
-    if (options.ranges !== undefined && !Array.isArray(options.ranges)) throw new TypeError(`instantsearch: ${view}: ranges: want a list of paths`);
+    const unknown = Object.keys(options).find((name) => !optionNames.includes(name));
+    if (unknown !== undefined) throw new TypeError(`instantsearch: ${view}: unknown option "${unknown}"; want one of ${optionNames.join(", ")}`);
+    for (const name of ["ranges", "facets"]) {
+      if (options[name] !== undefined && !Array.isArray(options[name])) throw new TypeError(`instantsearch: ${view}: ${name}: want a list of paths`);
+    }
+    if (options.pin !== undefined && typeof options.pin !== "function") throw new TypeError(`instantsearch: ${view}: pin: want a function that returns ids`);
   }
   return new Map(entries as [string, ViewOptions][]);
 }

@@ -1,4 +1,4 @@
-import type { PathOf, SearchQuery } from "../queries.js";
+import type { ExactPath, Id, PathOf, SearchQuery } from "../queries.js";
 import { type Clause, facetClauses, filterOf, numericClauses, textClauses } from "./clauses.js";
 
 type AnyPaths = Record<string, "any">;
@@ -14,6 +14,12 @@ export interface ViewOptions<S = AnyPaths> {
   meaning?: number | undefined;
   /** A number that raises the score, such as the sales. Default: that of the view. */
   boost?: SearchQuery<S>["boost"];
+  /** The facets that "*" stands for, in the order in which DynamicWidgets shows them. "attrs.*" has the most frequent keys of an object. */
+  facets?: readonly ExactPath<S>[] | undefined;
+  /** Returns the ids of the documents that come first for a text, if they pass the filters. */
+  pin?: ((text: string) => readonly Id[]) | undefined;
+  /** A nested list of which hits have only the elements that the filters select. */
+  onlyMatching?: string | undefined;
   /** Count beyond 10,000 matches. Default: true. */
   exactTotal?: boolean | undefined;
 }
@@ -104,8 +110,10 @@ export function readRequest({ indexName, params = {}, type, facet }: SearchReque
   if (search.clauses.some(({ terms }) => terms.some(({ field }) => field === "objectID"))) {
     throw new TypeError("instantsearch: a filter cannot use objectID; name a field of the view, such as id");
   }
-  if (search.facets.includes("*")) throw new TypeError('instantsearch: facets: "*" is not supported; name the attributes, and do not use DynamicWidgets');
-  return search;
+  const all = search.options.facets;
+  if (!search.facets.includes("*")) return search;
+  if (all === undefined) throw new TypeError('instantsearch: facets: "*" needs the option facets of the view; list the attributes there');
+  return { ...search, facets: [...new Set([...all, ...search.facets.filter((field) => field !== "*")])] };
 }
 
 /** Returns the parameters that select the documents of a search. */

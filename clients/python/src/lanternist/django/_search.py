@@ -10,7 +10,8 @@ from .._spec import PageQuery, Query, check_options
 
 _WINDOW = 10_000  # the hits that numbered pages reach
 _SIZE_MAX = 1000
-_OPTIONS = Query.__optional_keys__ - {"size"} | {"facets", "facet_size", "stats", "ranges", "ignore_own_filter"}
+_SUMMARIES = {"facets", "facets_by_value", "facet_size", "stats", "distinct", "ranges", "ignore_own_filter"}
+_OPTIONS = Query.__optional_keys__ - {"size"} | _SUMMARIES
 
 
 class Search:
