@@ -1,11 +1,11 @@
 //go:build !linux
 
-package usertimeout
+package outgoing
 
 import (
 	"syscall"
 	"time"
 )
 
-// Set does nothing, because only Linux has this limit.
-func Set(syscall.RawConn, time.Duration) error { return nil }
+// SetUserTimeout does nothing, because only Linux has this limit.
+func SetUserTimeout(syscall.RawConn, time.Duration) error { return nil }
