@@ -3,6 +3,7 @@ package copies
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/internal/blob"
 )
@@ -16,14 +17,10 @@ func (k *Keeper) Renew(ctx context.Context, stale func(*Manifest) bool) (Pruned,
 	if err != nil {
 		return Pruned{}, err
 	}
-	for _, m := range list.Manifests {
-		if !stale(m) {
-			continue
-		}
+	if slices.ContainsFunc(list.Manifests, stale) {
 		if _, err := k.make(ctx, nil); err != nil {
 			return Pruned{}, err
 		}
-		break
 	}
 	return k.store.Discard(ctx, stale)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
@@ -96,12 +97,8 @@ func (k *Keeper) Run(ctx context.Context, loaded func() bool) error {
 	}
 	wait, known := time.Duration(0), false
 	for {
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
-		case <-timer.C:
+		if err := backoff.Sleep(ctx, wait); err != nil {
+			return err
 		}
 		err := k.look(ctx, loaded, &known)
 		if ctx.Err() != nil {

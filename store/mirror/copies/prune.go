@@ -65,9 +65,7 @@ func (s *Store) prune(ctx context.Context, keep int) (pruned Pruned, err error) 
 			return pruned, err
 		}
 		for _, m := range list.Manifests {
-			for _, f := range m.Files {
-				named[s.object(f.SHA256)] = true
-			}
+			s.names(m, named)
 		}
 		if len(list.Damaged) > 0 {
 			return pruned, fmt.Errorf("contents are kept: %w", list.Damaged[0])
