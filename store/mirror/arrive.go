@@ -125,8 +125,7 @@ func (s *stage) clearUntil(lsn pglogrepl.LSN) error {
 	if s.cleared {
 		return nil
 	}
-	lower, upper := bounds(spaceRow, s.t.oid)
-	it, err := s.m.db.Iterate(lower, upper)
+	it, err := s.m.db.Iterate(bounds(spaceRow, s.t.oid))
 	if err != nil {
 		return err
 	}

@@ -207,20 +207,15 @@ func (b *Bulk) startWatch() (rows, tombstones keyvalue.Iterator, err error) {
 	clear(b.known)
 	b.fresh = len(b.known)
 	b.load, b.indexes, b.plan = b.t.load, b.t.indexes, b.t.planOf(b.schema)
-	if rows, err = b.iterator(spaceRow); err != nil {
+	if rows, err = b.m.db.Iterate(bounds(spaceRow, b.t.oid)); err != nil {
 		return nil, nil, err
 	}
-	if tombstones, err = b.iterator(spaceTombstone); err != nil {
+	if tombstones, err = b.m.db.Iterate(bounds(spaceTombstone, b.t.oid)); err != nil {
 		return nil, nil, closeWith(rows, err)
 	}
 	b.watch = &watch{}
 	b.load.watches = append(b.load.watches, b.watch)
 	return rows, tombstones, nil
-}
-
-func (b *Bulk) iterator(s space) (keyvalue.Iterator, error) {
-	lower, upper := bounds(s, b.t.oid)
-	return b.m.db.Iterate(lower, upper)
 }
 
 // marks marks the rows whose keys are in space s, which it iterates over. It seeks from one existing key to the next,

@@ -213,7 +213,7 @@ func (f *filling) stageEntry(kv keyvalue.Batch, i int, entry, key []byte) error 
 	if err := kv.Delete(entry, nil); err != nil {
 		return err
 	}
-	v, err := f.m.value(spaceKey(spaceRow, f.t.oid, key))
+	v, err := readValue(f.m.db, spaceKey(spaceRow, f.t.oid, key))
 	if v == nil || err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/keyvalue"
 )
 
@@ -101,17 +102,11 @@ func (t *table) loadedUpTo() (pglogrepl.LSN, error) {
 
 // await waits until the progress has reached lsn.
 func (m *Mirror) await(ctx context.Context, lsn pglogrepl.LSN) error {
-	for {
-		progress, changed := m.Progress()
-		if progress.LSN >= lsn {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return fmt.Errorf("wait for the stream to reach %s (it is at %s): %w", lsn, progress.LSN, context.Cause(ctx))
-		}
+	progress, err := broadcast.Await(ctx, m.Progress, func(p Progress) bool { return p.LSN >= lsn })
+	if err != nil {
+		return fmt.Errorf("wait for the stream to reach %s (it is at %s): %w", lsn, progress.LSN, err)
 	}
+	return nil
 }
 
 func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN, unindexed int) error {
@@ -153,8 +148,7 @@ func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN, unindexed int) error 
 
 // checkFilled refuses to complete a table that has rows with unchanged values.
 func (m *Mirror) checkFilled(t *table) error {
-	lower, upper := bounds(spaceUnfilled, t.oid)
-	it, err := m.db.Iterate(lower, upper)
+	it, err := m.db.Iterate(bounds(spaceUnfilled, t.oid))
 	if err != nil {
 		return err
 	}

@@ -43,18 +43,17 @@ func (m *Mirror) fillAfterLoad(ctx context.Context, t *table) (unindexed int, er
 	if len(indexes) == 0 {
 		return unindexed, nil
 	}
-	for _, ix := range indexes {
-		if err := m.emptyIndex(ix); err != nil {
+	for _, ix := range indexes { // an interrupted filling can have left wrong entries
+		if err := m.emptyRange(bounds(spaceIndex, ix.ID)); err != nil {
 			return 0, err
 		}
 	}
 	return unindexed, m.beginFilling(t, indexes).run(ctx, nil)
 }
 
-// emptyIndex removes the entries of an index, because an interrupted filling can have left wrong ones. It writes
-// nothing if there are none: files that overlap a deleted range must be merged with it.
-func (m *Mirror) emptyIndex(ix *index) error {
-	lower, upper := bounds(spaceIndex, ix.ID)
+// emptyRange deletes the keys from lower to upper. It writes nothing if there are none: files that overlap a
+// deleted range must be merged with it.
+func (m *Mirror) emptyRange(lower, upper []byte) error {
 	it, err := m.db.Iterate(lower, upper)
 	if err != nil {
 		return err

@@ -32,8 +32,7 @@ func newLoading() *loading {
 // restoreLoading returns the loading of a table whose load an earlier process began.
 func restoreLoading(m *Mirror, oid uint32) (*loading, error) {
 	l := &loading{newest: math.MaxUint64, past: map[string][]string{}}
-	lower, upper := bounds(spaceUnfilled, oid)
-	it, err := m.db.Iterate(lower, upper)
+	it, err := m.db.Iterate(bounds(spaceUnfilled, oid))
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +81,7 @@ func (s *stage) tombstone(k []byte) (pglogrepl.LSN, error) {
 	if lsn, ok := s.load.tombstones[string(k)]; ok || s.load.cleared {
 		return lsn, nil
 	}
-	v, err := s.m.value(spaceKey(spaceTombstone, s.t.oid, k))
+	v, err := readValue(s.m.db, spaceKey(spaceTombstone, s.t.oid, k))
 	if err != nil || v == nil {
 		return 0, err
 	}
@@ -102,7 +101,7 @@ func (s *stage) formerKeys(k []byte) (formerKeys, bool, error) {
 	if line, ok := s.load.lineages[string(k)]; ok || s.load.cleared {
 		return line, ok && line.from != dropped, nil
 	}
-	v, err := s.m.value(spaceKey(spaceUnfilled, s.t.oid, k))
+	v, err := readValue(s.m.db, spaceKey(spaceUnfilled, s.t.oid, k))
 	if err != nil || v == nil {
 		return formerKeys{}, false, err
 	}

@@ -1,10 +1,6 @@
 package mirror
 
-import (
-	"encoding/binary"
-
-	"github.com/lanternist/lanternist/internal/row"
-)
+import "github.com/lanternist/lanternist/internal/row"
 
 // origin is the position of a column's value in rows of another version of the table.
 type origin struct {
@@ -104,7 +100,7 @@ func (m mapping) convertRoom(older row.Row) int {
 // fillKey appends r to dst with the values of the key columns taken from key, a row of the same schema.
 func fillKey(dst []byte, r, key row.Row, columns []int) row.Row {
 	from := len(dst)
-	dst = binary.BigEndian.AppendUint16(dst, uint16(r.Len()))
+	dst = row.AppendHeader(dst, r.Len())
 	values := r.Values(nil)
 	for _, i := range columns {
 		if i < len(values) && values[i].Kind == row.Unchanged {

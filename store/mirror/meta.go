@@ -85,9 +85,9 @@ func decodePosition(b []byte) (position, error) {
 	}, nil
 }
 
-// value reads one record; nil when it is not there.
-func (m *Mirror) value(key []byte) ([]byte, error) {
-	v, closer, err := m.db.Get(key)
+// readValue reads one record; nil when it is not there.
+func readValue(from keyvalue.Reader, key []byte) ([]byte, error) {
+	v, closer, err := from.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
 	}
@@ -100,7 +100,7 @@ func (m *Mirror) value(key []byte) ([]byte, error) {
 
 // meta reads one of the mirror's own records; nil when it is not there.
 func (m *Mirror) meta(name string) ([]byte, error) {
-	v, err := m.value(metaKey(name))
+	v, err := readValue(m.db, metaKey(name))
 	if err != nil {
 		return nil, fmt.Errorf("read mirror %s: %w", name, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/RaduBerinde/btreemap"
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
@@ -318,14 +317,13 @@ func (p *Past) set(key, value []byte) {
 
 // table returns the state of a table as the snapshot has it.
 func (s *Snapshot) table(oid uint32) (state tableState, err error) {
-	v, closer, err := s.db.Get(spaceKey(spaceTable, oid, nil))
-	if errors.Is(err, pebble.ErrNotFound) {
-		return tableState{Name: fmt.Sprintf("table %d", oid)}, nil
-	}
+	v, err := readValue(s.db, spaceKey(spaceTable, oid, nil))
 	if err != nil {
 		return state, fmt.Errorf("read state of table %d: %w", oid, err)
 	}
-	defer closer.Close()
+	if v == nil {
+		return tableState{Name: fmt.Sprintf("table %d", oid)}, nil
+	}
 	if err := jsonrecord.Decode(v, jsonrecord.First, &state); err != nil {
 		return state, fmt.Errorf("%w: state of table %d: %w", ErrCorrupt, oid, err)
 	}

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/keyvalue"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -41,17 +41,11 @@ type Record struct {
 
 // Snapshot takes a snapshot of the mirror as it is. Inside a large transaction it waits for its end.
 func (m *Mirror) Snapshot(ctx context.Context) (*Snapshot, error) {
-	for {
-		s, changed := m.trySnapshot()
-		if s != nil {
-			return s, nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for the end of a large transaction: %w", context.Cause(ctx))
-		}
+	s, err := broadcast.Await(ctx, m.trySnapshot, func(s *Snapshot) bool { return s != nil })
+	if err != nil {
+		return nil, fmt.Errorf("wait for the end of a large transaction: %w", err)
 	}
+	return s, nil
 }
 
 // trySnapshot takes a snapshot. Inside a transaction, it returns nil and a channel to wait on.
@@ -280,15 +274,13 @@ func (s *Snapshot) release(it keyvalue.Iterator) {
 // Count returns about how many rows the table has. It is exact, except for what happens while the table is being
 // loaded.
 func (s *Snapshot) Count(oid uint32) (int64, error) {
-	v, closer, err := s.db.Get(spaceKey(spaceCount, oid, nil))
-	if errors.Is(err, pebble.ErrNotFound) {
-		return 0, nil
-	}
-	if err != nil {
+	v, err := readValue(s.db, spaceKey(spaceCount, oid, nil))
+	switch {
+	case err != nil:
 		return 0, fmt.Errorf("count table %d: %w", oid, err)
-	}
-	defer closer.Close()
-	if len(v) != 8 {
+	case v == nil:
+		return 0, nil
+	case len(v) != 8:
 		return 0, fmt.Errorf("%w: count of table %d", ErrCorrupt, oid)
 	}
 	return int64(binary.BigEndian.Uint64(v)), nil

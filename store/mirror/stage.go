@@ -189,8 +189,7 @@ func (s *stage) read(k []byte) (v []byte, closer io.Closer, err error) {
 
 func (s *stage) seek(key []byte) ([]byte, error) {
 	if s.it == nil {
-		lower, upper := bounds(spaceRow, s.t.oid)
-		it, err := s.m.db.Iterate(lower, upper)
+		it, err := s.m.db.Iterate(bounds(spaceRow, s.t.oid))
 		if err != nil {
 			return nil, err
 		}

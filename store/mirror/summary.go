@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -320,14 +319,5 @@ func (m *Mirror) dropSummaries(oid uint32) error {
 // dropStoredSummaries deletes the summaries of an earlier process. Their specs are not known, so no batch would
 // maintain them.
 func (m *Mirror) dropStoredSummaries() error {
-	lower, upper := []byte{byte(spaceSummary)}, []byte{byte(spaceSummary) + 1}
-	it, err := m.db.Iterate(lower, upper)
-	if err != nil {
-		return err
-	}
-	found := it.First()
-	if err := errors.Join(it.Error(), it.Close()); err != nil || !found {
-		return err
-	}
-	return m.db.DeleteRange(lower, upper, pebble.NoSync)
+	return m.emptyRange([]byte{byte(spaceSummary)}, []byte{byte(spaceSummary) + 1})
 }

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -100,17 +99,11 @@ func (h *head) encode() []byte {
 // readHead returns the head of a group, which is that of no rows if none is stored.
 func readHead(from keyvalue.Reader, spec *SummarySpec, prefix []byte) (head, error) {
 	h := head{orders: make([]headOrder, len(spec.Orders)), distinct: make([]int64, spec.Distinct)}
-	v, closer, err := from.Get(headKey(prefix))
-	if errors.Is(err, pebble.ErrNotFound) {
-		return h, nil
-	}
-	if err != nil {
+	v, err := readValue(from, headKey(prefix))
+	if err != nil || v == nil {
 		return h, err
 	}
-	r := headReader{rest: slices.Clone(v)}
-	if err := closer.Close(); err != nil {
-		return h, err
-	}
+	r := headReader{rest: v}
 	h.filled = slices.Equal(r.take(1), []byte{1})
 	h.rows, h.accepted, h.failed = r.number(), r.number(), r.number()
 	h.totals = r.take(r.number())

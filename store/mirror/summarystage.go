@@ -360,7 +360,7 @@ func (s *stage) sealDistinct(h *stagedHead) error {
 			continue
 		}
 		key := distinctKey(h.prefix, value.field, value.text)
-		v, err := s.m.value(key)
+		v, err := readValue(s.m.db, key)
 		if err != nil {
 			return err
 		}

@@ -130,7 +130,7 @@ func (m *Mirror) restoreTable(t *table, state []byte) error {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	t.setState(stored)
-	v, err := m.value(spaceKey(spaceCount, t.oid, nil))
+	v, err := readValue(m.db, spaceKey(spaceCount, t.oid, nil))
 	if err != nil {
 		return err
 	}
