@@ -42,20 +42,12 @@ func LoadAWS(ctx context.Context, o AWSOptions) (aws.Config, error) {
 	// Credentials are requested rarely, and nothing could close the idle connections of this client.
 	client := awshttp.NewBuildableClient().WithTimeout(requestTimeout).
 		WithTransportOptions(func(t *http.Transport) { t.DisableKeepAlives = true })
-	with := []func(*config.LoadOptions) error{config.WithHTTPClient(client)}
-	if o.Region != "" {
-		with = append(with, config.WithRegion(o.Region))
-	}
-	if o.Profile != "" {
-		with = append(with, config.WithSharedConfigProfile(o.Profile))
-	}
 	if o.Anonymous {
 		o.Credentials = aws.AnonymousCredentials{}
 	}
-	if o.Credentials != nil {
-		with = append(with, config.WithCredentialsProvider(o.Credentials))
-	}
-	cfg, err := config.LoadDefaultConfig(ctx, with...)
+	// The SDK ignores options that are empty.
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(client), config.WithRegion(o.Region),
+		config.WithSharedConfigProfile(o.Profile), config.WithCredentialsProvider(o.Credentials))
 	if err != nil {
 		return cfg, fmt.Errorf("read the configuration of AWS: %w", err)
 	}

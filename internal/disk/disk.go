@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -83,12 +84,8 @@ func (d *Disk) Err() error {
 
 // isTemporary reports whether an error is temporary: it ends when there is free space or a file descriptor again.
 func isTemporary(err error) bool {
-	for _, e := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
+		errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // Retry runs f, which opens a file or makes it larger. It repeats f while that fails with a temporary error. f must be
@@ -160,12 +157,7 @@ func (d *Disk) begin(path string, cause error) *Waiting {
 
 func (d *Disk) end(w *Waiting) {
 	d.mu.Lock()
-	for i := range d.waiting {
-		if d.waiting[i] == w {
-			d.waiting = append(d.waiting[:i:i], d.waiting[i+1:]...)
-			break
-		}
-	}
+	d.waiting = slices.DeleteFunc(d.waiting, func(other *Waiting) bool { return other == w })
 	last := len(d.waiting) == 0
 	d.mu.Unlock()
 	if last {

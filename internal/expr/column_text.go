@@ -103,14 +103,8 @@ func integer(t *row.Type, v ref.Val) ([]byte, error) {
 func float(t *row.Type, v ref.Val) ([]byte, error) {
 	var f float64
 	switch v := v.(type) {
-	case types.Int:
-		f = float64(v)
-	case types.Uint:
-		f = float64(v)
-	case types.Double:
-		f = float64(v)
-	case *Decimal:
-		f = v.Float()
+	case types.Int, types.Uint, types.Double, *Decimal:
+		f = floatOf(v)
 	case types.String:
 		var err error
 		if f, err = strconv.ParseFloat(string(v), 64); err != nil {

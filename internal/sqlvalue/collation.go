@@ -20,7 +20,6 @@ const collationVersion = "CLDR " + collate.CLDRVersion
 // collation orders texts by the rules of a locale. It is safe for concurrent use.
 type collation struct {
 	collationOptions
-	tag       language.Tag
 	name      string
 	numeric   bool // digits are compared as numbers
 	collators sync.Pool
@@ -60,7 +59,7 @@ func collationOf(tag language.Tag, options collationOptions) *collation {
 	if c, ok := collations.Load(name); ok {
 		return c.(*collation)
 	}
-	made := &collation{collationOptions: options, tag: tag, name: name, numeric: tag.TypeForKey("kn") == "true"}
+	made := &collation{collationOptions: options, name: name, numeric: tag.TypeForKey("kn") == "true"}
 	// The library's own numeric order misplaces a zero that more text follows.
 	notNumeric := collate.OptionsFromTag(language.MustParse("und-u-kn-false"))
 	made.collators.New = func() any { return &collator{Collator: collate.New(tag, notNumeric)} }

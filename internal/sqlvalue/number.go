@@ -89,13 +89,8 @@ func compareFloat(a, b []byte) int {
 	if errA != nil || errB != nil {
 		return bytes.Compare(a, b)
 	}
-	switch {
-	case fa != fa && fb != fb:
-		return 0
-	case fa != fa:
-		return 1
-	case fb != fb:
-		return -1
+	if math.IsNaN(fa) || math.IsNaN(fb) {
+		return -cmp.Compare(fa, fb) // cmp puts NaN first, and Postgres last
 	}
 	return cmp.Compare(fa, fb)
 }

@@ -1,6 +1,7 @@
 package sqlvalue
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -113,10 +114,7 @@ func readNumeric(literal string) (string, bool) {
 		text, ok := notFinite[literal]
 		return text, ok
 	}
-	text := m[1]
-	if text == "" {
-		text = "0"
-	}
+	text := cmp.Or(m[1], "0")
 	if m[2] != "" {
 		text += "." + m[2]
 	}

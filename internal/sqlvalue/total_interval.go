@@ -7,7 +7,6 @@ import (
 
 // The lengths by which Postgres divides an interval.
 const (
-	daysPerMonth          = 30
 	secondsPerDay         = 86400
 	microsecondsPerSecond = 1_000_000
 )
@@ -70,7 +69,7 @@ func divideInterval(i Interval, n float64) Interval {
 	round := func(f float64) float64 { return math.RoundToEven(f*microsecondsPerSecond) / microsecondsPerSecond }
 	months, monthFraction := math.Modf(float64(i.Months) / n)
 	days, dayFraction := math.Modf(float64(i.Days) / n)
-	monthDays := round(float64(monthFraction * daysPerMonth))
+	monthDays := round(float64(monthFraction * daysInMonth))
 	seconds := round(float64((dayFraction + monthDays - math.Trunc(monthDays)) * secondsPerDay))
 	secondDays := math.Trunc(seconds / secondsPerDay)
 	seconds -= float64(secondDays * secondsPerDay)

@@ -64,8 +64,5 @@ func fits(n *yaml.Node, left *int) bool {
 	if *left -= 1 + len(Resolve(n).Value)/nodeBytes; *left < 0 {
 		return false
 	}
-	if n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
-	return !slices.ContainsFunc(n.Content, func(child *yaml.Node) bool { return !fits(child, left) })
+	return !slices.ContainsFunc(Resolve(n).Content, func(child *yaml.Node) bool { return !fits(child, left) })
 }
