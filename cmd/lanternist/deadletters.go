@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -226,12 +227,7 @@ func (c *deadlettersShowCmd) Run(a *app) error {
 }
 
 // shownID returns a document id as it is printed. An empty one is quoted, to be visible.
-func shownID(id string) string {
-	if id == "" {
-		return `""`
-	}
-	return id
-}
+func shownID(id string) string { return cmp.Or(id, `""`) }
 
 // clip returns the beginning of a text, in one line of at most so many characters.
 func clip(text string, most int) string {

@@ -192,7 +192,7 @@ func (c *deadlettersDiscardCmd) Run(a *app) error {
 	}
 	bar := a.newProgress("discard dead letters", "letters")
 	var work letterWork
-	err = client.Delete(a.ctx, "/v1/deadletters", c.query(), &work)
+	err = client.Do(a.ctx, http.MethodDelete, "/v1/deadletters", c.query(), &work)
 	if err == nil && !c.DryRun {
 		work, err = followLetters(a.ctx, client, "/v1/deadletters/discard", work, bar)
 	}

@@ -104,22 +104,16 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []starter
 	if err := c.compile(starters, found.captured); err != nil {
 		printList(out, "Correct or delete these lines of the views:", strings.Split(err.Error(), "\n"))
 	}
-	if len(found.refused) > 0 {
-		printList(out, "Tables that cannot be captured as they are:", found.refused)
-	}
-	if len(found.leftOut) > 0 {
-		printList(out, "Tables that are left out. To capture one all the same, name it: --tables public.*,SCHEMA.TABLE", found.leftOut)
-	}
+	printList(out, "Tables that cannot be captured as they are:", found.refused)
+	printList(out, "Tables that are left out. To capture one all the same, name it: --tables public.*,SCHEMA.TABLE", found.leftOut)
 	var secrets []string
 	for _, s := range found.tables {
 		if names := starter.SecretColumns(s); len(names) > 0 {
 			secrets = append(secrets, s.QualifiedName()+": "+strings.Join(names, ", "))
 		}
 	}
-	if len(secrets) > 0 {
-		printList(out, "Columns that the daemon does not store, because their names indicate secrets. Add others to source.exclude_columns.\n"+
-			"To use such a column, remove the # before it in its view:", secrets)
-	}
+	printList(out, "Columns that the daemon does not store, because their names indicate secrets. Add others to source.exclude_columns.\n"+
+		"To use such a column, remove the # before it in its view:", secrets)
 	if len(found.others) > 0 {
 		c.reportOthers(out, found)
 	}
@@ -179,13 +173,14 @@ func (c *initCmd) reportOtherFiles(out io.Writer, written map[string][]byte) err
 			others = append(others, filepath.Join(c.Dir, name))
 		}
 	}
-	if len(others) > 0 {
-		printList(out, "These views were there before. Delete them, or make sure that source.tables has their tables:", others)
-	}
+	printList(out, "These views were there before. Delete them, or make sure that source.tables has their tables:", others)
 	return nil
 }
 
 func printList(out io.Writer, title string, items []string) {
+	if len(items) == 0 {
+		return
+	}
 	fmt.Fprintf(out, "\n%s\n", title)
 	for _, item := range items {
 		fmt.Fprintf(out, "  %s\n", output.EscapeLine(item))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"regexp"
 	"strconv"
@@ -47,10 +48,7 @@ var notIdentifierByte = regexp.MustCompile(`[^a-z0-9]+`)
 // identifierOf turns a database's name into a name for slots, indices and keys.
 func identifierOf(database string) string {
 	name := strings.Trim(notIdentifierByte.ReplaceAllString(strings.ToLower(database), "_"), "_")
-	if name == "" {
-		return "db"
-	}
-	return name[:min(len(name), 50)] // with its prefix, a slot's name has at most 63 bytes
+	return cmp.Or(name[:min(len(name), 50)], "db") // with its prefix, a slot's name has at most 63 bytes
 }
 
 // tableName returns a table as it is named in source.tables.

@@ -167,16 +167,10 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 }
 
 // extensionTables returns the extension that each table belongs to, by the table's OID.
-func extensionTables(ctx context.Context, conn *pgx.Conn) (map[uint32]string, error) {
-	rows, _ := conn.Query(ctx, `SELECT d.objid, e.extname::text FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid
-		WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_extension'::regclass AND d.deptype = 'e'`) // ForEachRow returns the error
-	owners := map[uint32]string{}
-	var oid uint32
-	var name string
-	if _, err := pgx.ForEachRow(rows, []any{&oid, &name}, func() error {
-		owners[oid] = name
-		return nil
-	}); err != nil {
+func extensionTables(ctx context.Context, conn *pgx.Conn) (owners map[uint32]string, err error) {
+	err = conn.QueryRow(ctx, `SELECT json_object_agg(d.objid, e.extname) FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid
+		WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_extension'::regclass AND d.deptype = 'e'`).Scan(&owners)
+	if err != nil {
 		return nil, fmt.Errorf("read tables of extensions: %w", err)
 	}
 	return owners, nil

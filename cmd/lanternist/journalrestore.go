@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/archive"
 	"github.com/lanternist/lanternist/store/journal/segments"
 )
@@ -135,7 +134,8 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 		if err != nil {
 			return r, err
 		}
-		return closing(entries)(stored.Restore(ctx, entries, bytes, bar.Set))
+		r, err = stored.Restore(ctx, entries, bytes, bar.Set)
+		return r, errors.Join(err, entries.Close())
 	}
 	dir := cfg.Path(cfg.Journal.Dir)
 	half := dir + ".restoring"
@@ -146,7 +146,8 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 	if err != nil {
 		return r, err
 	}
-	if r, err = closing(entries)(stored.Restore(ctx, entries, bytes, bar.Set)); err != nil {
+	r, err = stored.Restore(ctx, entries, bytes, bar.Set)
+	if err := errors.Join(err, entries.Close()); err != nil {
 		return r, err
 	}
 	// Remove can delete an empty folder, but not one that contains a journal.
@@ -157,11 +158,4 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 		return r, fmt.Errorf("restore journal: %w", err)
 	}
 	return r, nil
-}
-
-// closing returns a function that closes the journal after a restore and adds the error of closing.
-func closing(entries journal.Log) func(archive.Restored, error) (archive.Restored, error) {
-	return func(r archive.Restored, err error) (archive.Restored, error) {
-		return r, errors.Join(err, entries.Close())
-	}
 }

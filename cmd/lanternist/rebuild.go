@@ -66,8 +66,7 @@ func (c *rebuildCmd) Run(a *app) error {
 		return c.drop(a, cfg, client)
 	case c.AsOf != "" || c.Into != "":
 		return c.makeAsOf(a, cfg, client)
-	}
-	if c.Retire {
+	case c.Retire:
 		return c.retire(a, client)
 	}
 	things := "documents"

@@ -212,7 +212,7 @@ func tableSchemas(ctx context.Context, flag *configFlag) ([]wire.TableSchema, er
 		Tables []wire.TableSchema `json:"tables"`
 	}
 	err = client.Get(ctx, "/v1/schemas", nil, &answer)
-	if err == nil || !errors.Is(err, remote.ErrNoDaemon) {
+	if !errors.Is(err, remote.ErrNoDaemon) {
 		return answer.Tables, err
 	}
 	return storedSchemas(ctx, cfg)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -196,15 +197,8 @@ func printDifference(w io.Writer, d verify.Difference) {
 	}
 	fmt.Fprint(w, output.Escapef("  %s: %s\n", d.ID, strings.Join(words, ", ")))
 	for _, f := range d.Fields {
-		fmt.Fprint(w, output.Escapef("    %s: got %s, want %s\n", pathOf(f.Path), valueOf(f.Got), valueOf(f.Want)))
+		fmt.Fprint(w, output.Escapef("    %s: got %s, want %s\n", cmp.Or(f.Path, "(document)"), valueOf(f.Got), valueOf(f.Want)))
 	}
-}
-
-func pathOf(path string) string {
-	if path == "" {
-		return "(document)"
-	}
-	return path
 }
 
 // valueMax is the largest number of bytes of a value that are printed.

@@ -40,7 +40,7 @@ func checkState(ctx context.Context, cfg *config.Config) (problems []kind.Proble
 
 // withState adds the problems of the state. If one of them keeps the daemon from starting, it does not start over.
 func withState(problems, ofState []kind.Problem) []kind.Problem {
-	if slices.ContainsFunc(ofState, func(p kind.Problem) bool { return !p.Warning }) {
+	if anyBlocks(ofState) {
 		problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == codeStartOver })
 	}
 	return append(problems, ofState...)

@@ -247,10 +247,7 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 		return nil, err
 	}
 	defer pool.Close()
-	seed := c.Seed
-	if seed == 0 {
-		seed = uint64(time.Now().UnixNano())
-	}
+	seed := cmp.Or(c.Seed, uint64(time.Now().UnixNano()))
 	cfg := shop.LoopConfig{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
 	if c.Rate > 0 {
 		cfg.Hold = func(ctx context.Context) error { return keepUp(ctx, n) }
@@ -299,8 +296,7 @@ func (c *demonstration) trafficFor(ctx context.Context, n deployment, pool *pgxp
 		tctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	line := newLiveLine(c.Messages, n, load)
-	defer line.stop()
+	defer startLiveLine(c.Messages, n, load)()
 	err := c.partners.alongside(tctx, pool, "http://"+c.Listen, load.Run)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		err = nil

@@ -7,31 +7,26 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
-// liveLine shows the rate of changes and the lag of the projectors. On a terminal it updates one line every second;
-// elsewhere it prints a new line every five seconds.
-type liveLine struct {
-	done, ended chan struct{}
+// startLiveLine shows the rate of changes and the lag of the projectors, until stop is called. On a terminal it
+// updates one line every second; elsewhere it prints a new line every five seconds.
+func startLiveLine(w io.Writer, n deployment, traffic workload) (stop func()) {
+	done := make(chan struct{})
+	var showing sync.WaitGroup
+	showing.Go(func() { showLiveLine(w, n, traffic, done) })
+	return func() {
+		close(done)
+		showing.Wait()
+	}
 }
 
-func newLiveLine(w io.Writer, n deployment, traffic workload) *liveLine {
-	l := &liveLine{done: make(chan struct{}), ended: make(chan struct{})}
-	go l.run(w, n, traffic)
-	return l
-}
-
-func (l *liveLine) stop() {
-	close(l.done)
-	<-l.ended
-}
-
-func (l *liveLine) run(w io.Writer, n deployment, traffic workload) {
-	defer close(l.ended)
+func showLiveLine(w io.Writer, n deployment, traffic workload, done <-chan struct{}) {
 	every, show := 5*time.Second, func(text string) { fmt.Fprintln(w, text) }
 	if output.IsTerminal(w) {
 		every, show = time.Second, func(text string) { output.ReplaceLine(w, text) }
@@ -39,16 +34,14 @@ func (l *liveLine) run(w io.Writer, n deployment, traffic workload) {
 	}
 	tick := time.NewTicker(every)
 	defer tick.Stop()
-	var last sample
-	last.take(n, traffic)
+	last := takeSample(n, traffic)
 	for {
 		select {
-		case <-l.done:
+		case <-done:
 			return
 		case <-tick.C:
 		}
-		var now sample
-		now.take(n, traffic)
+		now := takeSample(n, traffic)
 		seconds := now.at.Sub(last.at).Seconds()
 		text := fmt.Sprintf("%5.0f tx/s %6.0f changes/s", float64(now.transactions-last.transactions)/seconds, float64(now.events-last.events)/seconds)
 		for _, name := range slices.Sorted(maps.Keys(now.sinks)) {
@@ -73,11 +66,9 @@ type sinkSample struct {
 	lag     float64 // seconds; the largest of the sink's projectors
 }
 
-func (s *sample) take(n deployment, traffic workload) {
-	s.at = time.Now()
-	s.transactions = traffic.Counts().Committed
-	s.events, _ = n.progress()
-	s.sinks = takeSinks(n)
+func takeSample(n deployment, traffic workload) sample {
+	events, _ := n.progress()
+	return sample{at: time.Now(), transactions: traffic.Counts().Committed, events: events, sinks: takeSinks(n)}
 }
 
 func takeSinks(n deployment) map[string]sinkSample {

@@ -103,11 +103,6 @@ func (c *Client) Post(ctx context.Context, path string, v any) error {
 	return c.Do(ctx, http.MethodPost, path, nil, v)
 }
 
-// Delete sends a request, and reads the answer into v unless that is nil.
-func (c *Client) Delete(ctx context.Context, path string, query url.Values, v any) error {
-	return c.Do(ctx, http.MethodDelete, path, query, v)
-}
-
 // Do sends a request without a body, after it has checked that the daemon belongs to this configuration.
 func (c *Client) Do(ctx context.Context, method, path string, query url.Values, v any) error {
 	if err := c.recognizeOnce(ctx); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/diag"
+	"github.com/lanternist/lanternist/internal/natsconn"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/pgconnect"
 	"github.com/lanternist/lanternist/projectors/asof"
@@ -189,7 +190,7 @@ func (r *Remover) openRecord(ctx context.Context) (err error) {
 func (r *Remover) existingControl(ctx context.Context) (*stores.Stores, error) {
 	if r.cfg.Journal.OnNATS() {
 		there, err := r.streams(ctx)
-		if err != nil || !slices.Contains(there, bucketStream(r.cfg.Journal.Stream)) {
+		if err != nil || !slices.Contains(there, natsconn.BucketStream+r.cfg.Journal.Stream) {
 			return nil, err
 		}
 	}

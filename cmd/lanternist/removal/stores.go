@@ -19,9 +19,6 @@ import (
 	"github.com/lanternist/lanternist/store/journal/jetstream"
 )
 
-// bucketStream returns the name of the stream that contains a key-value bucket of NATS.
-func bucketStream(bucket string) string { return "KV_" + bucket }
-
 // streams returns the deployment's existing streams on the NATS servers: the journal, its large entries, and the
 // control store.
 func (r *Remover) streams(ctx context.Context) (there []string, err error) {
@@ -36,7 +33,7 @@ func (r *Remover) streams(ctx context.Context) (there []string, err error) {
 		return nil, err
 	}
 	journal := r.cfg.Journal.Stream
-	for _, name := range []string{journal, journal + "-PIECES", bucketStream(journal)} {
+	for _, name := range []string{journal, journal + "-PIECES", natsconn.BucketStream + journal} {
 		_, err := js.Stream(ctx, name)
 		if errors.Is(err, natsjetstream.ErrStreamNotFound) {
 			continue
@@ -144,7 +141,7 @@ func (r *Remover) lookJournal(ctx context.Context) {
 			r.unreachable("NATS", err)
 		}
 		for _, name := range there {
-			if name != bucketStream(r.cfg.Journal.Stream) {
+			if name != natsconn.BucketStream+r.cfg.Journal.Stream {
 				r.remove("NATS", "stream "+name, r.removeStream(name))
 			}
 		}
@@ -197,19 +194,16 @@ func (r *Remover) lookControl(ctx context.Context) error {
 			return errors.Join(r.closeControl(), remove(ctx))
 		}
 	}
-	if r.cfg.Journal.InPostgres() {
+	switch stream := r.cfg.Journal.Stream; {
+	case r.cfg.Journal.InPostgres():
 		r.remove("Postgres", "the journal in "+r.controlPlace()+", "+what, last(r.removeState))
-		return nil
-	}
-	if r.stored.Backend != nil {
+	case r.stored.Backend != nil:
 		r.remove("NATS", "the journal's streams, and "+r.controlPlace()+" "+what, last(r.removeStreams))
-		return nil
+	case r.cfg.Journal.OnNATS():
+		r.remove("NATS", "bucket "+stream+" "+what, last(r.removeStream(natsconn.BucketStream+stream)))
+	default:
+		dir := r.cfg.Path(r.cfg.Control.Dir)
+		r.remove("Disk", dir+", "+what, last(func(context.Context) error { return removeFolder(dir) }))
 	}
-	if stream := r.cfg.Journal.Stream; r.cfg.Journal.OnNATS() {
-		r.remove("NATS", "bucket "+stream+" "+what, last(r.removeStream(bucketStream(stream))))
-		return nil
-	}
-	dir := r.cfg.Path(r.cfg.Control.Dir)
-	r.remove("Disk", dir+", "+what, last(func(context.Context) error { return removeFolder(dir) }))
 	return nil
 }
