@@ -77,10 +77,6 @@ func (p *product) archive(goos, arch string, program []byte) (string, error) {
 		entries = append(entries, entry{name: path.Join(name, text), mode: 0o644, content: content})
 	}
 	if goos == "linux" {
-		unit, err := files.ReadFile("files/lanternist.service")
-		if err != nil {
-			return "", err
-		}
 		entries = append(entries, entry{name: name + "/lanternist.service", mode: 0o644, content: unit})
 	}
 	content, err := pack(entries, p.time)

@@ -26,15 +26,6 @@ Description: search views and caches that follow Postgres
 
 // debian builds a Debian package. It contains the program and a systemd unit, and creates a user without privileges.
 func (p *product) debian(arch string, program []byte) (string, error) {
-	read := func(name string) ([]byte, error) { return files.ReadFile("files/" + name) }
-	unit, err := read("lanternist.service")
-	if err != nil {
-		return "", err
-	}
-	environment, err := read("environment")
-	if err != nil {
-		return "", err
-	}
 	data := []entry{
 		{name: "./", mode: 0o755}, {name: "./etc/", mode: 0o755}, {name: "./etc/lanternist/", mode: 0o755},
 		{name: "./etc/lanternist/data", mode: 0o777, link: "/var/lib/lanternist"},
@@ -70,7 +61,7 @@ func (p *product) debian(arch string, program []byte) (string, error) {
 		{name: "./md5sums", mode: 0o644, content: []byte(sums)},
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
-		text, err := read(script)
+		text, err := files.ReadFile("files/" + script)
 		if err != nil {
 			return "", err
 		}

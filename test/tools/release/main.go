@@ -24,8 +24,14 @@ import (
 	"github.com/lanternist/lanternist/test/gobuild"
 )
 
-//go:embed files
-var files embed.FS
+var (
+	//go:embed files
+	files embed.FS
+	//go:embed files/lanternist.service
+	unit []byte
+	//go:embed files/environment
+	environment []byte
+)
 
 // platforms are those for which a release can be built.
 var platforms = []string{"linux/amd64", "linux/arm64", "darwin/amd64", "darwin/arm64"}
