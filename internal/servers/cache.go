@@ -172,3 +172,12 @@ func fileSHA256(path string) (string, error) {
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
+
+// CachedFolder is Folder in the user's cache.
+func (h *Host) CachedFolder(name string, fill func(dir string) error) (string, error) {
+	c, err := OpenCache(h.Progress)
+	if err != nil {
+		return "", err
+	}
+	return c.Folder(name, fill)
+}

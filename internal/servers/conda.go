@@ -13,10 +13,14 @@ const NeedsMicromamba = "comes from conda-forge; install micromamba, which fetch
 
 // CondaPackage returns the folder of a program from conda-forge with everything that it needs. The specifications in
 // also, such as "postgresql=18", select versions or builds in the same folder.
-func CondaPackage(ctx context.Context, h *Host, c *Cache, name, version string, also ...string) (string, error) {
+func CondaPackage(ctx context.Context, h *Host, name, version string, also ...string) (string, error) {
 	micromamba, err := exec.LookPath("micromamba")
 	if err != nil {
 		return "", fmt.Errorf("%w: %s %s", ErrUnavailable, name, NeedsMicromamba)
+	}
+	c, err := OpenCache(h.Progress)
+	if err != nil {
+		return "", err
 	}
 	file := name + "-" + version
 	dir, err := c.Folder(file, func(dir string) error {

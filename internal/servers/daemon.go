@@ -171,19 +171,12 @@ func (d *Daemon) awaitReady(ctx context.Context, ports []int, r *run) error {
 		}
 		select {
 		case <-r.exited:
-			return fmt.Errorf("process ended before it answered: %w", exitCause(r.err))
+			return fmt.Errorf("process ended before it answered: %w", cmp.Or(r.err, errors.New("exit status 0")))
 		case <-ctx.Done():
 			return fmt.Errorf("no answer within %s: %w", d.ReadyWithin, errors.Join(ctx.Err(), err))
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-}
-
-func exitCause(err error) error {
-	if err == nil {
-		return errors.New("exit status 0")
-	}
-	return err
 }
 
 // Stop shuts the server down in order. If that takes longer than stopWithin, it kills the server and returns an error.

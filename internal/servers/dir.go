@@ -139,3 +139,12 @@ func Sweep(base string) error {
 	}
 	return nil
 }
+
+// EmptyFolder removes everything in a folder.
+func EmptyFolder(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+	}
+	return err
+}

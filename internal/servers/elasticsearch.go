@@ -18,11 +18,9 @@ import (
 	"time"
 )
 
-// ElasticsearchOptions select the Elasticsearch of a stack.
+// ElasticsearchOptions select the Elasticsearch of a stack. If Data and Release are empty,
+// LANTERNIST_ELASTICSEARCH_URL can name a cluster to use instead.
 type ElasticsearchOptions struct {
-	// URL of a cluster to use instead of starting one. Default: LANTERNIST_ELASTICSEARCH_URL if Data and Release
-	// are empty.
-	URL string
 	// Data is the path.data of a node that was stopped in order. Its version is this one, or an older one that this
 	// one can upgrade from. The node starts with a copy of it. Default: it starts empty.
 	Data string
@@ -38,13 +36,9 @@ type ElasticsearchOptions struct {
 	Settings []string
 }
 
-// StartElasticsearch starts a node on a host, unless the options or the environment give one.
+// StartElasticsearch starts a node on a host, unless the environment gives one.
 func StartElasticsearch(ctx context.Context, h *Host, opts ElasticsearchOptions) (Server, error) {
-	variable := "LANTERNIST_ELASTICSEARCH_URL"
-	if opts.Data != "" || opts.Release != "" {
-		variable = ""
-	}
-	if url := GivenURL(opts.URL, variable); url != "" {
+	if url := os.Getenv("LANTERNIST_ELASTICSEARCH_URL"); url != "" && opts.Data == "" && opts.Release == "" {
 		return given(strings.TrimRight(url, "/")), nil
 	}
 	dist, err := findRelease(ctx, h, opts.Release)

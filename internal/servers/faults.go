@@ -50,7 +50,7 @@ func (s *Stack) KillRedis() error { return s.redis.Kill() }
 // EraseRedis removes the persisted data of the stopped server.
 func (s *Stack) EraseRedis() error {
 	if r, ok := s.redis.(Redis); ok {
-		return r.erase()
+		return EmptyFolder(r.dir)
 	}
 	return fmt.Errorf("erase redis: %w", ErrGiven)
 }

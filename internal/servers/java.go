@@ -73,21 +73,12 @@ func javaMajor(ctx context.Context, home string) (int, error) {
 	return strconv.Atoi(string(match[1]))
 }
 
-// Java is JavaProgram with the stack's host and the user's cache.
-func (s *Stack) Java(ctx context.Context, artifacts ...string) (home, libraries string, err error) {
-	c, err := OpenCache(s.host.Progress)
-	if err != nil {
-		return "", "", err
-	}
-	return JavaProgram(ctx, s.host, c, artifacts...)
-}
-
 // JavaProgram returns the home of a Java, and a folder with the jar files of Maven artifacts and of everything that
 // they need. Artifacts are given as GROUP:ARTIFACT:VERSION. The first call copies them into the cache, under the name
 // of the first.
-func JavaProgram(ctx context.Context, h *Host, c *Cache, artifacts ...string) (home, libraries string, err error) {
+func JavaProgram(ctx context.Context, h *Host, artifacts ...string) (home, libraries string, err error) {
 	if home, err = JavaHome(ctx, h.Account); err == nil {
-		libraries, err = mavenLibraries(ctx, h, c, artifacts)
+		libraries, err = mavenLibraries(ctx, h, artifacts)
 	}
 	if err != nil {
 		return "", "", fmt.Errorf("%w: %w", ErrUnavailable, err)
@@ -95,7 +86,7 @@ func JavaProgram(ctx context.Context, h *Host, c *Cache, artifacts ...string) (h
 	return home, libraries, nil
 }
 
-func mavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts []string) (string, error) {
+func mavenLibraries(ctx context.Context, h *Host, artifacts []string) (string, error) {
 	maven, err := exec.LookPath("mvn")
 	if err != nil {
 		return "", err
@@ -106,7 +97,7 @@ func mavenLibraries(ctx context.Context, h *Host, c *Cache, artifacts []string) 
 		fmt.Fprintf(&dependencies, "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>", p[0], p[1], p[2])
 	}
 	first := strings.Split(artifacts[0], ":")
-	return c.Folder(first[1]+"-"+first[2], func(dir string) error {
+	return h.CachedFolder(first[1]+"-"+first[2], func(dir string) error {
 		pom := `<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>
 <groupId>lanternist</groupId><artifactId>libraries</artifactId><version>1</version><packaging>pom</packaging>
 <dependencies>` + dependencies.String() + `</dependencies></project>`

@@ -18,11 +18,9 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// PostgresOptions select the Postgres of a stack.
+// PostgresOptions select the Postgres of a stack. If none but Init is set, LANTERNIST_POSTGRES_URL can name a server
+// to use instead, as a superuser.
 type PostgresOptions struct {
-	// URL of a server to use instead of starting one, as a superuser. Default: LANTERNIST_POSTGRES_URL
-	// when the other options are not set.
-	URL string
 	// Version is the major version, "14" to "18". Default: the newest one whose server binaries are on this
 	// machine, else 17. With Data it is the version of the data.
 	Version string
@@ -66,13 +64,10 @@ func (c Cluster) LimitSlots() error {
 	return errors.Join(err, file.Close())
 }
 
-// StartPostgres starts a server on a host, unless the options or the environment give one.
+// StartPostgres starts a server on a host, unless the environment gives one.
 func StartPostgres(ctx context.Context, h *Host, opts PostgresOptions) (Server, error) {
-	variable := ""
-	if opts.Version == "" && len(opts.Settings) == 0 && opts.Data == "" && !opts.Vectors {
-		variable = "LANTERNIST_POSTGRES_URL"
-	}
-	if url := GivenURL(opts.URL, variable); url != "" {
+	isDefault := opts.Version == "" && len(opts.Settings) == 0 && opts.Data == "" && !opts.Vectors
+	if url := os.Getenv("LANTERNIST_POSTGRES_URL"); url != "" && isDefault {
 		return given(url), nil
 	}
 	if opts.Data != "" {
@@ -160,12 +155,9 @@ var InitOptions = []string{"--username", "postgres", "--auth", "scram-sha-256", 
 // Init creates the data folder. The password keeps other users of this machine out. It also lets a client verify that
 // it is connected to this server.
 func (c Cluster) Init(ctx context.Context, h *Host, options ...string) error {
-	passwordFile := filepath.Join(c.Dir, "password")
-	if err := os.WriteFile(passwordFile, []byte(c.Password), 0o600); err != nil {
+	passwordFile, err := h.WriteFile(c.Dir, "password", c.Password)
+	if err != nil {
 		return fmt.Errorf("write password file: %w", err)
-	}
-	if err := h.Account.Own(passwordFile); err != nil {
-		return err
 	}
 	cmd := exec.Command(filepath.Join(c.Bin, "initdb"), "--pgdata", c.Data, "--pwfile", passwordFile)
 	cmd.Args = slices.Concat(cmd.Args, InitOptions, options)

@@ -83,11 +83,7 @@ func vectorBinaries(ctx context.Context, h *Host, version string) (string, error
 	if version != "" && version != vectorPostgres {
 		return "", fmt.Errorf("only version %s has pgvector; leave the version out", vectorPostgres)
 	}
-	c, err := OpenCache(h.Progress)
-	if err != nil {
-		return "", err
-	}
-	dir, err := CondaPackage(ctx, h, c, "pgvector", pgvectorVersion, "postgresql="+vectorPostgres)
+	dir, err := CondaPackage(ctx, h, "pgvector", pgvectorVersion, "postgresql="+vectorPostgres)
 	return filepath.Join(dir, "bin"), err
 }
 

@@ -14,10 +14,9 @@ import (
 	"strings"
 )
 
-// RedisOptions select the Redis of a stack.
+// RedisOptions select the Redis of a stack. If none but Persist is set, LANTERNIST_REDIS_URL can name a server to use
+// instead.
 type RedisOptions struct {
-	// URL of a server to use instead of starting one. Default: LANTERNIST_REDIS_URL if only Persist is set, or nothing.
-	URL string
 	// Data is a folder with the dump.rdb of a server. The server starts with a copy of it. It must not be older
 	// than the one that wrote the file, and Persist must not be set. Default: it starts empty.
 	Data string
@@ -38,19 +37,6 @@ type Redis struct {
 	dir string
 }
 
-// erase removes the persisted data of the stopped server.
-func (s Redis) erase() error {
-	entries, err := os.ReadDir(s.dir)
-	if err != nil {
-		return fmt.Errorf("erase redis: %w", err)
-	}
-	var errs []error
-	for _, e := range entries {
-		errs = append(errs, os.RemoveAll(filepath.Join(s.dir, e.Name())))
-	}
-	return errors.Join(errs...)
-}
-
 // Imitation is a Redis server inside this process. It keeps its data when it is closed and restarted.
 type Imitation interface {
 	Addr() string
@@ -65,19 +51,17 @@ var Imitate func(address string) (Imitation, error)
 
 // StartRedis starts redis-server from the PATH, or an imitation if it is not installed.
 func StartRedis(ctx context.Context, h *Host, opts RedisOptions) (Server, error) {
-	variable := "LANTERNIST_REDIS_URL"
-	if opts.Data != "" || opts.Program != "" || opts.Version != "" || opts.Cluster {
-		variable = ""
-	}
-	if url := GivenURL(opts.URL, variable); url != "" {
+	isDefault := opts.Data == "" && opts.Program == "" && opts.Version == "" && !opts.Cluster
+	if url := os.Getenv("LANTERNIST_REDIS_URL"); url != "" && isDefault {
 		return given(url), nil
 	}
 	if opts.Version != "" {
-		installed, err := releasedRedis(ctx, h, cmp.Or(opts.Program, "redis-server"), opts.Version)
+		program := cmp.Or(opts.Program, "redis-server")
+		installed, err := CondaPackage(ctx, h, program, opts.Version)
 		if err != nil {
 			return nil, err
 		}
-		opts.Program = installed
+		opts.Program = filepath.Join(installed, "bin", program)
 	}
 	binary, err := exec.LookPath(cmp.Or(opts.Program, "redis-server"))
 	if err != nil && opts.Program != "" {
@@ -132,16 +116,6 @@ func StartRedisIn(ctx context.Context, h *Host, binary, dir string, clustered bo
 		URL:   redisURL,
 	})
 	return Redis{d, dir}, err
-}
-
-// releasedRedis returns the program of a release, and installs it if it is missing.
-func releasedRedis(ctx context.Context, h *Host, program, version string) (string, error) {
-	c, err := OpenCache(h.Progress)
-	if err != nil {
-		return "", err
-	}
-	dir, err := CondaPackage(ctx, h, c, program, version)
-	return filepath.Join(dir, "bin", program), err
 }
 
 func redisURL(ports []int) string { return "redis://" + Loopback(ports[0]) }

@@ -51,7 +51,7 @@ func findRelease(ctx context.Context, h *Host, name string) (distribution, error
 	if err != nil {
 		return distribution{}, err
 	}
-	java, err := r.javaHome(ctx, h, c)
+	java, err := r.javaHome(ctx, h)
 	if err != nil {
 		return distribution{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
@@ -72,11 +72,11 @@ func findRelease(ctx context.Context, h *Host, name string) (distribution, error
 	return distribution{home: filepath.Join(dir, r.folder()), java: java, product: r.product}, nil
 }
 
-func (r searchRelease) javaHome(ctx context.Context, h *Host, c *Cache) (string, error) {
+func (r searchRelease) javaHome(ctx context.Context, h *Host) (string, error) {
 	if r.oldJava == "" {
 		return JavaHome(ctx, h.Account)
 	}
-	dir, err := CondaPackage(ctx, h, c, "openjdk", r.oldJava)
+	dir, err := CondaPackage(ctx, h, "openjdk", r.oldJava)
 	return filepath.Join(dir, "lib", "jvm"), err
 }
 

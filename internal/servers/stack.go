@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
-	"os"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // ErrUnavailable means that a service is not available on this machine: its binaries were neither found nor downloaded.
@@ -30,14 +30,12 @@ type Options struct {
 	// Dir is the folder in which the stack creates its own folder. If this process is root, the user nobody must be
 	// able to reach it. Default: a folder under the system's temporary folder.
 	Dir string
-	// Log receives service starts and stops. Default: discarded.
-	Log *slog.Logger
 	// Progress receives messages about downloads and fallbacks. Default: discarded.
 	Progress io.Writer
 }
 
 // Starter starts a server on a host, with programs from the cache.
-type Starter func(context.Context, *Host, *Cache) (*Daemon, error)
+type Starter func(context.Context, *Host) (*Daemon, error)
 
 // Server is one running service of a stack, started by the stack or given.
 type Server interface {
@@ -64,59 +62,35 @@ func Start(ctx context.Context, opts Options) (*Stack, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := NewHost(dir, opts.Log, lineWriter(opts.Progress))
+	h, err := NewHost(dir, nil, lineWriter(opts.Progress))
 	if err != nil {
 		return nil, errors.Join(err, dir.Remove())
 	}
 	s := &Stack{host: h, postgres: absent, elasticsearch: absent, redis: absent, others: map[string]*Server{}}
-	var starts []func(context.Context) error
-	add := func(into *Server, make func(context.Context) (Server, error)) {
-		starts = append(starts, func(ctx context.Context) (err error) {
-			*into, err = make(ctx)
+	starts, ctx := errgroup.WithContext(ctx) // the first error ends the other starts
+	add := func(into *Server, start func() (Server, error)) {
+		starts.Go(func() (err error) {
+			*into, err = start()
 			return err
 		})
 	}
 	if o := opts.Postgres; o != nil {
-		add(&s.postgres, func(ctx context.Context) (Server, error) { return StartPostgres(ctx, h, *o) })
+		add(&s.postgres, func() (Server, error) { return StartPostgres(ctx, h, *o) })
 	}
 	if o := opts.Elasticsearch; o != nil {
-		add(&s.elasticsearch, func(ctx context.Context) (Server, error) { return StartElasticsearch(ctx, h, *o) })
+		add(&s.elasticsearch, func() (Server, error) { return StartElasticsearch(ctx, h, *o) })
 	}
 	if o := opts.Redis; o != nil {
-		add(&s.redis, func(ctx context.Context) (Server, error) { return StartRedis(ctx, h, *o) })
+		add(&s.redis, func() (Server, error) { return StartRedis(ctx, h, *o) })
 	}
 	for name, start := range opts.Others {
 		s.others[name] = new(Server)
-		add(s.others[name], func(ctx context.Context) (Server, error) {
-			c, err := OpenCache(h.Progress)
-			if err != nil {
-				return nil, err
-			}
-			return start(ctx, h, c)
-		})
+		add(s.others[name], func() (Server, error) { return start(ctx, h) })
 	}
-	if err := allAtOnce(ctx, starts); err != nil {
+	if err := starts.Wait(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
-}
-
-// allAtOnce runs all functions concurrently; the first error ends the context of the others.
-func allAtOnce(ctx context.Context, funcs []func(context.Context) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	results := make(chan error)
-	for _, f := range funcs {
-		go func() { results <- f(ctx) }()
-	}
-	var first error
-	for range funcs {
-		if err := <-results; err != nil && first == nil {
-			first = err
-			cancel()
-		}
-	}
-	return first
 }
 
 // Postgres returns the URL of the server's database postgres with its superuser. It returns "" if the stack has no
@@ -165,6 +139,3 @@ func (u unmanaged) URL() string                 { return u.url }
 func (u unmanaged) Start(context.Context) error { return u.err }
 func (u unmanaged) Stop(context.Context) error  { return u.err }
 func (u unmanaged) Kill() error                 { return u.err }
-
-// GivenURL returns the URL of the option, or else of the environment variable.
-func GivenURL(option, variable string) string { return cmp.Or(option, os.Getenv(variable)) }

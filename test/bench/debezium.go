@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/servers"
 )
 
 const debeziumVersion = "3.7.1.Final"
@@ -56,7 +58,7 @@ func measureDebezium(ctx context.Context, r *round) ([]sample, error) {
 
 // installDebezium compiles the program that runs the engine, and writes its properties.
 func installDebezium(ctx context.Context, r *round, c contest) (*program, error) {
-	java, libraries, err := r.stack.Java(ctx, debeziumArtifacts...)
+	java, libraries, err := servers.JavaProgram(ctx, r.stack.Host(), debeziumArtifacts...)
 	if err != nil {
 		return nil, err
 	}

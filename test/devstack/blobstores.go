@@ -27,8 +27,8 @@ const (
 // FakeGCS starts an emulator of Google Cloud Storage without buckets, and returns its URL. It ends with the test.
 func FakeGCS(t testing.TB) string { return ownServer(t, "fake-gcs-server", newFakeGCS).URL() }
 
-func newFakeGCS(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	installed, err := c.Folder("fake-gcs-server-"+fakeGCSVersion, func(dir string) error {
+func newFakeGCS(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	installed, err := h.CachedFolder("fake-gcs-server-"+fakeGCSVersion, func(dir string) error {
 		h.Progress("building fake-gcs-server " + fakeGCSVersion + " (once)")
 		cmd := exec.Command("go", "install", "-tags=disable_grpc_modules", "github.com/fsouza/fake-gcs-server@v"+fakeGCSVersion)
 		cmd.Env = append(cmd.Environ(), "GOBIN="+dir)
@@ -52,8 +52,8 @@ func newFakeGCS(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 // test.
 func Azurite(t testing.TB) string { return ownServer(t, "Azurite", newAzurite).URL() }
 
-func newAzurite(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	installed, err := c.Folder("azurite-"+azuriteVersion, func(dir string) error {
+func newAzurite(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	installed, err := h.CachedFolder("azurite-"+azuriteVersion, func(dir string) error {
 		h.Progress("installing Azurite " + azuriteVersion + " with npm (once)")
 		return h.Run(ctx, exec.Command("npm", "install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--no-fund",
 			"--no-update-notifier", "azurite@"+azuriteVersion))

@@ -125,7 +125,7 @@ func (d *Database) dropAtCleanup() {
 func (d *Database) Name() string { return d.name }
 
 // URL returns the connection URL as superuser.
-func (d *Database) URL() string { return onDatabase(d.admin, d.name) }
+func (d *Database) URL() string { return OnDatabase(d.admin, d.name) }
 
 // Conn opens a connection that is closed when the test ends, unless the test closes it before.
 func (d *Database) Conn(ctx context.Context) *pgx.Conn {
@@ -239,8 +239,8 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, database string) (left int, 
 	return left, ctx.Err()
 }
 
-// onDatabase replaces the database in a connection URL.
-func onDatabase(server, name string) string {
+// OnDatabase replaces the database in a connection URL.
+func OnDatabase(server, name string) string {
 	u, err := url.Parse(server)
 	if err != nil || u.Scheme == "" { // a keyword/value string: the last dbname wins
 		return server + " dbname=" + name

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os/exec"
 	"path/filepath"
@@ -21,8 +20,8 @@ const ElasticMQVersion = "1.7.1"
 // ElasticMQ starts a server with the protocol and the limits of Amazon SQS, and returns its URL. It ends with the test.
 func ElasticMQ(t testing.TB) string { return ownServer(t, "ElasticMQ", newElasticMQ).URL() }
 
-func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	java, libraries, err := servers.JavaProgram(ctx, h, c, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
+func newElasticMQ(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	java, libraries, err := servers.JavaProgram(ctx, h, "org.elasticmq:elasticmq-server_2.13:"+ElasticMQVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -52,17 +51,8 @@ func newElasticMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*serv
 // answers returns a check for Spec.Ready. It passes if the answer to a GET of path on the first port contains text.
 func answers(path, text string) func(context.Context, []int, int) error {
 	return func(ctx context.Context, ports []int, _ int) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+servers.Loopback(ports[0])+path, nil)
-		if err != nil {
-			return err
-		}
-		resp, err := servers.HTTPClient.Do(req)
-		if err != nil {
-			return err
-		}
-		defer resp.Body.Close()
-		body, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
-		if err == nil && !strings.Contains(string(body), text) {
+		a, err := Exchange(ctx, servers.HTTPClient, http.MethodGet, "http://"+servers.Loopback(ports[0])+path, nil, nil)
+		if err == nil && !strings.Contains(string(a.Body), text) {
 			return errors.New("another server answers on the port")
 		}
 		return err

@@ -46,18 +46,18 @@ func Kafka(t testing.TB) *KafkaServer { return KafkaBehind(t, "") }
 // KafkaBehind is Kafka for clients that connect through a proxy. The server tells them to use the proxy's address, as
 // host:port. Only LoginURL leads to the server itself.
 func KafkaBehind(t testing.TB, proxy string) *KafkaServer {
-	return &KafkaServer{ownServer(t, "Kafka", func(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-		return newKafka(ctx, h, c, proxy)
+	return &KafkaServer{ownServer(t, "Kafka", func(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+		return newKafka(ctx, h, proxy)
 	})}
 }
 
 // StartKafka is the servers.Starter of Kafka.
-func StartKafka(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	return newKafka(ctx, h, c, "")
+func StartKafka(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	return newKafka(ctx, h, "")
 }
 
-func newKafka(ctx context.Context, h *servers.Host, c *servers.Cache, proxy string) (*servers.Daemon, error) {
-	java, libraries, err := servers.JavaProgram(ctx, h, c, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
+func newKafka(ctx context.Context, h *servers.Host, proxy string) (*servers.Daemon, error) {
+	java, libraries, err := servers.JavaProgram(ctx, h, "org.apache.kafka:kafka_2.13:"+KafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
 	if err != nil {
 		return nil, err
 	}
@@ -91,9 +91,7 @@ type kafka struct {
 // format writes what Kafka's own command "storage format" writes. That would start a second JVM.
 func (k *kafka) format(acc *servers.Account) error {
 	id := make([]byte, 16)
-	if _, err := rand.Read(id); err != nil {
-		return err
-	}
+	rand.Read(id) // it never fails
 	k.cluster = base64.RawURLEncoding.EncodeToString(id)
 	data := filepath.Join(k.dir, "data")
 	if err := os.Mkdir(data, 0o700); err != nil {

@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,8 +27,8 @@ const (
 // Helm returns the path of the program helm, from conda-forge.
 func Helm(t testing.TB) string {
 	t.Helper()
-	return forTest(t, "helm", func(ctx context.Context, h *servers.Host, c *servers.Cache) (string, error) {
-		dir, err := servers.CondaPackage(ctx, h, c, "kubernetes-helm", helmVersion)
+	return forTest(t, "helm", func(ctx context.Context, h *servers.Host) (string, error) {
+		dir, err := servers.CondaPackage(ctx, h, "kubernetes-helm", helmVersion)
 		return filepath.Join(dir, "bin", "helm"), err
 	})
 }
@@ -47,12 +46,12 @@ func Kubernetes(t testing.TB) *APIServer {
 	return forTest(t, "kube-apiserver", newAPIServer)
 }
 
-func newAPIServer(ctx context.Context, h *servers.Host, c *servers.Cache) (*APIServer, error) {
-	installed, err := servers.CondaPackage(ctx, h, c, "kubernetes-server", kubernetesVersion)
+func newAPIServer(ctx context.Context, h *servers.Host) (*APIServer, error) {
+	installed, err := servers.CondaPackage(ctx, h, "kubernetes-server", kubernetesVersion)
 	if err != nil {
 		return nil, err
 	}
-	etcd, err := newEtcd(ctx, h, c)
+	etcd, err := newEtcd(ctx, h)
 	if err != nil {
 		return nil, err
 	}
@@ -96,23 +95,14 @@ func (s *APIServer) Call(ctx context.Context, method, path, body string) (string
 	if !roots.AppendCertsFromPEM(certificate) {
 		return "", errors.New(s.CAFile + " has no certificate")
 	}
-	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, strings.NewReader(body))
-	if err != nil {
-		return "", err
-	}
-	req.Header.Set("Authorization", "Bearer "+s.Token)
+	header := http.Header{"Authorization": {"Bearer " + s.Token}}
 	if method == http.MethodPatch {
-		req.Header.Set("Content-Type", "application/merge-patch+json")
+		header.Set("Content-Type", "application/merge-patch+json")
 	}
-	transport := http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}
-	res, err := transport.RoundTrip(req)
-	if err != nil {
-		return "", err
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
+	a, err := Exchange(ctx, client, method, s.URL+path, header, strings.NewReader(body))
+	if err == nil && a.Code >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s: %s: %s", method, path, a.Status, a.Body)
 	}
-	defer res.Body.Close()
-	text, err := io.ReadAll(res.Body)
-	if err == nil && res.StatusCode >= http.StatusMultipleChoices {
-		err = fmt.Errorf("%s %s: %s: %s", method, path, res.Status, text)
-	}
-	return string(text), err
+	return string(a.Body), err
 }

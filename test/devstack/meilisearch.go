@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os/exec"
 	"path/filepath"
@@ -19,8 +17,8 @@ import (
 const meilisearchVersion = "1.5.1"
 
 // StartMeilisearch starts a Meilisearch from conda-forge. It needs no key, and sends no analytics.
-func StartMeilisearch(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	installed, err := servers.CondaPackage(ctx, h, c, "meilisearch", meilisearchVersion)
+func StartMeilisearch(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	installed, err := servers.CondaPackage(ctx, h, "meilisearch", meilisearchVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -67,19 +65,14 @@ func (m Meilisearch) Call(ctx context.Context, method, path string, request, int
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, method, string(m)+path, bytes.NewReader(body))
+	header := http.Header{"Content-Type": {"application/json"}}
+	header.Set("Accept-Encoding", "identity") // a compressed answer has two packets, and the second waits 40 ms
+	a, err := Exchange(ctx, http.DefaultClient, method, string(m)+path, header, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("Accept-Encoding", "identity") // a compressed answer has two packets, and the second waits 40 ms
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
+	if a.Code >= http.StatusMultipleChoices {
+		return fmt.Errorf("%s %s: %s: %s", method, path, a.Status, a.Body)
 	}
-	defer resp.Body.Close()
-	if body, err = io.ReadAll(resp.Body); err != nil || resp.StatusCode >= http.StatusMultipleChoices {
-		return errors.Join(fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, body), err)
-	}
-	return json.Unmarshal(body, into)
+	return json.Unmarshal(a.Body, into)
 }

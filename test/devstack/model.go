@@ -36,12 +36,12 @@ var converterPackages = []string{"gguf==0.19.0", "huggingface_hub==2.8.0", "safe
 func Model(t testing.TB) *OwnServer { return ownServer(t, "embedding model", StartModel) }
 
 // StartModel is the servers.Starter of the embedding model.
-func StartModel(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	installed, err := servers.CondaPackage(ctx, h, c, "llama.cpp", llamaVersion, "llama.cpp=*=cpu*")
+func StartModel(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	installed, err := servers.CondaPackage(ctx, h, "llama.cpp", llamaVersion, "llama.cpp=*=cpu*")
 	if err != nil {
 		return nil, err
 	}
-	file, err := modelFile(ctx, h, c)
+	file, err := modelFile(ctx, h)
 	if err != nil {
 		return nil, fmt.Errorf("%w: fetch %s: %w", servers.ErrUnavailable, ModelName, err)
 	}
@@ -62,10 +62,10 @@ func StartModel(ctx context.Context, h *servers.Host, c *servers.Cache) (*server
 }
 
 // modelFile returns the path of the converted model. It downloads and converts the model if that is missing.
-func modelFile(ctx context.Context, h *servers.Host, c *servers.Cache) (string, error) {
+func modelFile(ctx context.Context, h *servers.Host) (string, error) {
 	const name = "model.gguf"
 	sum := sha256.Sum256([]byte(ModelName + modelConverter))
-	dir, err := c.Folder(fmt.Sprintf("model-%x", sum[:4]), func(dir string) error {
+	dir, err := h.CachedFolder(fmt.Sprintf("model-%x", sum[:4]), func(dir string) error {
 		h.Progress("downloading and converting " + ModelName + " with Python (once)")
 		environment := filepath.Join(dir, "python")
 		python := filepath.Join(environment, "bin", "python")

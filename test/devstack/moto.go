@@ -28,12 +28,12 @@ var motoNeeds = strings.Fields(`
 // the test.
 func Moto(t testing.TB) string { return ownServer(t, "moto", newMoto).URL() }
 
-func newMoto(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
+func newMoto(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
 	python, err := findPython(ctx, h.Account)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	libraries, err := c.Folder("moto-"+MotoVersion, func(to string) error {
+	libraries, err := h.CachedFolder("moto-"+MotoVersion, func(to string) error {
 		h.Progress("installing moto " + MotoVersion + " with pip (85 MiB, once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--only-binary=:all:", "--target", to, "moto==" + MotoVersion}
 		return h.Run(ctx, exec.Command(python, append(args, motoNeeds...)...))

@@ -8,20 +8,11 @@ import (
 	"github.com/lanternist/lanternist/internal/servers"
 )
 
-// OwnServer is a server that belongs to one test, which may kill it and start it again.
-type OwnServer struct{ daemon *servers.Daemon }
-
-// URL returns the address of the server. It stays the same.
-func (s *OwnServer) URL() string { return s.daemon.URL() }
+// OwnServer is a server that belongs to one test, which may kill it and start it again. Its URL stays the same.
+type OwnServer struct{ *servers.Daemon }
 
 // Ports returns the ports of the server. They stay the same.
-func (s *OwnServer) Ports() []int { return s.daemon.ChosenPorts() }
-
-// Kill ends the server with SIGKILL and returns when it has ended.
-func (s *OwnServer) Kill() error { return s.daemon.Kill() }
-
-// Start starts the server again with its data and returns when it answers.
-func (s *OwnServer) Start(ctx context.Context) error { return s.daemon.Start(ctx) }
+func (s *OwnServer) Ports() []int { return s.ChosenPorts() }
 
 // ownServer starts a server for one test, and ends it when the test ends.
 func ownServer(t testing.TB, program string, start servers.Starter) *OwnServer {
@@ -30,7 +21,7 @@ func ownServer(t testing.TB, program string, start servers.Starter) *OwnServer {
 }
 
 // forTest calls start with a new host, which is closed when the test ends.
-func forTest[T any](t testing.TB, program string, start func(context.Context, *servers.Host, *servers.Cache) (T, error)) T {
+func forTest[T any](t testing.TB, program string, start func(context.Context, *servers.Host) (T, error)) T {
 	t.Helper()
 	needServices(t)
 	ctx, cancel := context.WithTimeout(context.Background(), serviceWithin)
@@ -46,9 +37,7 @@ func forTest[T any](t testing.TB, program string, start func(context.Context, *s
 			t.Errorf("close %s: %v", program, err)
 		}
 	})
-	c, err := servers.OpenCache(h.Progress)
-	requireService(t, program, err)
-	started, err := start(ctx, h, c)
+	started, err := start(ctx, h)
 	requireService(t, program, err)
 	return started
 }

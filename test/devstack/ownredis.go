@@ -3,6 +3,7 @@ package devstack
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ import (
 // further arguments. A node of a cluster has a second port for its bus.
 func OwnRedis(t testing.TB, name string, clustered bool, lines []string, args func() []string) *OwnServer {
 	t.Helper()
-	return ownServer(t, "Redis", func(ctx context.Context, h *servers.Host, _ *servers.Cache) (*servers.Daemon, error) {
+	return ownServer(t, "Redis", func(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
 		binary, err := exec.LookPath("redis-server")
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
@@ -37,7 +38,7 @@ func OwnRedis(t testing.TB, name string, clustered bool, lines []string, args fu
 func SharedRedis(t testing.TB) string {
 	t.Helper()
 	const variable = "LANTERNIST_REDIS_URL"
-	if _, err := exec.LookPath("redis-server"); err != nil && servers.Imitate != nil && servers.GivenURL("", variable) == "" {
+	if _, err := exec.LookPath("redis-server"); err != nil && servers.Imitate != nil && os.Getenv(variable) == "" {
 		return PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}}).Redis()
 	}
 	return sharedService(t, request{Service: "redis"}, variable)

@@ -29,8 +29,6 @@ var patroniNeeds = strings.Fields(`
 type PatroniOptions struct {
 	// Version is the major version. If this machine lacks it, it comes from conda-forge. Default: 17.
 	Version string
-	// Settings of Postgres are added to the stack's own, and take precedence.
-	Settings map[string]string
 }
 
 // PatroniCluster is a primary and an asynchronous standby, each under Patroni, and their etcd. It handles replication
@@ -51,14 +49,13 @@ type PatroniCluster struct {
 // Patroni starts a cluster, which ends with the test.
 func Patroni(t testing.TB, opts PatroniOptions) *PatroniCluster {
 	t.Helper()
-	return forTest(t, "Patroni", func(ctx context.Context, h *servers.Host, c *servers.Cache) (*PatroniCluster, error) {
+	return forTest(t, "Patroni", func(ctx context.Context, h *servers.Host) (*PatroniCluster, error) {
 		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(servers.PostgresSettings)}
 		p.settings["max_slot_wal_keep_size"] = servers.SlotLimit
-		maps.Copy(p.settings, opts.Settings)
-		if err := p.install(ctx, c); err != nil {
+		if err := p.install(ctx); err != nil {
 			return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 		}
-		return p, p.create(ctx, c, cmp.Or(opts.Version, servers.FallbackPostgres))
+		return p, p.create(ctx, cmp.Or(opts.Version, servers.FallbackPostgres))
 	})
 }
 
@@ -76,11 +73,11 @@ func (p *PatroniCluster) Configure(ctx context.Context, patch map[string]any) er
 	return p.operate(ctx, "configure", func() error { return p.primary.call(ctx, http.MethodPatch, "/config", patch) })
 }
 
-func (p *PatroniCluster) install(ctx context.Context, c *servers.Cache) (err error) {
+func (p *PatroniCluster) install(ctx context.Context) (err error) {
 	if p.python, err = findPython(ctx, p.host.Account); err != nil {
 		return err
 	}
-	p.libraries, err = c.Folder("patroni-"+PatroniVersion, func(to string) error {
+	p.libraries, err = p.host.CachedFolder("patroni-"+PatroniVersion, func(to string) error {
 		p.host.Progress("installing Patroni " + PatroniVersion + " with pip (once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--target", to, "patroni==" + PatroniVersion}
 		return p.host.Run(ctx, exec.Command(p.python, append(args, patroniNeeds...)...))
@@ -88,13 +85,13 @@ func (p *PatroniCluster) install(ctx context.Context, c *servers.Cache) (err err
 	return err
 }
 
-func (p *PatroniCluster) create(ctx context.Context, c *servers.Cache, version string) error {
+func (p *PatroniCluster) create(ctx context.Context, version string) error {
 	p.version.Store(&version)
 	bin, err := postgresTools(ctx, p.host, version)
 	if err != nil {
 		return err
 	}
-	if p.etcd, err = newEtcd(ctx, p.host, c); err != nil {
+	if p.etcd, err = newEtcd(ctx, p.host); err != nil {
 		return err
 	}
 	if p.primary, err = p.newMember(ctx, "a", bin); err != nil {

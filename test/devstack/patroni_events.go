@@ -136,7 +136,7 @@ func (p *PatroniCluster) Upgrade(ctx context.Context, version string, beforeStop
 		return p.replaceData(ctx, func() error {
 			_, err := upgrade(ctx, p.primary.Cluster, p.host, version)
 			if err != nil && strings.Contains(err.Error(), "invalid_logical_slots.txt") {
-				if err = emptyFolder(filepath.Join(p.primary.Data, "pg_replslot")); err == nil {
+				if err = servers.EmptyFolder(filepath.Join(p.primary.Data, "pg_replslot")); err == nil {
 					_, err = upgrade(ctx, p.primary.Cluster, p.host, version)
 				}
 			}

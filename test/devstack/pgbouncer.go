@@ -20,7 +20,7 @@ import (
 // settings are further lines of its configuration.
 func PgBouncer(t testing.TB, databaseURL, mode string, settings ...string) string {
 	t.Helper()
-	return ownServer(t, "pgbouncer", func(ctx context.Context, h *servers.Host, _ *servers.Cache) (*servers.Daemon, error) {
+	return ownServer(t, "pgbouncer", func(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
 		return newPgBouncer(ctx, h, databaseURL, mode, settings)
 	}).URL()
 }

@@ -49,7 +49,7 @@ func (s *Server) Restore(c DataCopy, recovery bool) {
 			return err
 		}
 		return errors.Join(
-			emptyFolder(filepath.Join(p.Data, "pg_replslot")),
+			servers.EmptyFolder(filepath.Join(p.Data, "pg_replslot")),
 			p.WriteFile(s.stack.Host(), "recovery.signal", ""),
 			configure(p.Cluster, s.stack.Host(), "restore_command = 'false'"))
 	})
@@ -74,18 +74,7 @@ func (s *Server) Standby(t testing.TB) *Server {
 	const slot = "standby"
 	ctx, cancel := context.WithTimeout(context.Background(), copyTimeout)
 	defer cancel()
-	admin := func(statements ...string) {
-		conn, err := pgx.Connect(ctx, s.URL())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer conn.Close(ctx)
-		for _, sql := range statements {
-			if _, err := conn.Exec(ctx, sql); err != nil {
-				t.Fatalf("%s: %v", sql, err)
-			}
-		}
-	}
+	admin := DatabaseOf(t, s.stack, "postgres").Exec
 	admin("SELECT pg_create_physical_replication_slot('" + slot + "', true)")
 	dir, err := s.stack.Host().Subdir(filepath.Base(p.Dir) + "-standby")
 	if err != nil {
@@ -104,7 +93,7 @@ func (s *Server) Standby(t testing.TB) *Server {
 	if synchronized {
 		settings["sync_replication_slots"] = "on"
 	}
-	if err := errors.Join(emptyFolder(filepath.Join(c.Data, "pg_replslot")), c.WriteFile(s.stack.Host(), "standby.signal", "")); err != nil {
+	if err := errors.Join(servers.EmptyFolder(filepath.Join(c.Data, "pg_replslot")), c.WriteFile(s.stack.Host(), "standby.signal", "")); err != nil {
 		t.Fatal(err)
 	}
 	started, err := c.Start(ctx, s.stack.Host(), filepath.Base(dir), settings)
@@ -122,10 +111,7 @@ func (s *Server) Promote() {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), copyTimeout)
 	defer cancel()
-	conn, err := pgx.Connect(ctx, s.URL())
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	conn := DatabaseOf(s.t, s.stack, "postgres").connect(ctx)
 	defer conn.Close(ctx)
 	var done bool
 	if err := conn.QueryRow(ctx, "SELECT pg_promote(true, 60)").Scan(&done); err != nil || !done {
@@ -137,10 +123,7 @@ func (s *Server) Promote() {
 func (s *Server) PauseReceiver() (resume func()) {
 	s.t.Helper()
 	ctx := s.t.Context()
-	conn, err := pgx.Connect(ctx, s.URL())
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	conn := DatabaseOf(s.t, s.stack, "postgres").connect(ctx)
 	defer conn.Close(ctx)
 	var pid int
 	Eventually(s.t, copyTimeout, func() error {
@@ -196,18 +179,4 @@ func configure(c servers.Cluster, h *servers.Host, line string) error {
 		return err
 	}
 	return c.WriteFile(h, "postgresql.auto.conf", string(text)+line+"\n")
-}
-
-// emptyFolder removes the contents of a folder.
-func emptyFolder(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
 }

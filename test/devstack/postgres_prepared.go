@@ -18,16 +18,12 @@ import (
 // copyPrepared creates the data folder as a copy of a cached result of initdb, which is several times cheaper than
 // Cluster.Init. The copy gets its own password and system identifier.
 func copyPrepared(ctx context.Context, c servers.Cluster, h *servers.Host) error {
-	cache, err := servers.OpenCache(h.Progress)
-	if err != nil {
-		return err
-	}
 	program, err := os.Stat(filepath.Join(c.Bin, "postgres"))
 	if err != nil {
 		return err
 	}
 	key := sha256.Sum256(fmt.Append(nil, c.Bin, program.Size(), program.ModTime().Unix(), servers.InitOptions))
-	prepared, err := cache.Folder(fmt.Sprintf("initdb-%x", key[:8]), func(dir string) error {
+	prepared, err := h.CachedFolder(fmt.Sprintf("initdb-%x", key[:8]), func(dir string) error {
 		if err := c.Init(ctx, h); err != nil {
 			return err
 		}

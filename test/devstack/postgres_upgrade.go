@@ -35,11 +35,7 @@ func postgresTools(ctx context.Context, h *servers.Host, version string) (string
 			return bin, nil
 		}
 	}
-	c, err := servers.OpenCache(h.Progress)
-	if err != nil {
-		return "", err
-	}
-	dir, err := servers.CondaPackage(ctx, h, c, "postgresql", version)
+	dir, err := servers.CondaPackage(ctx, h, "postgresql", version)
 	return filepath.Join(dir, "bin"), err
 }
 

@@ -28,8 +28,8 @@ const (
 func RabbitMQ(t testing.TB) *OwnServer { return ownServer(t, "RabbitMQ", StartRabbitMQ) }
 
 // StartRabbitMQ is the servers.Starter of RabbitMQ. Its URL has a user that may do everything.
-func StartRabbitMQ(ctx context.Context, h *servers.Host, c *servers.Cache) (*servers.Daemon, error) {
-	installed, err := servers.CondaPackage(ctx, h, c, "rabbitmq-server", RabbitMQVersion)
+func StartRabbitMQ(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
+	installed, err := servers.CondaPackage(ctx, h, "rabbitmq-server", RabbitMQVersion)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ func Missing(t testing.TB, program string, err error) {
 func sharedService(t testing.TB, req request, variable string) string {
 	t.Helper()
 	needServices(t)
-	if url := servers.GivenURL("", variable); url != "" {
+	if url := os.Getenv(variable); url != "" {
 		return strings.TrimRight(url, "/")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), serviceWithin)

@@ -132,17 +132,18 @@ func TestWithoutRedisServerThereIsAnImitationInTestsOnly(t *testing.T) {
 func TestGivenServersAreUsedAndLeftAlone(t *testing.T) {
 	t.Setenv("LANTERNIST_POSTGRES_URL", "postgres://env/db")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", "http://env:9200/")
+	t.Setenv("LANTERNIST_REDIS_URL", "redis://env")
 	s, err := servers.Start(t.Context(), servers.Options{
 		Postgres:      &servers.PostgresOptions{},
 		Elasticsearch: &servers.ElasticsearchOptions{},
-		Redis:         &servers.RedisOptions{URL: "redis://option"},
+		Redis:         &servers.RedisOptions{},
 		Dir:           openFolder(t),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if s.Postgres() != "postgres://env/db" || s.Elasticsearch() != "http://env:9200" || s.Redis() != "redis://option" {
+	if s.Postgres() != "postgres://env/db" || s.Elasticsearch() != "http://env:9200" || s.Redis() != "redis://env" {
 		t.Errorf("got %s, %s, %s", s.Postgres(), s.Elasticsearch(), s.Redis())
 	}
 	for _, err := range []error{s.StopElasticsearch(t.Context()), s.KillPostgres(), s.StartRedis(t.Context())} {
@@ -158,7 +159,7 @@ func TestDatabaseOfAnyKindOfURL(t *testing.T) {
 		"postgresql://h":         "postgresql://h/d",
 		"host=h dbname=postgres": "host=h dbname=postgres dbname=d",
 	} {
-		if got := onDatabase(server, "d"); got != want {
+		if got := OnDatabase(server, "d"); got != want {
 			t.Errorf("%s: %s", server, got)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -80,28 +79,19 @@ func (c *SearchCluster) deleteIndices(ctx context.Context) error {
 }
 
 func (c *SearchCluster) call(ctx context.Context, method, path string, into any) error {
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, nil)
-	if err != nil {
-		return err
-	}
 	if into == nil {
 		into = &struct{}{}
 	}
-	resp, err := servers.HTTPClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
+	a, err := Exchange(ctx, servers.HTTPClient, method, c.base+path, nil, nil)
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	// A pattern that matches nothing is no error.
-	if resp.StatusCode == http.StatusNotFound && strings.Contains(path, "*") {
+	if a.Code == http.StatusNotFound && strings.Contains(path, "*") {
 		return nil
 	}
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, body)
+	if a.Code != http.StatusOK {
+		return fmt.Errorf("%s %s: %s: %s", method, path, a.Status, a.Body)
 	}
-	return json.Unmarshal(body, into)
+	return json.Unmarshal(a.Body, into)
 }

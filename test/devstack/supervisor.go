@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/servers"
 )
 
@@ -87,7 +88,7 @@ func supervise(spec string) error {
 	group.Go(func() { v.serve(ctx, listener, &group) })
 	announced := announce()
 	if announced == nil {
-		awaitEnd(ctx, s.Owner)
+		_ = backoff.Until(ctx, ownerPollEvery, func() bool { return !s.Owner.runs() }) // a signal is a normal end too
 	}
 	cancel()
 	closed := errors.Join(listener.Close(), v.host.Close())
@@ -100,19 +101,6 @@ func announce() error {
 	pipe := os.NewFile(3, "ready")
 	_, err := pipe.WriteString(readyLine)
 	return errors.Join(err, pipe.Close())
-}
-
-// awaitEnd returns when the owner or ctx has ended.
-func awaitEnd(ctx context.Context, owner process) {
-	tick := time.NewTicker(ownerPollEvery)
-	defer tick.Stop()
-	for owner.runs() {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
 }
 
 // supervisor starts each server once, at the first request for it.

@@ -28,18 +28,14 @@ func Virtualenv(t testing.TB, name string, packages ...string) string {
 // OldVirtualenv is Virtualenv with Python 3.11 from conda-forge, for old releases that do not run on today's Python.
 func OldVirtualenv(t testing.TB, name string, packages ...string) string {
 	t.Helper()
-	return forTest(t, name, func(_ context.Context, h *servers.Host, _ *servers.Cache) (string, error) {
+	return forTest(t, name, func(_ context.Context, h *servers.Host) (string, error) {
 		return InstallOldVirtualenv(t.Context(), h, name, packages...)
 	})
 }
 
 // InstallOldVirtualenv is OldVirtualenv for programs that are not tests.
 func InstallOldVirtualenv(ctx context.Context, h *servers.Host, name string, packages ...string) (string, error) {
-	c, err := servers.OpenCache(h.Progress)
-	if err != nil {
-		return "", err
-	}
-	dir, err := servers.CondaPackage(ctx, h, c, "python", "3.11")
+	dir, err := servers.CondaPackage(ctx, h, "python", "3.11")
 	if err != nil {
 		return "", err
 	}

@@ -28,8 +28,8 @@ func Keys(t testing.TB) *KeySpace {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
-		if err := k.deleteKeys(ctx); err != nil {
-			t.Errorf("delete keys %s*: %v", k.prefix, err)
+		if err := DeleteKeys(ctx, k.address, k.prefix); err != nil {
+			t.Error(err)
 		}
 	})
 	return k
@@ -41,8 +41,9 @@ func (k *KeySpace) URL() string { return k.address }
 // Prefix returns the beginning of the test's keys: a lower-case word and a colon.
 func (k *KeySpace) Prefix() string { return k.prefix }
 
-func (k *KeySpace) deleteKeys(ctx context.Context) (err error) {
-	opts, err := redis.ParseURL(k.address)
+// DeleteKeys deletes the keys with a prefix, which must not contain special characters of patterns.
+func DeleteKeys(ctx context.Context, url, prefix string) (err error) {
+	opts, err := redis.ParseURL(url)
 	if err != nil {
 		return fmt.Errorf("read redis URL: %w", err)
 	}
@@ -51,13 +52,13 @@ func (k *KeySpace) deleteKeys(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, client.Close()) }()
 	var cursor uint64
 	for {
-		keys, next, err := client.Scan(ctx, cursor, k.prefix+"*", 1000).Result()
+		keys, next, err := client.Scan(ctx, cursor, prefix+"*", 1000).Result()
 		if err != nil {
-			return err
+			return fmt.Errorf("delete keys %s*: %w", prefix, err)
 		}
 		if len(keys) > 0 {
 			if err := client.Unlink(ctx, keys...).Err(); err != nil {
-				return err
+				return fmt.Errorf("delete keys %s*: %w", prefix, err)
 			}
 		}
 		if cursor = next; cursor == 0 {
