@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
 
@@ -120,24 +121,16 @@ func (a answer) ids() (ids []string) {
 
 // fetch returns the body of an answer with status 200 or 202. Any other status is an error. The key may be empty.
 func fetch(ctx context.Context, method, url, key string, body io.Reader) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, url, body)
-	if err != nil {
-		return nil, err
-	}
+	header := http.Header{}
 	if key != "" {
-		req.Header.Set("Authorization", "Bearer "+key)
+		header.Set("Authorization", "Bearer "+key)
 	}
 	if body != nil {
-		req.Header.Set("Content-Type", "application/json")
+		header.Set("Content-Type", "application/json")
 	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return nil, err
+	a, err := devstack.Exchange(ctx, http.DefaultClient, method, url, header, body)
+	if err == nil && a.Code != http.StatusOK && a.Code != http.StatusAccepted {
+		err = fmt.Errorf("%s: %s", a.Status, a.Body)
 	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusAccepted {
-		err = fmt.Errorf("%s: %s", resp.Status, text)
-	}
-	return text, err
+	return a.Body, err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -154,10 +153,5 @@ func (s *session) createDatabase(ctx context.Context, name string) (*pgx.Conn, e
 	if _, err := admin.Exec(ctx, "CREATE DATABASE "+name); err != nil {
 		return nil, fmt.Errorf("create database %s: %w", name, err)
 	}
-	u, err := url.Parse(s.server)
-	if err != nil {
-		return nil, err
-	}
-	u.Path = name
-	return pgx.Connect(ctx, u.String())
+	return pgx.Connect(ctx, devstack.OnDatabase(s.server, name))
 }
