@@ -127,10 +127,7 @@ func (b *backfill) dropped(ctx context.Context, streaming bool) (_ []sample, err
 			return nil, err
 		}
 	}
-	err = pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
-		Mode: pglogrepl.LogicalReplication, PluginArgs: append(args, "publication_names '"+publication+"'"),
-	})
-	if err != nil {
+	if err := startReplication(ctx, conn, slot, args...); err != nil {
 		return nil, fmt.Errorf("start replication: %w", err)
 	}
 	reading, stop := context.WithCancel(ctx)

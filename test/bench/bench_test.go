@@ -24,7 +24,7 @@ func TestBenchmark(t *testing.T) {
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", cluster.URL())
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
-	others := slices.DeleteFunc(workloadNames(), func(name string) bool {
+	others := slices.DeleteFunc(namesOf(workloads), func(name string) bool {
 		return slices.Contains([]string{lineRelays, lineAccess, lineLive, "text", "vectors"}, name) || slices.Contains(clusterWorkloads, name)
 	})
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")

@@ -127,9 +127,7 @@ func (c cluster) stop() error {
 func (c cluster) close() error {
 	var errs []error
 	for _, n := range c {
-		if !n.dead {
-			errs = append(errs, n.kill())
-		}
+		errs = append(errs, n.killIfRunning())
 		for _, proxy := range n.proxies {
 			errs = append(errs, proxy.Close())
 		}

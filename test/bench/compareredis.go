@@ -25,7 +25,7 @@ func (r *round) compareRedis(ctx context.Context, what subject) (err error) {
 	}
 	defer func() { err = errors.Join(err, client.Close()) }()
 	prefix, want := r.place(sinkRedis, what).at, 0
-	err = r.database.eachDocuments(ctx, what.Truth, func(documents []document) error {
+	err = eachDocuments(ctx, r.database.url, what.Truth, func(documents []document) error {
 		want += len(documents)
 		return compareValues(ctx, client, prefix, documents)
 	})
@@ -46,16 +46,13 @@ func (r *round) compareRedis(ctx context.Context, what subject) (err error) {
 }
 
 // eachDocuments passes the rows of a query to visit, up to comparedAtOnce in each call.
-func (d *database) eachDocuments(ctx context.Context, truth string, visit func([]document) error) error {
-	conn, err := pgx.Connect(ctx, d.url)
+func eachDocuments(ctx context.Context, url, truth string, visit func([]document) error) error {
+	conn, err := pgx.Connect(ctx, url)
 	if err != nil {
 		return err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	rows, err := conn.Query(ctx, truth)
-	if err != nil {
-		return err
-	}
+	rows, _ := conn.Query(ctx, truth) // ForEachRow returns the error
 	var doc document
 	var batch []document
 	_, err = pgx.ForEachRow(rows, []any{&doc.id, &doc.body}, func() error {

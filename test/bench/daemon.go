@@ -17,6 +17,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
 
@@ -365,21 +366,12 @@ func exchange(ctx context.Context, method, url string, body io.Reader) (_ []byte
 
 // exchangeAs is exchange with a credential, unless that is empty.
 func exchangeAs(ctx context.Context, credential, method, url string, body io.Reader) (_ []byte, code int, err error) {
-	req, err := http.NewRequestWithContext(ctx, method, url, body)
-	if err != nil {
-		return nil, 0, err
-	}
-	req.Header.Set("Content-Type", "application/json")
+	header := http.Header{"Content-Type": {"application/json"}}
 	if credential != "" {
-		req.Header.Set("Authorization", "Bearer "+credential)
+		header.Set("Authorization", "Bearer "+credential)
 	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer func() { err = errors.Join(err, resp.Body.Close()) }()
-	answer, err := io.ReadAll(resp.Body)
-	return answer, resp.StatusCode, err
+	a, err := devstack.Exchange(ctx, client, method, url, header, body)
+	return a.Body, a.Code, err
 }
 
 // tail returns the last lines of a text.
@@ -397,4 +389,13 @@ func (d *daemon) startReady(ctx context.Context) error {
 		return errors.Join(err, d.stop())
 	}
 	return nil
+}
+
+// startNew installs a daemon with one view, starts it and waits until it is ready.
+func (r *round) startNew(ctx context.Context, sink, name string, what subject) (*daemon, error) {
+	d, err := r.install(ctx, sink, name, what)
+	if err != nil {
+		return nil, err
+	}
+	return d, d.startReady(ctx)
 }

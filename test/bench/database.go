@@ -3,10 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/url"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 const (
@@ -36,10 +37,12 @@ $$;
 CREATE PUBLICATION bench FOR TABLE bench_items WITH (publish_via_partition_root = true);
 `
 
-const fillTable = `
-INSERT INTO bench_items
-SELECT n, n % 5000 + 1, bench_status(n), n % 100000 / 100.0, bench_note(n), timestamptz '2026-01-01 00:00:00Z' + n * interval '1 second'
-  FROM generate_series(1, $1::bigint) AS n`
+func fillTable(name string, rows int) string {
+	return fmt.Sprintf(`
+INSERT INTO %s
+SELECT n, n %% 5000 + 1, bench_status(n), n %% 100000 / 100.0, bench_note(n), timestamptz '2026-01-01 00:00:00Z' + n * interval '1 second'
+FROM generate_series(1, %d::bigint) AS n`, name, rows)
+}
 
 // createBacklog creates a procedure that makes the changes on the server, which is many times faster than single
 // statements. Updates go through the first rows by a stride, so neighbours in the log are not neighbours in the table.
@@ -86,35 +89,15 @@ type database struct {
 
 // createDatabase creates a database with the filled table and its publication.
 func createDatabase(ctx context.Context, server, name string, o options) (*database, error) {
-	d := &database{server: server, name: name, url: onDatabase(server, name)}
+	d := &database{server: server, name: name, url: devstack.OnDatabase(server, name)}
 	if err := execAll(ctx, server, "CREATE DATABASE "+name); err != nil {
 		return nil, fmt.Errorf("create database: %w", err)
 	}
-	conn, err := pgx.Connect(ctx, d.url)
+	err := execAll(ctx, d.url, createTable, createBacklog, createRepeat, fillTable(table, o.rows), "VACUUM (FREEZE, ANALYZE) "+table)
 	if err != nil {
-		return nil, err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	if err := execEach(ctx, conn, createTable, createBacklog, createRepeat); err != nil {
 		return nil, fmt.Errorf("create table: %w", err)
 	}
-	if _, err := conn.Exec(ctx, fillTable, o.rows); err != nil {
-		return nil, fmt.Errorf("fill table: %w", err)
-	}
-	if _, err := conn.Exec(ctx, "VACUUM (FREEZE, ANALYZE) bench_items"); err != nil {
-		return nil, fmt.Errorf("vacuum table: %w", err)
-	}
 	return d, nil
-}
-
-// onDatabase returns the URL of another database on the server of a URL.
-func onDatabase(server, name string) string {
-	u, err := url.Parse(server)
-	if err != nil {
-		return server // connecting to it reports the error
-	}
-	u.Path = "/" + name
-	return u.String()
 }
 
 // backlog describes what was committed after the slots were created.

@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -42,7 +40,7 @@ func measureDebezium(ctx context.Context, r *round) ([]sample, error) {
 		keys:  r.options.rows - r.options.changes/backlogCycle,
 		peers: []contender{{name: "Debezium", install: installDebezium}},
 		fill: func(ctx context.Context, r *round) error {
-			return execAll(ctx, r.database.url, strings.Replace(fillTable, "$1", strconv.Itoa(r.options.rows), 1), "VACUUM (FREEZE, ANALYZE)")
+			return execAll(ctx, r.database.url, fillTable(table, r.options.rows), "VACUUM (FREEZE, ANALYZE)")
 		},
 		update: func(ctx context.Context, r *round) (int, error) {
 			statement := fmt.Sprintf("UPDATE bench_items SET amount = amount + 1 WHERE id = 1 + $1 %% %d", r.options.rows)

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-
-	"github.com/jackc/pgx/v5"
 )
 
 // document is a document of a view.
@@ -13,15 +11,10 @@ type document struct {
 }
 
 // loadDocuments reads the final documents of a view with a query, in order of their ids.
-func loadDocuments(ctx context.Context, url, truth string) ([]document, error) {
-	conn, err := pgx.Connect(ctx, url)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	rows, _ := conn.Query(ctx, truth) // CollectRows returns the error
-	documents, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (d document, err error) {
-		return d, row.Scan(&d.id, &d.body)
+func loadDocuments(ctx context.Context, url, truth string) (documents []document, err error) {
+	err = eachDocuments(ctx, url, truth, func(some []document) error {
+		documents = append(documents, some...)
+		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read documents: %w", err)

@@ -95,11 +95,8 @@ func measureGroups(ctx context.Context, r *round) (_ []sample, err error) {
 	if err := s.inPostgres(ctx); err != nil {
 		return nil, err
 	}
-	d, err := r.install(ctx, sinkPostgres, "groups", dailySales)
+	d, err := r.startNew(ctx, sinkPostgres, "groups", dailySales)
 	if err != nil {
-		return nil, err
-	}
-	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()

@@ -196,11 +196,8 @@ func (t *typist) measureDaemon(ctx context.Context, sink string, kinds []searchK
 		return err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	mark, err := t.database.commitEach(ctx, "", 0) // the daemon must not read the log of earlier workloads while it is measured
-	if err != nil {
-		return err
-	}
-	if _, err := d.reached(ctx, mark); err != nil {
+	// The daemon must not read the log of earlier workloads while it is measured.
+	if err := d.awaitAllViews(ctx); err != nil {
 		return err
 	}
 	if err := t.settle(ctx, sink); err != nil {

@@ -106,11 +106,8 @@ func (r *round) startOwn(ctx context.Context, name string, what subject, fill []
 	if err := execAll(ctx, r.database.url, fill...); err != nil {
 		return nil, nil, err
 	}
-	d, err := r.install(ctx, sinkRedis, name, what)
+	d, err := r.startNew(ctx, sinkRedis, name, what)
 	if err != nil {
-		return nil, nil, err
-	}
-	if err := d.startReady(ctx); err != nil {
 		return nil, nil, err
 	}
 	conn, err := pgx.Connect(ctx, r.database.url)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -122,11 +121,8 @@ func (r *round) liveRelay(ctx context.Context, sink string) (samples []sample, e
 }
 
 func (r *round) liveDaemon(ctx context.Context, sink string) (samples []sample, err error) {
-	d, err := r.install(ctx, sink, "live-"+sink, live)
+	d, err := r.startNew(ctx, sink, "live-"+sink, live)
 	if err != nil {
-		return nil, err
-	}
-	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
@@ -138,12 +134,7 @@ func (r *round) liveDaemon(ctx context.Context, sink string) (samples []sample, 
 		s.About = "from COMMIT until it is in the sink; rows as they are"
 		samples = append(samples, s)
 	}
-	conn, err := pgx.Connect(ctx, r.database.url)
-	if err != nil {
-		return samples, err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	if _, err := d.applied(ctx, conn); err != nil { // not every change was measured
+	if err := d.awaitAllViews(ctx); err != nil { // not every change was measured
 		return samples, err
 	}
 	return samples, d.verify(ctx, live)

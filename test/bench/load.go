@@ -27,8 +27,7 @@ func fillLoad(ctx context.Context, r *round) error {
 	r.loadTable = true
 	return execAll(ctx, r.database.url,
 		"CREATE TABLE bench_load (LIKE bench_items INCLUDING ALL)",
-		fmt.Sprintf(`INSERT INTO bench_load SELECT n, n %% 5000 + 1, bench_status(n), n %% 100000 / 100.0, bench_note(n),
-			timestamptz '2026-01-01 00:00:00Z' + n * interval '1 second' FROM generate_series(1, %d::bigint) AS n`, r.options.loadRows),
+		fillTable(loadTable, r.options.loadRows),
 		"ALTER PUBLICATION "+publication+" ADD TABLE bench_load",
 		"VACUUM (FREEZE, ANALYZE) bench_load")
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -89,16 +90,8 @@ func redisVersion(ctx context.Context, url string) (version string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, client.Close()) }()
-	info, err := client.Info(ctx, "server").Result()
-	if err != nil {
-		return "", err
-	}
-	for line := range strings.Lines(info) {
-		if value, ok := strings.CutPrefix(line, "redis_version:"); ok {
-			return strings.TrimSpace(value), nil
-		}
-	}
-	return "unknown", nil
+	info := client.InfoMap(ctx, "server")
+	return cmp.Or(info.Item("Server", "redis_version"), "unknown"), info.Err()
 }
 
 func elasticsearchVersion(ctx context.Context, url string) (string, error) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/gobuild"
 	"github.com/lanternist/lanternist/test/harness"
 )
@@ -225,7 +226,7 @@ func (r *round) clean(ctx context.Context) error {
 		errs = append(errs, deleteIndices(ctx, url, r.prefix))
 	}
 	if url := r.stack.Redis(); url != "" {
-		errs = append(errs, deleteKeys(ctx, url, r.prefix))
+		errs = append(errs, redisstack.DeleteKeys(ctx, url, r.prefix))
 	}
 	return errors.Join(errs...)
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 )
 
 // The workload nodes compares clusters of several sizes. All run the same number of views of one table.
@@ -59,13 +61,13 @@ func (r *round) drainOnNodes(ctx context.Context, count int) (p phase, err error
 		return p, err
 	}
 	defer func() {
-		err = errors.Join(err, c.stop(), c.close(), deleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), r.prefix+"{"+name+"_"))
+		err = errors.Join(err, c.stop(), c.close(), redisstack.DeleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), r.prefix+"{"+name+"_"))
 	}()
 	if _, err := c[0].untilRoster(ctx, func(r roster) bool { return maps.Equal(r.holders(), holders) }); err != nil {
 		return p, err
 	}
 	// The rows come only now, because the build of each view scans all keys of Redis.
-	if err := execAll(ctx, r.database.url, strings.NewReplacer("bench_items", name, "$1", fmt.Sprint(rows)).Replace(fillTable)); err != nil {
+	if err := execAll(ctx, r.database.url, fillTable(name, rows)); err != nil {
 		return p, err
 	}
 	if err := c.changeRows(ctx, plan, "first", 1); err != nil { // all views have started on their nodes

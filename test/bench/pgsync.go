@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 )
 
 var (
@@ -108,7 +109,7 @@ func installPGSync(ctx context.Context, r *round, c contest) (_ *program, err er
 	queue := "queue:" + r.database.name + "_" + strings.ReplaceAll(index, "-", "")
 	p.end = func() error {
 		defer stopProxy()
-		return errors.Join(p.killIfRunning(), deleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), queue))
+		return errors.Join(p.killIfRunning(), redisstack.DeleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), queue))
 	}
 	return p, nil
 }

@@ -59,11 +59,11 @@ func (r *round) runPeer(cmd *exec.Cmd) error {
 	return nil
 }
 
-func (p *program) killIfRunning() error {
-	if p.dead {
+func (d *daemon) killIfRunning() error {
+	if d.dead {
 		return nil
 	}
-	return p.kill()
+	return d.kill()
 }
 
 // watchWithSource starts to measure the program and the source.

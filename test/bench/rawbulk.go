@@ -123,16 +123,20 @@ func bulkBodies(documents []document, version int) [][]byte {
 
 // sendBulks sends requests from several writers.
 func sendBulks(ctx context.Context, t task, kind string, bodies [][]byte, operations int) (phase, error) {
-	url := t.Elasticsearch + "/" + t.Prefix + t.Subject.Name + "/_bulk?filter_path=errors,items.*.error.type"
+	index := t.Elasticsearch + "/" + t.Prefix + t.Subject.Name
 	p, err := timeWriters(ctx, t.Writers, len(bodies), operations, func(ctx context.Context, _, i int) error {
-		answer, code, err := exchange(ctx, http.MethodPost, url, bytes.NewReader(bodies[i]))
-		if err != nil {
-			return fmt.Errorf("bulk: %w", err)
-		}
-		return checkBulk(answer, code)
+		return postBulk(ctx, index, bodies[i])
 	})
 	p.Name = kind
 	return p, err
+}
+
+func postBulk(ctx context.Context, index string, body []byte) error {
+	answer, code, err := exchange(ctx, http.MethodPost, index+"/_bulk?filter_path=errors,items.*.error.type", bytes.NewReader(body))
+	if err != nil {
+		return fmt.Errorf("bulk: %w", err)
+	}
+	return checkBulk(answer, code)
 }
 
 // checkBulk returns the error of a bulk request. It ignores documents that have a newer version already, because
@@ -142,8 +146,7 @@ func checkBulk(answer []byte, code int) error {
 		return fmt.Errorf("bulk: %d %s", code, answer)
 	}
 	var a struct {
-		Errors bool
-		Items  []map[string]struct{ Error struct{ Type string } }
+		Items []map[string]struct{ Error struct{ Type string } }
 	}
 	if err := json.Unmarshal(answer, &a); err != nil {
 		return fmt.Errorf("bulk: %w", err)
@@ -161,9 +164,8 @@ func checkBulk(answer []byte, code int) error {
 // settleIndices makes Elasticsearch commit all indices with a prefix, and waits until it has merged their files.
 // Otherwise it does both some time after the writes. This is work of seconds, which would distort a random measurement.
 func settleIndices(ctx context.Context, url, prefix string) error {
-	answer, code, err := exchange(ctx, http.MethodPost, url+"/"+prefix+"*/_flush?force=true&wait_if_ongoing=true", nil)
-	if err != nil || code != http.StatusOK {
-		return refused("flush indices "+prefix+"*", answer, code, err)
+	if _, err := fetch(ctx, "flush indices "+prefix+"*", http.MethodPost, url+"/"+prefix+"*/_flush?force=true&wait_if_ongoing=true", nil); err != nil {
+		return err
 	}
 	for {
 		var stats struct {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // upsertBatch is the number of statements that are sent before their answers are read. They are one transaction.
@@ -26,7 +28,7 @@ func (r *round) viewsDatabase(ctx context.Context) (string, error) {
 		if err := execAll(ctx, r.database.server, "CREATE DATABASE "+name); err != nil {
 			return "", fmt.Errorf("create database %s: %w", name, err)
 		}
-		r.viewsURL = onDatabase(r.database.server, name)
+		r.viewsURL = devstack.OnDatabase(r.database.server, name)
 	}
 	return r.viewsURL, nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/test/devstack/redisstack"
 )
 
 // Kinds of raw writes to Redis.
@@ -75,7 +77,7 @@ func writeRedis(ctx context.Context, t task) (r report, err error) {
 	if err != nil {
 		return r, err
 	}
-	return r, deleteKeys(ctx, t.Redis, t.Prefix)
+	return r, redisstack.DeleteKeys(ctx, t.Redis, t.Prefix)
 }
 
 // pipelines writes documents. Their versions begin after first.
@@ -96,29 +98,6 @@ func pipelines(ctx context.Context, client *redis.Client, t task, documents []do
 		documents, first = documents[n:], first+n
 	}
 	return nil
-}
-
-// deleteKeys removes all keys with a prefix, which must not contain special characters of patterns.
-func deleteKeys(ctx context.Context, url, prefix string) (err error) {
-	client, err := openRedis(url)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, client.Close()) }()
-	for cursor := uint64(0); ; {
-		keys, next, err := client.Scan(ctx, cursor, prefix+"*", 1000).Result()
-		if err != nil {
-			return fmt.Errorf("delete keys %s*: %w", prefix, err)
-		}
-		if len(keys) > 0 {
-			if err := client.Unlink(ctx, keys...).Err(); err != nil {
-				return fmt.Errorf("delete keys %s*: %w", prefix, err)
-			}
-		}
-		if cursor = next; cursor == 0 {
-			return nil
-		}
-	}
 }
 
 // openRedis returns a client, which the caller must close.

@@ -65,10 +65,8 @@ func (d *ordersDaemon) rawBesideTraffic(ctx context.Context) (p phase, err error
 // it compiles its code and merges files, so the later measurement has an advantage. With both, the comparison is fair.
 func bothBesideTraffic(before, after phase) sample {
 	both := after
-	both.Operations += before.Operations
-	both.Seconds += before.Seconds
-	both.CPUSeconds += before.CPUSeconds
-	both.PeakBytes = max(both.PeakBytes, before.PeakBytes)
+	both.add(before)
+	both.PeakBytes = max(after.PeakBytes, before.PeakBytes)
 	both.DiskBytes += before.DiskBytes
 	s := both.sample("orders bulk in traffic", fmt.Sprintf("raw requests beside the same transactions, before and after the rebuild; %d writers", rawWritersInTraffic))
 	s.Sink, s.Apart, s.Documents = orders.Name, true, both.Operations

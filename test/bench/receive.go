@@ -48,10 +48,7 @@ func receive(ctx context.Context, t task) (r report, err error) {
 		return r, err
 	}
 	// These are the options of package cdc.
-	err = pglogrepl.StartReplication(ctx, conn, t.Slot, 0, pglogrepl.StartReplicationOptions{
-		Mode: pglogrepl.LogicalReplication, PluginArgs: []string{"proto_version '1'", "publication_names '" + publication + "'", "messages 'true'"},
-	})
-	if err != nil {
+	if err := startReplication(ctx, conn, t.Slot, "proto_version '1'", "messages 'true'"); err != nil {
 		return r, fmt.Errorf("start replication: %w", err)
 	}
 	changes, bytes, end := 0, 0, pglogrepl.LSN(0)
@@ -112,4 +109,11 @@ func connectReplication(ctx context.Context, url string) (*pgconn.PgConn, error)
 		return nil, fmt.Errorf("connect for replication: %w", err)
 	}
 	return conn, nil
+}
+
+// startReplication makes a connection stream the publication from a slot, with more arguments for pgoutput.
+func startReplication(ctx context.Context, conn *pgconn.PgConn, slot string, args ...string) error {
+	return pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
+		Mode: pglogrepl.LogicalReplication, PluginArgs: append(args, "publication_names '"+publication+"'"),
+	})
 }

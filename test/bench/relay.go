@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -33,9 +32,7 @@ func startRelay(ctx context.Context, source, slot string, write func(context.Con
 	}
 	_, err = pglogrepl.CreateReplicationSlot(ctx, conn, slot, "pgoutput", pglogrepl.CreateReplicationSlotOptions{Temporary: true, SnapshotAction: "NOEXPORT_SNAPSHOT"})
 	if err == nil {
-		err = pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
-			Mode: pglogrepl.LogicalReplication, PluginArgs: []string{"proto_version '1'", "publication_names '" + publication + "'"},
-		})
+		err = startReplication(ctx, conn, slot, "proto_version '1'")
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start a relay: %w", err), conn.Close(ctx))
@@ -149,10 +146,6 @@ func relayToElasticsearch(index string) func(context.Context, []document) error 
 		for _, d := range documents {
 			body = fmt.Appendf(body, `{"index":{"_id":%q}}`+"\n%s\n", d.id, d.body)
 		}
-		answer, code, err := exchange(ctx, http.MethodPost, index+"/_bulk?filter_path=errors,items.*.error.type", bytes.NewReader(body))
-		if err != nil {
-			return err
-		}
-		return checkBulk(answer, code)
+		return postBulk(ctx, index, body)
 	}
 }

@@ -21,11 +21,8 @@ var searchSQL = []string{
 // measureSearchPostgres measures searches in the table that load-postgres has filled, one after the other. A search has
 // a filter that matches a third of the documents, a facet, a total, and a page sorted by time.
 func measureSearchPostgres(ctx context.Context, r *round) (_ []sample, err error) {
-	d, err := r.install(ctx, sinkPostgres, "load-"+sinkPostgres, loaded)
+	d, err := r.startNew(ctx, sinkPostgres, "load-"+sinkPostgres, loaded)
 	if err != nil {
-		return nil, err
-	}
-	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()

@@ -67,9 +67,7 @@ func insertAtOnce(ctx context.Context, url string, rows int) (pglogrepl.LSN, err
 		return 0, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	_, err = conn.Exec(ctx, `INSERT INTO bench_large SELECT n, n % 5000 + 1, bench_status(n), n % 100000 / 100.0, bench_note(n),
-		timestamptz '2026-01-01 00:00:00Z' + n * interval '1 second' FROM generate_series(1, $1::bigint) AS n`, rows)
-	if err != nil {
+	if _, err := conn.Exec(ctx, fillTable("bench_large", rows)); err != nil {
 		return 0, fmt.Errorf("commit %d rows: %w", rows, err)
 	}
 	mark, err := currentPosition(ctx, conn)

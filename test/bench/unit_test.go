@@ -40,7 +40,7 @@ func TestOptions(t *testing.T) {
 	if o.needs(sinkRedis) || len(o.chosen()) != 1 || !(options{}).needs(sinkElasticsearch) {
 		t.Error("the services that chosen workloads need")
 	}
-	names := workloadNames()
+	names := namesOf(workloads)
 	if slices.Sort(names); len(slices.Compact(names)) != len(workloads) {
 		t.Error("two workloads have one name")
 	}

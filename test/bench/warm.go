@@ -46,9 +46,8 @@ func (r *round) warm(ctx context.Context) (err error) {
 		if err := r.warmPass(ctx, generation, event.Offset(pass+1), documents); err != nil {
 			return err
 		}
-		answer, code, err := exchange(ctx, http.MethodPost, t.Elasticsearch+"/"+t.Prefix+"*/_refresh", nil)
-		if err != nil || code != http.StatusOK {
-			return refused("refresh", answer, code, err)
+		if _, err := fetch(ctx, "refresh", http.MethodPost, t.Elasticsearch+"/"+t.Prefix+"*/_refresh", nil); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -88,9 +88,6 @@ var onRequest = []workload{
 	{name: lineBackfill, needs: []string{sinkRedis}, measure: measureBackfill},
 }
 
-// workloadNames returns the names of the workloads that run by default.
-func workloadNames() []string { return namesOf(workloads) }
-
 // allNames returns the names that -only accepts.
 func allNames() []string { return namesOf(slices.Concat(workloads, onRequest)) }
 
