@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -90,15 +91,7 @@ func appendMap(dst []byte, m traits.Mapper) ([]byte, error) {
 		key := it.Next()
 		members = append(members, member{fmt.Sprint(key.Value()), m.Get(key)})
 	}
-	slices.SortFunc(members, func(a, b member) int {
-		switch {
-		case a.key < b.key:
-			return -1
-		case a.key > b.key:
-			return 1
-		}
-		return 0
-	})
+	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.key, b.key) })
 	dst = append(dst, '{')
 	for i, member := range members {
 		if i > 0 {

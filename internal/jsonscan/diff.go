@@ -102,20 +102,11 @@ func (d *differ) value(path string, got, want any) {
 			return
 		}
 	default:
-		if scalar(got) && got == want {
+		if got == want {
 			return
 		}
 	}
 	d.add(Field{Path: path, Got: encode(got), Want: encode(want)})
-}
-
-// scalar reports whether a decoded value can be compared with ==.
-func scalar(v any) bool {
-	switch v.(type) {
-	case map[string]any, []any:
-		return false
-	}
-	return true
 }
 
 func (d *differ) object(path string, got, want map[string]any) {
