@@ -81,3 +81,11 @@ func TestDevstackImportsNoLargeClient(t *testing.T) {
 		}
 	}
 }
+
+// TestFilesOfOtherSystemsBelongToTheirPackages finds a move that has left behind a file which Linux does not compile.
+func TestFilesOfOtherSystemsBelongToTheirPackages(t *testing.T) {
+	t.Setenv("GOOS", "darwin")
+	if all := dependencies(t, "./cmd/lanternist"); len(all) == 0 {
+		t.Error("go list has found no package")
+	}
+}
