@@ -29,6 +29,8 @@ var patroniNeeds = strings.Fields(`
 type PatroniOptions struct {
 	// Version is the major version. If this machine lacks it, it comes from conda-forge. Default: 17.
 	Version string
+	// Settings of Postgres are added to the stack's own, and take precedence.
+	Settings map[string]string
 }
 
 // PatroniCluster is a primary and an asynchronous standby, each under Patroni, and their etcd. It handles replication
@@ -52,6 +54,7 @@ func Patroni(t testing.TB, opts PatroniOptions) *PatroniCluster {
 	return forTest(t, "Patroni", func(ctx context.Context, h *servers.Host) (*PatroniCluster, error) {
 		p := &PatroniCluster{host: h, scope: UniqueName(), password: rand.Text(), settings: maps.Clone(servers.PostgresSettings)}
 		p.settings["max_slot_wal_keep_size"] = servers.SlotLimit
+		maps.Copy(p.settings, opts.Settings)
 		if err := p.install(ctx); err != nil {
 			return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 		}
