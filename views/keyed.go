@@ -81,3 +81,8 @@ func (in *instance) appendKeyed(dst []byte, j *join, rows []instance) ([]byte, e
 	}
 	return append(dst, '}'), nil
 }
+
+// isInKeyed reports whether the object is a row of a join with a key, or is below one.
+func (o *object) isInKeyed() bool {
+	return o.parent != nil && (o.owner().isInKeyed() || slices.ContainsFunc(o.owner().joins, func(j *join) bool { return j.target == o && j.key != nil }))
+}

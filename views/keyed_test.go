@@ -74,6 +74,9 @@ func TestKeyedObjectShowsItsColumns(t *testing.T) {
 	if paths := v.FieldsOf(func(*row.Schema) []string { return []string{"price"} }); !slices.Contains(paths, "x") {
 		t.Errorf("the fields of the value's column are %v", paths)
 	}
+	if paths := compileView(t, orderView("x: {ITEMS, key: qty, value: v, fields: {v: {cel: dyn(row.price)}}}")).UntypedFields(); paths != nil {
+		t.Errorf("%v count as not indexed", paths)
+	}
 	if v.Hash() == swapped.Hash() {
 		t.Error("the hash does not tell the key from the value")
 	}

@@ -10,6 +10,9 @@ import (
 // or a mapping. Sinks store such a field as json, and do not index it.
 func (v *View) UntypedFields() (paths []string) {
 	for _, o := range v.objects {
+		if o.isInKeyed() {
+			continue // it is indexed as a part of that object
+		}
 		for _, f := range o.fields {
 			if f.kind != exprField || f.prefix == nil || f.as != "" || f.keepsColumn() || f.program.def.text == brokenExpression {
 				continue
