@@ -96,6 +96,7 @@ class Caller:
     credential: AsyncCredential = field(repr=False)
     tokens: Tokens
     live: bool = False  # an exception of the token function becomes a TokenFunctionError
+    zone: Callable[[], str] | None = None  # returns the time zone of a search that names none
 
     @classmethod
     def new(cls, settings: Settings, transport: Transport, credential: AsyncCredential) -> Caller:

@@ -138,6 +138,11 @@ def keys_text(keys: object) -> str:
     return ",".join(_key_text(key) for key in (keys if _is_list(keys) else [keys]))
 
 
+def names_zone(keys: object) -> bool:
+    """Report whether a key of group_by has a time zone."""
+    return any(isinstance(key, Mapping) and key.get("zone") for key in (keys if _is_list(keys) else [keys]))
+
+
 def _key_text(key: object) -> str:
     match key:
         case str(path):

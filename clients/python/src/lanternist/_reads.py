@@ -9,7 +9,7 @@ import httpx
 
 from ._answers import Entry, History, Hit, Page, Read, SearchPage, Synced
 from ._caller import POSITION, Call, Caller, checked, path
-from ._filters import Filter, Id, Moment, Value, id_text, lookup_parameters, names_text
+from ._filters import Filter, Id, Moment, Value, id_text, lookup_parameters, names_text, names_zone
 from ._json import Numbers, convert, decode_object
 from ._live import AsyncLive, LiveOptions, follow
 from ._spec import PageQuery, Query, ViewSpec, check_options, parameters
@@ -92,12 +92,12 @@ class AsyncView[
     async def search(self, **options: Unpack[PageQuery[FilterT, FieldT, SortT]]) -> SearchPage[Document]:
         """Return a page of a search. A page with a cursor reflects the writes that the first page did."""
         check_options("search", options, PageQuery.__optional_keys__)
-        return await self._search(parameters(options))
+        return await self._search(self._with_zone(options))
 
     async def search_all(self, **options: Unpack[Query[FilterT, SortT]]) -> AsyncGenerator[Hit[Document]]:
         """Yield all hits of a search. size is that of the pages that are read."""
         check_options("search_all", options, Query.__optional_keys__)
-        query = parameters(options)
+        query = self._with_zone(options)
         if query.get("size") == "0":
             raise ValueError("size: want at least 1; for the total alone, use search(size=0)")
         while True:
@@ -131,6 +131,13 @@ class AsyncView[
     def live(self, **options: Unpack[LiveOptions[LookupT, FilterT, SortT]]) -> AsyncLive[Document]:
         """Return the results of a live query: the present one, and a new one after each change."""
         return follow(self._caller, self._spec, options)
+
+    def _with_zone(self, options: Mapping[str, Any]) -> dict[str, str | list[str]]:
+        """Return the parameters of a search. It gets the session's zone, unless it or one of its periods has one."""
+        query = parameters(options)
+        if self._caller.zone is not None and not names_zone(options.get("group_by")):
+            query.setdefault("zone", self._caller.zone())
+        return query
 
     async def _search(self, query: dict[str, str | list[str]]) -> SearchPage[Document]:
         query = {**query, **self._selection}

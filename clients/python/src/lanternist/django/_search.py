@@ -33,6 +33,8 @@ class Search:
         self._view, self._queryset = view, queryset
         self._options: dict[str, Any] = dict(options)
         if queryset is not None:
+            if getattr(queryset, "_fields", None) is not None:
+                raise TypeError("Search: want a queryset of instances; use only() in place of values()")
             self.model = queryset.model  # ListView names its template and its list after it
 
     @cached_property

@@ -9,6 +9,7 @@ from typing import Any
 from django.core.serializers.json import DjangoJSONEncoder
 from django.http import HttpRequest
 from django.utils.module_loading import import_string
+from django.utils.timezone import get_current_timezone_name
 
 from .._clients import Lanternist, Session
 from .._tokens import Tokens
@@ -26,7 +27,8 @@ def _client(url: str, wait: float | None) -> Lanternist:
 
 def _session(settings: Settings, credential: Credential, tokens: Tokens) -> Session:
     client = _client(settings.url, settings.wait)
-    return Session(replace(client._caller, credential=credential, tokens=tokens), client._pool)
+    caller = replace(client._caller, credential=credential, tokens=tokens, zone=get_current_timezone_name)
+    return Session(caller, client._pool)
 
 
 def application() -> Session:

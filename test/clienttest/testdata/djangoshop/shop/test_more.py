@@ -1,3 +1,5 @@
+from contextlib import suppress
+from typing import Any
 from unittest.mock import patch
 
 import django.test
@@ -5,9 +7,11 @@ import httpx
 from django.contrib.auth.models import User
 from django.core.exceptions import ImproperlyConfigured
 from django.core.paginator import Paginator
-from django.db import connection
+from django.db import connection, transaction
 from django.test.utils import CaptureQueriesContext
+from django.utils import timezone
 
+from lanternist import InvalidError, NetworkError, View
 from lanternist.django import Search, application
 from lanternist.django._writes import Writes
 from lanternist.django.testing import TestCase
@@ -36,6 +40,35 @@ class SearchTest(TestCase):
         Product.objects.create(name="Other", seller=seller.pk + 1, published=False)
         self.client.force_login(seller)
         self.assertEqual([p.name for p in self.client.get("/products/").context["product_list"]], ["Own"])
+
+    def test_failed_reads_are_no_server_errors(self) -> None:
+        with self.assertLogs("django.request", "WARNING"):
+            self.assertEqual(self.client.get("/products/", {"q": "lamp " * 200}).status_code, 400)
+        with patch.object(View, "search", side_effect=NetworkError("refused")), self.assertLogs("lanternist", "ERROR"):
+            self.assertEqual(self.client.get("/products/").status_code, 503)
+
+    def test_searches_have_the_current_zone(self) -> None:
+        def zone_of(**options: Any) -> str | None:
+            with patch.object(httpx.Client, "send", autospec=True, side_effect=httpx.Client.send) as send:
+                with suppress(InvalidError):  # the view has no time
+                    self.lanternist.view("products").search(**options)
+            zone: str | None = send.call_args.args[1].url.params.get("zone")
+            return zone
+
+        with timezone.override("Asia/Kathmandu"):
+            self.assertEqual(zone_of(), "Asia/Kathmandu")
+            self.assertEqual(zone_of(zone="UTC"), "UTC")
+            self.assertIsNone(zone_of(group_by={"path": "at", "period": "day", "zone": "UTC"}))
+
+    def test_a_transaction_reads_only_what_is_committed(self) -> None:
+        products = self.lanternist.view("products")
+        Product.objects.create(name="Committed")
+        with transaction.atomic():
+            Product.objects.create(name="Open")
+            self.assertEqual(products.search()["total"], 1)
+        self.assertEqual(products.search()["total"], 2)
+        with self.assertRaisesRegex(TypeError, "values"):
+            Search(products, Product.objects.values("name"))
 
 
 class MiddlewareTest(TestCase):
