@@ -1,12 +1,11 @@
 package views
 
 import (
-	"reflect"
 	"regexp"
 	"slices"
 )
 
-// CEL concatenates only lists of one type. So two joins with equal fields get one type when an expression needs that.
+// CEL concatenates only lists of one type. So two joins with the same fields get one type when an expression needs that.
 
 var concatenation = regexp.MustCompile(`'_\+_' applied to '\(list\((document\(.+\))\), list\((document\(.+\))\)\)'`)
 
@@ -17,7 +16,10 @@ func (t *celTypes) unite(problem string) bool {
 		return false
 	}
 	a, b := t.objects[m[1]], t.objects[m[2]]
-	if a == nil || b == nil || a.typ == b.typ || !reflect.DeepEqual(a.describe(""), b.describe("")) {
+	if a == nil || b == nil || a.typ == b.typ {
+		return false
+	}
+	if _, ok := commonFields(slices.Concat(t.ofType(a), t.ofType(b)), ""); !ok {
 		return false
 	}
 	for _, o := range t.ofType(b) {
@@ -28,3 +30,16 @@ func (t *celTypes) unite(problem string) bool {
 
 // ofType returns an object, and those that have got its type.
 func (t *celTypes) ofType(o *object) []*object { return slices.Concat([]*object{o}, t.alike[o]) }
+
+// commonFields returns the fields that describe each of some objects, as in a union. It reports false if their names
+// differ, or if their types differ in more than the size.
+func commonFields(objects []*object, path string) (fields []Field, ok bool) {
+	ok = true
+	m := fieldMerger{first: map[string]string{}, fail: func(string, string) { ok = false }}
+	for _, o := range objects {
+		own := o.describe(path)
+		fields = m.merge(fields, own)
+		ok = ok && len(own) == len(fields) && len(own) == len(objects[0].describe(path))
+	}
+	return fields, ok
+}

@@ -169,7 +169,7 @@ func typeHint(message string) string {
 		return "; write dyn(…) around the value that is not null"
 	}
 	if concatenation.MatchString(message) {
-		return "; give both joins the same fields, with the same types and in the same order"
+		return "; give both joins the same fields, with the same kinds of types"
 	}
 	return ""
 }

@@ -84,20 +84,26 @@ func (v *View) DroppedColumn(path string) string {
 // droppedIn is DroppedColumn for a field of the object. checkDropped refuses such a column in a computed field.
 func (o *object) droppedIn(f *field, path string) (column string) {
 	below, isOnPath := strings.CutPrefix(path+".", f.name+".")
+	objects := f.elements
 	switch below = strings.TrimSuffix(below, "."); {
 	case !isOnPath:
 		return ""
 	case f.kind == columnField:
 		return o.droppedAt(f.slot)
+	case objects != nil:
 	case f.kind != joinField || f.join.hidden:
 		return ""
 	case f.join.value >= 0:
 		return f.join.target.droppedAt(f.join.value)
 	case f.join.key != nil:
-		below = "" // each path shows both fields
+		below, objects = "", []*object{f.join.target} // each path shows both fields
+	default:
+		objects = []*object{f.join.target}
 	}
-	for _, child := range f.join.target.fields {
-		column = cmp.Or(column, f.join.target.droppedIn(child, cmp.Or(below, child.name)))
+	for _, inner := range objects {
+		for _, child := range inner.fields {
+			column = cmp.Or(column, inner.droppedIn(child, cmp.Or(below, child.name)))
+		}
 	}
 	return column
 }

@@ -160,7 +160,9 @@ func (c *compiler) exprField(o *object, def *fieldDef) *field {
 	c.keepColumn(o, p)
 	f := &field{name: def.name.text, kind: exprField, as: def.as, program: p, typ: p.typ, computed: len(o.exprs)}
 	if def.as == "nested" && p.celType.Kind() == types.ListKind {
-		f.elements = c.env.objects[p.celType.Parameters()[0].TypeName()]
+		if joined := c.env.objects[p.celType.Parameters()[0].TypeName()]; joined != nil {
+			f.elements = c.env.ofType(joined)
+		}
 	}
 	o.exprs = append(o.exprs, f)
 	return f

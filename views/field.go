@@ -20,7 +20,7 @@ type field struct {
 	aggregate *aggregate // aggregateField
 	program   *program   // exprField
 	merge     *merge     // mergeField
-	elements  *object    // an exprField with as: nested whose value is a list of joined rows
+	elements  []*object  // an exprField with as: nested whose value is a list of the rows of these joins
 	computed  int        // exprField, or mergeField with a function of values: index into object.exprs
 }
 
@@ -76,7 +76,9 @@ func (o *object) describe(path string) []Field {
 		case mergeField:
 			d.Many = f.merge.many()
 		}
-		if inner := f.shownObject(); inner != nil {
+		if f.elements != nil {
+			d.Children, _ = commonFields(f.elements, d.Path) // unite has checked them
+		} else if inner := f.shownObject(); inner != nil {
 			d.Children = inner.describe(d.Path)
 		}
 		list = append(list, d)
@@ -91,8 +93,10 @@ func (f *field) shownObject() *object {
 		return f.join.target
 	case f.kind == mergeField && f.merge.result == wholeRow:
 		return f.merge.join.target
+	case f.elements != nil:
+		return f.elements[0]
 	}
-	return f.elements
+	return nil
 }
 
 // joinPath returns the path of a field in the object at path.

@@ -69,6 +69,17 @@ func TestWrongKeys(t *testing.T) {
 	}
 }
 
+func TestComputedNestedLists(t *testing.T) {
+	const joins = "a: {ITEMS, hidden: true, fields: {n: {column: qty}}}, b: {ITEMS, hidden: true, fields: {n: {cel: row.qty + 1}}}, "
+	v := compileView(t, orderView(joins+"x: {cel: doc.a + doc.b, as: nested}, y: {cel: '[1]', as: nested}")+"\nsearch: {}")
+	if f := fieldAt(v.Fields(), "x.n"); f == nil || f.Type.Name != "bigint" {
+		t.Errorf("the field of an integer and a bigint is %+v", f)
+	}
+	if warnings := v.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0].Text, `"y" has as: nested`) {
+		t.Errorf("the warnings are %v", warnings)
+	}
+}
+
 func TestKeyedObjectShowsItsColumns(t *testing.T) {
 	v, swapped := compileView(t, orderView("x: {ITEMS, key: qty, value: price}")), compileView(t, orderView("x: {ITEMS, key: price, value: qty, fields: [qty, price]}"))
 	if paths := v.FieldsOf(func(*row.Schema) []string { return []string{"price"} }); !slices.Contains(paths, "x") {

@@ -38,6 +38,10 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	if !gone.exclude(&q.Query) {
 		return nil, r.unavailable(reasonTenant)
 	}
+	q.Pin = slices.Clone(q.Pin)
+	for i, id := range q.Pin {
+		q.Pin[i] = r.view.Definition.StoredID(id)
+	}
 	box.Engine = sink.Documents.Search
 	var result *searchbox.Answer
 	q.Filters, err = r.withStoredForms(q.Filters)

@@ -31,6 +31,8 @@ func markLists(index *query.Index, fields []views.Field, inList bool) {
 			f.DateOnly = f.Kind == query.KindDate && class == row.Date
 			if f.HasKeys = described.Keyed; f.Double && class == row.Numeric && described.Type.Mod >= 4 {
 				f.Unit = math.Pow10(int(described.Type.Mod-4) & 0x7ff) // infinite for a negative scale
+			} else if f.Double && class == row.Money {
+				f.Unit = 100 // statsOf notices a currency with more digits
 			}
 			f.Lossy = f.Lossy || (f.Kind == query.KindNumber || f.Kind == query.KindDate) && slices.Contains(unboundedClasses, class)
 		}

@@ -89,7 +89,9 @@ func eachScalar[Path any](s *jsonscan.Scanner, at Path, below func(Path, []byte)
 func (s *Store) appendPathsAndKeys(dst, value []byte) []byte {
 	var keys [][]byte
 	eachScalar(new(jsonscan.New(value)), nil, func(path, name []byte) []byte { return slices.Concat(path, name) }, func(path, _ []byte) {
-		keys = append(keys, row.AppendJSONString(nil, bytes.TrimPrefix(path, []byte("."))))
+		if len(path) <= keywordIgnoreAbove { // or _ignored would name the companion
+			keys = append(keys, row.AppendJSONString(nil, bytes.TrimPrefix(path, []byte("."))))
+		}
 	})
 	return fmt.Appendf(s.appendPaths(dst, value), `{"`+numberPath+`":"`+keysMark+`","`+pathTexts+`":[%s]},`, bytes.Join(keys, []byte(",")))
 }

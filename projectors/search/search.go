@@ -43,7 +43,11 @@ func (s *Store) find(ctx context.Context, q query.Query) (*query.Result, error) 
 		if err != nil {
 			return nil, err
 		}
-		return owner.nextPage(ctx, p)
+		result, err := owner.nextPage(ctx, p)
+		if errors.Is(err, query.ErrNotReady) {
+			return nil, fmt.Errorf("%w: its generation was removed", query.ErrCursorExpired)
+		}
+		return result, err
 	}
 	for {
 		reader, moves, err := s.reader(ctx, s)

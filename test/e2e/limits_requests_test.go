@@ -33,7 +33,9 @@ func requestLimits() []limitRow {
 			inRequest(64, withItems(search+"filter=§", "id:1", "+")), inRequest(64, withItems(search+"filter=(§)", "id:#", "+|+"))),
 		probed("Levels of parentheses", "4", inRequest(4, withLevels(search+"filter=§", "(", "id:1", ")"))),
 		probed("Values of one condition", "1,024", inRequest(1024, withItems(search+"filter=id:§", "#", ","))),
-		probed("facets, stats and ranges", "16", inRequest(16, func(n int) string {
+		testedBy("Ids in pin", "100", "test/e2e.TestVariants"),
+		testedBy("Elements of one hit", "100", "test/e2e.TestVariants"),
+		probed("facets, stats, distinct and ranges", "16", inRequest(16, func(n int) string {
 			return search + "stats=id&ranges=price:1&facets=" + strings.Repeat("id,", max(n-19, 0)) + numberedList(min(n-2, 17), "f#", ",")
 		})),
 		probed("Bounds of one ranges", "64", inRequest(64, withItems(search+"ranges=id:§", "#", ","))),

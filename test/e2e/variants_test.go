@@ -21,7 +21,7 @@ import (
 // goodsSchema has products of two sellers. Some have no variants, no attributes, or a repeated key.
 const goodsSchema = `CREATE EXTENSION citext;
 CREATE TYPE grade AS ENUM ('low', 'fair', 'good');
-CREATE TABLE goods (id int PRIMARY KEY, seller text, name text, grade grade, buyer citext, maker uuid, total numeric(10, 2), at timestamptz, due date);
+CREATE TABLE goods (id int PRIMARY KEY, seller text, name text, grade grade, buyer citext, maker uuid, total numeric(10, 2), at timestamptz, due date, fee money DEFAULT 0.1);
 CREATE TABLE names (id int PRIMARY KEY, code text);
 CREATE TABLE facts (id serial PRIMARY KEY, good int, name int, value jsonb);
 CREATE TABLE variants (id serial PRIMARY KEY, good int, price numeric(8, 2), spare boolean);
@@ -48,6 +48,7 @@ fields:
   total:
   at:
   due:
+  fee:
   attrs: {many: facts, on: {good: id}, key: code, value: value, fields: {code: {one: names, on: {id: name}, value: code}}}
   variants:
     many: variants
@@ -319,10 +320,13 @@ func compareGoods(t *testing.T, cluster string) {
 	for range 25 {
 		in.compare(newGoodsSearch(random))
 	}
+	if a := in.search(&goodsSearch{}, "size=0&stats=fee"); a.String() != "150 0.1 0.1 15" {
+		t.Errorf("the statistics of money are %s", a.String())
+	}
 	for query, reason := range map[string]string{
 		"facets=grade&facets_by_value=due": "facets does not have", "only_matching=attrs": "is not a nested list", "distinct=variants.price": "is in a list",
 		"pin=1&pin=2&size=2": "fewer than size", "group_by=minute(due)": "without a time", "group_by=buyer&distinct=maker": "different spellings",
-		"page=1" + strings.Repeat("&pin=1", 101): "at most 100",
+		"page=1" + strings.Repeat("&pin=1", 101): "at most 100", "sort=attrs.*": "only in facets", "filter=attrs{colour:red}": "is one object",
 	} {
 		if a := in.send("", query); a.status != http.StatusUnprocessableEntity || !strings.Contains(string(a.body), reason) {
 			t.Errorf("%s: %d %s", query, a.status, a.body)
@@ -331,15 +335,41 @@ func compareGoods(t *testing.T, cluster string) {
 	database.Exec(`UPDATE goods SET name = 'lamp lamp', total = total + 1, buyer = id::text, at = at - interval '1 day' WHERE seller = 'bob'`,
 		`INSERT INTO names VALUES (5, 'secret')`, `INSERT INTO facts (good, name, value) SELECT id, 5, '"x"' FROM goods WHERE seller = 'bob'`,
 		`UPDATE marks SET key = 'secret' FROM variants v JOIN goods g ON g.id = good WHERE v.id = variant AND seller = 'bob'`)
-	var token string
-	if err := in.conn.QueryRow(t.Context(), "SELECT pg_current_wal_flush_lsn()::text").Scan(&token); err != nil {
-		t.Fatal(err)
-	}
+	written := in.afterWrites()
 	for query, before := range in.seen {
-		a := in.send("ada", query+"&wait=20s&after="+url.QueryEscape(token))
+		a := in.send("ada", query+written)
 		if after := variableMembers.ReplaceAllString(string(a.body), ""); after != before {
 			t.Errorf("%s has changed:\nbefore %s\nafter  %s", query, before, after)
 		}
 	}
+	if cluster != "none" {
+		in.checkElasticsearch()
+	}
 	d.stop()
+}
+
+// checkElasticsearch tries the limit of only_matching, and a cursor of a removed generation.
+func (in *goodsShop) checkElasticsearch() {
+	for _, step := range [][2]int{{100, http.StatusOK}, {1, http.StatusUnprocessableEntity}} {
+		in.database.Exec(fmt.Sprintf("INSERT INTO variants (good, price) SELECT 1, 999 FROM generate_series(1, %d)", step[0]))
+		if a := in.send("", "filter=variants.price:999&only_matching=variants"+in.afterWrites()); a.status != step[1] {
+			in.t.Errorf("after %d more elements: %d %s", step[0], a.status, a.body)
+		}
+	}
+	cursor := in.search(&goodsSearch{}, "size=1").Cursor
+	for _, args := range [][]string{{"rebuild", "goods"}, {"rebuild", "goods", "--retire"}} {
+		if code, _, stderr := in.run(args...); code != 0 {
+			in.t.Fatalf("%v: %s", args, stderr)
+		}
+	}
+	if a := in.send("", "cursor="+cursor); a.status != http.StatusGone {
+		in.t.Errorf("a cursor of a removed generation: %d %s", a.status, a.body)
+	}
+}
+
+// afterWrites returns the parameters that make a search reflect all commits.
+func (in *goodsShop) afterWrites() string {
+	var token string
+	check(in.t, in.conn.QueryRow(in.t.Context(), "SELECT pg_current_wal_flush_lsn()::text").Scan(&token))
+	return "&wait=20s&after=" + url.QueryEscape(token)
 }

@@ -116,6 +116,9 @@ const suggestBytesMax = 128
 
 // field returns the field with a path. For an unknown path, the error suggests a similar one.
 func (c *Catalog) field(path string) (*Field, error) {
+	if object := c.Fields[strings.TrimSuffix(path, allKeys)]; object != nil && object.HasKeys && object.Path != path {
+		return nil, fmt.Errorf("%q stands for all keys only in facets; name one key", path)
+	}
 	if f := c.Find(path); f != nil {
 		return f, nil
 	}

@@ -14,14 +14,19 @@ const allKeys = ".*"
 // planFacets finds the fields of the facets, and returns their problems.
 func (p *Plan) planFacets() (problems []string) {
 	for _, name := range p.Query.Facets {
-		f, err := p.Fields.documentField(name, "counted")
-		if err == nil && f.Keyed && name == f.Object+allKeys {
-			f.Keyed, f.Keys = false, true
-			if !p.Fields.Fields[f.Object].HasKeys {
-				err = fmt.Errorf("the keys of %q are not indexed, because it is no join with key and value; name each key", f.Object)
-			} else if !p.Fields.Numbers {
-				err = fmt.Errorf("the keys of %q are not indexed, because %s", f.Object, p.Fields.NumbersObstacle)
-			}
+		object, all := strings.CutSuffix(name, allKeys)
+		if !all || !slices.ContainsFunc(p.Fields.Open, func(open *Field) bool { return open.Path == object }) {
+			object, all = name, false
+		}
+		f, err := p.Fields.documentField(object, "counted")
+		switch {
+		case err != nil || !all:
+		case !f.HasKeys:
+			err = fmt.Errorf("the keys of %q are not indexed, because it is no join with key and value; name each key", object)
+		case !p.Fields.Numbers:
+			err = fmt.Errorf("the keys of %q are not indexed, because %s", object, p.Fields.NumbersObstacle)
+		default:
+			f = &Field{Path: name, Exact: name, Keys: true, Object: object, Nesting: f.Nesting, Origin: f.Origin}
 		}
 		if err != nil {
 			problems = append(problems, "facets: "+err.Error())

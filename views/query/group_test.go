@@ -76,7 +76,7 @@ func TestMistakesInGroups(t *testing.T) {
 		"v {a:1}":             "write v{…}",
 		"v{a:1 in{a:1}}":      "write v.in{…} beside them",
 		"v{a:1 in.a:1}":       "write it in v.in{…}, and not in v{…}",
-		"l{a:1}":              `add "l: {type: nested}" to search.mappings`,
+		"l{a:1}":              `add "as: nested"`,
 		"v{v.a:1}":            `no field "v.v.a"`,
 		"(wrong:1 | other:2)": `; filter: the view has no field "other"`,
 		"((((v{a:1}))))":      "more than 4 levels",

@@ -209,6 +209,9 @@ func (p *Plan) planGrouping() (problems []string) {
 	if len(p.Query.Distinct) > 0 && slices.ContainsFunc(g.KeyFields, (*Field).EqualsByKey) {
 		problems = append(problems, "distinct: a key of group_by has equal values with different spellings; add a field with one spelling to the view, and name that")
 	}
+	if g.Order.By == BySum && len(unfit) == 0 && stats[g.Order.Stat].Kind == KindDate {
+		problems = append(problems, "group_sort: times have no sum; use min or max")
+	}
 	g.StatFields = stats
 	return append(problems, unfit...)
 }

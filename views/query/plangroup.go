@@ -85,8 +85,10 @@ func (p *filterPlanner) leaf(f Filter, list string) (PlannedFilter, error) {
 		return planned, fmt.Errorf("%q: only a group has alternatives", f.Field)
 	case list != "" && len(planned.On.Nest) > len(list):
 		return planned, fmt.Errorf("%q belongs to the nested list %q: write it in %[2]s{…}, and not in %s{…}", f.Field, planned.On.Nest, list)
+	case list != "" && planned.On.Object == list:
+		return planned, fmt.Errorf("%q is one object, so it cannot have braces: write the whole path, as in %s", list, f.Field)
 	case list != "" && planned.On.Nest != list:
-		return planned, fmt.Errorf("%q is not a nested list, so it cannot have braces: add \"%[1]s: {type: nested}\" to search.mappings in the view", list)
+		return planned, fmt.Errorf("%q is not a nested list, so it cannot have braces: add \"as: nested\" to it in the view", list)
 	}
 	if planned.On.Kind == KindDate {
 		if planned.Periods, err = p.periods(planned.On, f.Values); err != nil {

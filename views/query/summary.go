@@ -52,7 +52,7 @@ func (q *Query) Summaries() int {
 func (p *Plan) planSummaries() (problems []string) {
 	q := &p.Query
 	if n := q.Summaries(); n > facetsMax {
-		return []string{fmt.Sprintf("facets, stats and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
+		return []string{fmt.Sprintf("facets, stats, distinct and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
 	}
 	if q.Grouping == nil {
 		p.Stats, problems = p.planStats(q.Stats)

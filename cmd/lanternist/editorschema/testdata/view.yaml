@@ -30,6 +30,8 @@ fields:
   a: {one: u, on: {id: a}, fields: [a], when: "true", where: "true"}
   b: {many: u, through: l, on: {a: id}, to: {id: b}, through_where: "true", value: a, order_by: a, limit: 3}
   c: {ancestors: u, on: {id: a}, parent: p, value: a}
+  d: {many: u, on: {a: id}, key: k, value: v}
+  e: {many: u, on: {a: id}, fields: [a], as: nested}
 ---
 view: a
 from: t

@@ -49,9 +49,9 @@ class SearchTest(TestCase):
 
     def test_searches_have_the_current_zone(self) -> None:
         def zone_of(**options: Any) -> str | None:
-            with patch.object(httpx.Client, "send", autospec=True, side_effect=httpx.Client.send) as send:
-                with suppress(InvalidError):  # the view has no time
-                    self.lanternist.view("products").search(**options)
+            watched = patch.object(httpx.Client, "send", autospec=True, side_effect=httpx.Client.send)
+            with watched as send, suppress(InvalidError):  # the view has no time
+                self.lanternist.view("products").search(**options)
             zone: str | None = send.call_args.args[1].url.params.get("zone")
             return zone
 
