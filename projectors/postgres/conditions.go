@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/big"
 	"net/netip"
@@ -52,7 +53,7 @@ func (c *condition) holds(s *statement) (string, error) {
 	case c.Op == query.In && column.As == asFlattened && column.Indexed:
 		list := []string{"false"}
 		for _, value := range c.possibleValues() {
-			list = append(list, fmt.Sprintf("t._packed @> pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(column.packedKey()), s.typed(value, column.Type)))
+			list = append(list, "t._packed @> "+column.containing(s, value))
 		}
 		return strings.Join(list, " OR "), nil
 	case column.Packed || column.Narrow:
@@ -63,6 +64,16 @@ func (c *condition) holds(s *statement) (string, error) {
 	}
 	from, value := column.each(s)
 	return c.compareAny(s, from, value)
+}
+
+// containing returns the smallest _packed in which the column has a value. For a text it is a constant, because Postgres
+// would call the function for each row.
+func (c *column) containing(s *statement, value string) string {
+	if c.Type != sqlText {
+		return fmt.Sprintf("pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(c.packedKey()), s.typed(value, c.Type))
+	}
+	object, _ := json.Marshal(valueLists{c.packedKey(): {value}}) // texts
+	return s.typed(string(object), "jsonb")
 }
 
 // compareAny returns the condition that one of several values meets the filter.

@@ -82,10 +82,11 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 }
 
 // sources returns the rows of the page, those of the total and the summaries, and the WITH clause that both need. The
-// matches of a text are read once, and then used by each part.
+// matches of a text, or of a filter on JSON, are read once, and then used by each part.
 func (q *request) sources(st *statement, c *Client, r *record) (with string, paged, summed matches, err error) {
 	base, err := q.matching(st, c, r, q.scored() && q.query.Typed != nil)
-	if err != nil || !q.scored() && q.fraction == 0 && (q.text == nil || !q.query.HasSummaries()) {
+	costly := q.text != nil || anyColumn(q.conditions, func(c *column) bool { return c.As == asFlattened })
+	if err != nil || !q.scored() && q.fraction == 0 && (!costly || !q.query.HasSummaries()) {
 		return "", base, base, err
 	}
 	m, used := matches{"m AS t", "true"}, strings.Join(q.used(), ", ")

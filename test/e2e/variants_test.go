@@ -305,7 +305,7 @@ func compareGoods(t *testing.T, cluster string) {
 	database.Exec(fmt.Sprintf("SELECT setseed(%f); %s", random.Float64(), goodsSchema))
 	in := &goodsShop{conn: database.Conn(t.Context()), ada: provider.Token(map[string]any{"sub": "ada"}), seen: map[string]string{}, installation: install(t, options{
 		database: database, search: cluster, tables: []string{"public.*"},
-		views: map[string][]byte{"goods": []byte(goodsView)},
+		views: map[string][]byte{"goods": []byte(goodsView + ifElse(cluster == "none", "postgres: {indexes: [attrs]}\n", ""))},
 		more: fmt.Sprintf("postgres: {url: \"${DATABASE_URL}\"}\naccess:\n  issuers: {shop: {issuer: %q, audience: %s, claims: {seller: jwt.sub}}}\n  limits: {rate: 10000, burst: 10000}\n",
 			provider.URL, jwttest.Audience),
 	})}
