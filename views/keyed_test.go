@@ -71,7 +71,7 @@ func TestWrongKeys(t *testing.T) {
 
 func TestComputedNestedLists(t *testing.T) {
 	const joins = "a: {ITEMS, hidden: true, fields: {n: {column: qty}}}, b: {ITEMS, hidden: true, fields: {n: {cel: row.qty + 1}}}, "
-	v := compileView(t, orderView(joins+"x: {cel: doc.a + doc.b, as: nested}, y: {cel: '[1]', as: nested}")+"\nsearch: {}")
+	v := compileView(t, orderView(joins+"x: {cel: doc.a + doc.b, as: nested}, y: {cel: '[1]', as: nested}"))
 	if f := fieldAt(v.Fields(), "x.n"); f == nil || f.Type.Name != "bigint" {
 		t.Errorf("the field of an integer and a bigint is %+v", f)
 	}

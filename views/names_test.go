@@ -168,8 +168,8 @@ func TestDroppedColumnAtAPath(t *testing.T) {
 func TestDroppedColumnBelowComputedFields(t *testing.T) {
 	const text = `from: o
 fields:
-  own: {many: o, on: {id: n}, hidden: true, fields: {n: , c: {column: a}}}
-  more: {many: o, on: {n: id}, hidden: true, fields: {n: , c: {column: b}}}
+  own: {many: o, on: {id: n}, hidden: true, fields: {n: , colour: {column: a}}}
+  more: {many: o, on: {n: id}, hidden: true, fields: {n: , colour: {column: b}}}
   both: {cel: doc.own + doc.more, as: nested}
   keyed: {many: o, on: {n: id}, key: n, value: b}`
 	m := newMigrations(t)
@@ -177,7 +177,7 @@ fields:
 	first := m.must(text, nil)
 	m.set(1, "public.o", "id n a -")
 	v := m.must(text, first)
-	for path, want := range map[string]string{"both.c": "public.o.b", "both.n": "", "keyed.red": "public.o.b"} {
+	for path, want := range map[string]string{"both.colour": "public.o.b", "both.n": "", "keyed.red": "public.o.b"} {
 		if got := v.DroppedColumn(path); got != want {
 			t.Errorf("%q: got %q, want %q", path, got, want)
 		}
