@@ -16,7 +16,7 @@ func dateBound(t time.Time) string {
 		return "9999-01-01 BC"
 	case t.Year() > 9_999_999:
 		return "9999999-12-31"
-	case t.Year() < 1:
+	case t.Year() < 0: // 0001-01-01 east of UTC begins in the year 0, and OpenSearch 3 reads no "BC"
 		return fmt.Sprintf("%04d%s BC", 1-t.Year(), t.Format(afterYear))
 	case t.Year() > 9999:
 		return fmt.Sprint(t.Year(), t.Format(afterYear))
