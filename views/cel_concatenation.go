@@ -36,10 +36,10 @@ func (t *celTypes) ofType(o *object) []*object { return slices.Concat([]*object{
 func commonFields(objects []*object, path string) (fields []Field, ok bool) {
 	ok = true
 	m := fieldMerger{first: map[string]string{}, fail: func(string, string) { ok = false }}
-	for _, o := range objects {
-		own := o.describe(path)
+	for i, o := range objects {
+		own, before := o.describe(path), len(fields)
 		fields = m.merge(fields, own)
-		ok = ok && len(own) == len(fields) && len(own) == len(objects[0].describe(path))
+		ok = ok && len(own) == len(fields) && (i == 0 || len(fields) == before)
 	}
 	return fields, ok
 }

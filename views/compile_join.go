@@ -81,7 +81,7 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 		}
 	}
 	if d.member.text != "" {
-		c.joinKey(j, d)
+		c.keyedFields(j, d)
 	}
 	c.joinFilters(j, d)
 }

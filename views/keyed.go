@@ -30,8 +30,8 @@ func (p *parser) keyedJoin(what string, key *yaml.Node, j *joinDef) {
 	}
 }
 
-// joinKey finds the fields of the key and the value, after the fields of a join are compiled.
-func (c *compiler) joinKey(j *join, d *joinDef) {
+// keyedFields finds the fields of the key and the value, after the fields of a join are compiled.
+func (c *compiler) keyedFields(j *join, d *joinDef) {
 	members := c.env.members[j.target]
 	j.key, j.member = members[d.key.text], members[d.member.text]
 	if j.key.isBroken() {

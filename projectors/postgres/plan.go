@@ -20,8 +20,8 @@ func (r *record) plan(asked query.Query, current *layout) (*request, error) {
 		return nil, err
 	}
 	q := &request{
-		plan: p, query: p.Normalized(), notes: p.Notes, countsAll: asked.ExactTotal,
-		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), bounds: p.Bounds, grouping: r.groupingOf(p),
+		plan: p, query: p.Normalized(), countsAll: asked.ExactTotal,
+		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges), grouping: r.groupingOf(p),
 	}
 	if p.Boost != nil {
 		q.boost = r.columnOf(p.Boost)

@@ -22,20 +22,18 @@ type request struct {
 	facets      []*column
 	stats       []*column
 	ranges      []*column
-	bounds      [][]query.Period // see query.Plan.Bounds
-	grouping    *grouping        // may be nil
-	place       *column          // of query.Near
-	boost       *column          // may be nil
-	sample      *sample          // nil if all matches are ranked
-	indexed     *match.Node      // the part of the text that the index is asked for; nil stands for all
-	scans       bool             // see scanning
-	frequencies frequencies      // see loadFrequencies
-	fraction    fraction         // in which the matches are looked for
-	estimate    *query.Result    // replaces the total, the facets and the ranges; may be nil
-	countsAll   bool             // the total does not stop at totalMax
-	marked      []column         // texts whose matches are highlighted
-	from        *cursor          // nil on the first page
-	notes       []string         // see query.Result.Notes
+	grouping    *grouping     // may be nil
+	place       *column       // of query.Near
+	boost       *column       // may be nil
+	sample      *sample       // nil if all matches are ranked
+	indexed     *match.Node   // the part of the text that the index is asked for; nil stands for all
+	scans       bool          // see scanning
+	frequencies frequencies   // see loadFrequencies
+	fraction    fraction      // in which the matches are looked for
+	estimate    *query.Result // replaces the total, the facets and the ranges; may be nil
+	countsAll   bool          // the total does not stop at totalMax
+	marked      []column      // texts whose matches are highlighted
+	from        *cursor       // nil on the first page
 }
 
 // totalMax is how far matches are counted unless the reader asks for the exact number.

@@ -26,7 +26,7 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 	}
 	for i, c := range q.ranges {
 		rows, from, value := rangeValues(st, c, base)
-		counts, err := rangeCounts(st, c, from, value, q.query.Ranges[i].Bounds, q.bounds[i])
+		counts, err := rangeCounts(st, c, from, value, q.query.Ranges[i].Bounds, q.plan.Bounds[i])
 		if err != nil {
 			return nil, fmt.Errorf("%w: ranges: %w", query.ErrBadQuery, err)
 		}
@@ -103,7 +103,7 @@ func rangeCounts(st *statement, c *column, from, value string, bounds []string, 
 
 // emptyResult returns a result that has each facet, statistic and list of ranges, but no values.
 func (q *request) emptyResult() *query.Result {
-	result := &query.Result{Hits: []query.Hit{}, Notes: q.notes}
+	result := &query.Result{Hits: []query.Hit{}, Notes: q.plan.Notes}
 	for _, name := range q.query.Facets {
 		result.Facets = append(result.Facets, query.Facet{Field: name, Buckets: []query.Bucket{}})
 	}

@@ -58,7 +58,10 @@ func (p *plan) matchingClause() object {
 
 // keepMatching removes the elements that matchingClause has not found from the hits of the answer.
 func (a *searchAnswer) keepMatching(p *plan, hits []query.Hit) error {
-	for i := 0; i < len(hits) && p.matchingClause() != nil; i++ {
+	if p.matchingClause() == nil {
+		return nil
+	}
+	for i := range hits {
 		found := a.Hits.Hits[i].Inner.Matching.Hits
 		if found.Total.Value > matchingMax {
 			return fmt.Errorf("%w: only_matching: Elasticsearch finds at most %d elements in a document; add a condition, or leave it out", query.ErrBadQuery, matchingMax)

@@ -74,6 +74,11 @@ func (c *Catalog) Find(path string) *Field {
 	return nil
 }
 
+// isOpen reports whether a path is that of a flattened object.
+func (c *Catalog) isOpen(path string) bool {
+	return slices.ContainsFunc(c.Open, func(f *Field) bool { return f.Path == path })
+}
+
 // Words lists the fields that q looks in.
 func (c *Catalog) Words() []string {
 	if c.Dynamic {

@@ -88,10 +88,13 @@ func (p *Plan) Selection(list string) *PlannedFilter {
 // checkOnlyMatching returns the problems of Query.OnlyMatching.
 func (p *Plan) checkOnlyMatching() []string {
 	list, known, inner := p.Query.OnlyMatching, false, false
+	if list == "" {
+		return nil
+	}
 	for _, f := range p.Fields.Fields {
 		known, inner = known || f.Nest == list, inner || f.Nest != "" && strings.HasPrefix(list, f.Nest+".")
 	}
-	if list != "" && (!known || inner) {
+	if !known || inner {
 		return []string{fmt.Sprintf("only_matching: %.64q is not a nested list, or is inside another one; name a list that has as: nested", list)}
 	}
 	return nil

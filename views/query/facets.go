@@ -15,7 +15,7 @@ const allKeys = ".*"
 func (p *Plan) planFacets() (problems []string) {
 	for _, name := range p.Query.Facets {
 		object, all := strings.CutSuffix(name, allKeys)
-		if !all || !slices.ContainsFunc(p.Fields.Open, func(open *Field) bool { return open.Path == object }) {
+		if !all || !p.Fields.isOpen(object) {
 			object, all = name, false
 		}
 		f, err := p.Fields.documentField(object, "counted")

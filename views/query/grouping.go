@@ -235,6 +235,6 @@ func (k GroupKey) check(f *Field, before []GroupKey) error {
 func (g *PlannedGrouping) NeedsAll() bool {
 	return slices.ContainsFunc(g.KeyFields, func(f *Field) bool {
 		c := f.comparer()
-		return f.EqualsByKey() || g.Order.By == ByKey && (f.Keyed || c != nil && c.Ordering() != "")
+		return c != nil && c.EqualsByKey() || g.Order.By == ByKey && (f.Keyed || c != nil && c.Ordering() != "")
 	})
 }

@@ -46,7 +46,6 @@ func (p *Plan) noteText(f *Field, reason string) {
 
 // compareNumbers sets PlannedFilter.Numbers if a filter compares a path with a number.
 func (p *Plan) compareNumbers(f *PlannedFilter) {
-	isOpen := func(open *Field) bool { return open.Path == f.On.Path }
 	switch {
 	case f.Op > Lte || !slices.ContainsFunc(f.Values, isNumber):
 	case f.On.Keyed && p.Fields.Numbers:
@@ -54,7 +53,7 @@ func (p *Plan) compareNumbers(f *PlannedFilter) {
 		f.Numbers.Values = slices.DeleteFunc(slices.Clone(f.Values), func(value string) bool { return !isNumber(value) })
 	case f.On.Keyed:
 		p.noteText(f.On, p.Fields.NumbersObstacle)
-	case f.Op != In && slices.ContainsFunc(p.Fields.Open, isOpen):
+	case f.Op != In && p.Fields.isOpen(f.On.Path):
 		p.noteText(f.On, "it is a whole object; name a path in it")
 	}
 }

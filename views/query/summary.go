@@ -96,7 +96,7 @@ func (p *Plan) planStats(names []string) (fields []*Field, problems []string) {
 		f, err := p.Fields.exactField(name, "counted")
 		switch {
 		case err != nil:
-		case f.Many || f.Keyed || f.Nest != "" || f.Path == IgnoredField || slices.ContainsFunc(p.Fields.Open, func(open *Field) bool { return open.Path == name }):
+		case f.Many || f.Keyed || f.Nest != "" || f.Path == IgnoredField || p.Fields.isOpen(name):
 			err = fmt.Errorf("%q is in a list or in JSON; name a field with one value, or count the values with facets", name)
 		case f.EqualsByKey() && f.SQL.NoKeys:
 			err = fmt.Errorf("%q has equal values with different spellings; remove its as: text from the view", name)

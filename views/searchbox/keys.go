@@ -26,8 +26,9 @@ func (b *Box) countKeys(ctx context.Context, r Request, answer *Answer) error {
 			each.ByValue = each.Facets
 		}
 		counted := *answer
-		if counted.Result = new(query.Result); len(each.forHits().Facets) > 0 {
-			found, err := b.widen(ctx, each.forHits(), answer)
+		counted.Result = new(query.Result)
+		if together := each.forHits(); len(together.Facets) > 0 {
+			found, err := b.widen(ctx, together, answer)
 			if err != nil {
 				return err
 			}
