@@ -29,11 +29,11 @@ type Query struct {
 	Within float64 // the greatest distance from Near, in metres; 0 is any
 	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
 
-	Pin          []string // ids of the documents that come first if they pass Filter, whatever the words are
-	OnlyMatching string   // a nested list of which hits have only the elements that Filter selects
+	Pin          []string // ids of the documents that come first; they must pass Filter, but need not match the text
+	OnlyMatching string   // names a nested list; the daemon removes the elements that Filter does not select from each hit
 
 	Facets          []string // fields whose most frequent values are counted; "attrs.*" stands for the keys of an object
-	FacetsByValue   []string // those of Facets that are ordered by their values, and not by their counts
+	FacetsByValue   []string // fields of Facets whose values are sorted by value, and not by count
 	Stats           []string // fields whose numbers or times are summarized
 	Distinct        []string // fields whose different values are counted
 	Ranges          []Bounds // fields whose documents are counted by range

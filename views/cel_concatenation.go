@@ -9,7 +9,7 @@ import (
 
 var concatenation = regexp.MustCompile(`'_\+_' applied to '\(list\((document\(.+\))\), list\((document\(.+\))\)\)'`)
 
-// unite gives the objects of two joins one type, if a problem is their concatenation. It reports whether it has.
+// unite gives two joins the same type if the checker has refused to concatenate them. It reports whether a type changed.
 func (t *celTypes) unite(problem string) bool {
 	m := concatenation.FindStringSubmatch(problem)
 	if m == nil {
@@ -28,11 +28,11 @@ func (t *celTypes) unite(problem string) bool {
 	return true
 }
 
-// ofType returns an object, and those that have got its type.
+// ofType returns an object, and the objects to which unite has given its type.
 func (t *celTypes) ofType(o *object) []*object { return slices.Concat([]*object{o}, t.alike[o]) }
 
-// commonFields returns the fields that describe each of some objects, as in a union. It reports false if their names
-// differ, or if their types differ in more than the size.
+// commonFields merges the fields of some objects, as a union does. It reports false if their names differ, or if their
+// types differ in more than the size.
 func commonFields(objects []*object, path string) (fields []Field, ok bool) {
 	ok = true
 	m := fieldMerger{first: map[string]string{}, fail: func(string, string) { ok = false }}

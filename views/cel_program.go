@@ -163,7 +163,7 @@ var (
 	undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
 )
 
-// typeHint returns how to give the results of a conditional, or two lists, one type. It returns "" for another problem.
+// typeHint returns the fix for a conditional or a concatenation whose operands have different types, or else "".
 func typeHint(message string) string {
 	if strings.Contains(message, "'_?_:_'") && strings.Contains(message, "null") {
 		return "; write dyn(…) around the value that is not null"

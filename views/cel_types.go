@@ -104,8 +104,8 @@ func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 	return t.Provider.FindStructFieldType(name, member)
 }
 
-// documentField reads a field of a document or of a joined object. The fields of an absent object are null. fields
-// has the field in each of the objects of one type.
+// documentField reads a field of a document or of a joined object. The fields of an absent object are null.
+// The objects share one type, and fields[i] is the field of objects[i].
 func documentField(objects []*object, fields []*field) *types.FieldType {
 	get := func(target any) (any, error) {
 		d, ok := target.(*documentValue)

@@ -25,7 +25,7 @@ func (c *compiler) comparedFields() {
 	eachLeaf(c.made.fields, func(f *Field) {
 		if f.As == "nested" && (c.made.search == nil || mappingsAt(c.made.search.Mappings, f.Path) == nil) {
 			c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: lineOf(c.def.fields, f.Path), Text: fmt.Sprintf(
-				"field %q has as: nested, but is no list of joined rows; remove that, or name the fields of its objects in search.mappings", f.Path)})
+				"field %q has as: nested, but is not a list of joined rows; remove that, or name the fields of its objects in search.mappings", f.Path)})
 		}
 		f.Rounded = isRounded(f.Type.Element(), c.made.indexedAs(f))
 		spec := c.made.specOf(f)

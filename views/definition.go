@@ -159,9 +159,9 @@ type joinDef struct {
 	on      []pairDef
 	to      []pairDef
 	fields  []*fieldDef
-	value   word // the one column whose values the list has, or ""
-	key     word // with member, the fields that make one object of the list; see keyed.go
-	member  word
+	value   word   // the one column whose values the list has, or ""
+	key     word   // names the field that has the key of each row, or ""; see keyed.go
+	member  word   // names the field that has its value
 	as      string // "nested", or ""
 	orderBy []orderDef
 	limit   int // 0 is none

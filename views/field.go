@@ -20,7 +20,7 @@ type field struct {
 	aggregate *aggregate // aggregateField
 	program   *program   // exprField
 	merge     *merge     // mergeField
-	elements  []*object  // an exprField with as: nested whose value is a list of the rows of these joins
+	elements  []*object  // exprField with as: nested: the joined objects that its list contains
 	computed  int        // exprField, or mergeField with a function of values: index into object.exprs
 }
 

@@ -13,7 +13,7 @@ import (
 // A many join with key and value is a list of objects with these two fields. Expressions and aggregates see that list.
 // Only the document has one object in its place.
 
-// keyedJoin checks a join that has a key. It makes key and value fields of the join, unless they are.
+// keyedJoin checks a join that has a key. If key or value names a column, it adds a field for that column.
 func (p *parser) keyedJoin(what string, key *yaml.Node, j *joinDef) {
 	switch {
 	case !j.many || j.ancestors:
@@ -42,8 +42,8 @@ func (c *compiler) keyedFields(j *join, d *joinDef) {
 	}
 }
 
-// appendKeyed appends the rows of a join as one object. Its keys are in the order of their first rows. A row without a key
-// is left out, and a key of several rows has a list.
+// appendKeyed appends the rows of a join as one object. It writes each key where its first row is, and skips
+// rows without a key. If several rows have a key, their values form a list.
 func (in *instance) appendKeyed(dst []byte, j *join, rows []instance) ([]byte, error) {
 	var keys []string
 	byKey := map[string][]*instance{}

@@ -73,7 +73,7 @@ type fieldStats struct {
 	Max      statistic `json:"max,omitzero"`
 	Sum      statistic `json:"sum,omitzero" doc:"Absent if it is too large for a double, as is avg."`
 	Avg      statistic `json:"avg,omitzero"`
-	Earliest string    `json:"earliest,omitempty" doc:"Of a date or a time, which has only count, earliest and latest. A time is in UTC."`
+	Earliest string    `json:"earliest,omitempty" doc:"For a date or a time, earliest and latest replace min, max, sum and avg. A time is in UTC."`
 	Latest   string    `json:"latest,omitempty"`
 	Rounded  bool      `json:"rounded,omitempty" doc:"The numbers were computed as doubles, so their last digits may be wrong. Otherwise min, max and sum are exact."`
 }

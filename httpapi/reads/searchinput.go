@@ -36,8 +36,8 @@ type searchInput struct {
 	Ranges      []string `query:"ranges,explode" format:"name" doc:"A number or a date, and ascending bounds between which documents are counted, as in total:0,50,200. May be repeated."`
 	Zone        string   `query:"zone" format:"name" doc:"The time zone of dates and times in filter and ranges, and of periods in group_by. None: the zone that group_by names, or UTC." example:"Europe/Berlin"`
 	IgnoreOwn   []string `query:"ignore_own_filter" format:"name" doc:"Fields of facets, stats or ranges that are counted without the filters on the same field, separated by commas."`
-	Pin         []string `query:"pin,explode" doc:"The id of a document that comes first if it passes filter and the access rules, whatever q or text is. May be repeated."`
-	Matching    string   `query:"only_matching" format:"name" doc:"A nested list of which documents have only the elements that filter selects." example:"variants"`
+	Pin         []string `query:"pin,explode" doc:"The id of a document that comes first. It must pass filter and the access rules, but need not match q or text. May be repeated."`
+	Matching    string   `query:"only_matching" format:"name" doc:"Names a nested list. Each document then has only those elements of the list that filter selects." example:"variants"`
 	Size        int      `query:"size" minimum:"0" default:"20" doc:"How many documents a page has. 0: only the total and the facets."`
 	Page        int      `query:"page" minimum:"1" doc:"The number of the page, within the first 10,000 documents. The answer has no cursor."`
 	Cursor      string   `query:"cursor" format:"cursor" maxLength:"131072" doc:"The cursor that the previous page returned. All other parameters except size, fields and facets must be the same as for that page."`

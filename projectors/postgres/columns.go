@@ -60,7 +60,7 @@ type column struct {
 	// HasKeys is views.Field.Keyed.
 	HasKeys bool `json:"has_keys,omitempty"`
 
-	// keys and distinct are set in a copy of the column, and are those of query.Field.
+	// columnOf sets keys and distinct in a copy of the column; see query.Field.Keys and query.Field.Distinct.
 	keys, distinct bool
 	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
 	selection *selection

@@ -66,8 +66,8 @@ func (c *condition) holds(s *statement) (string, error) {
 	return c.compareAny(s, from, value)
 }
 
-// containing returns the smallest _packed in which the column has a value. For a text it is a constant, because Postgres
-// would call the function for each row.
+// containing returns the object that _packed contains if the column has a value. It encodes a text itself, because
+// Postgres would call jsonb_build_object for each row.
 func (c *column) containing(s *statement, value string) string {
 	if c.Type != sqlText {
 		return fmt.Sprintf("pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(c.packedKey()), s.typed(value, c.Type))

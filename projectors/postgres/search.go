@@ -75,7 +75,7 @@ func (d Searcher) search(ctx context.Context, asked query.Query) (result *query.
 		if result, err = q.answer(ctx, d.store.client, r); refusesData(err) {
 			return q.refused(err)
 		}
-		if err == nil && asked.Nearest == nil && asked.Step() != typed.AnyWord { // their hits have no documents
+		if err == nil && asked.Nearest == nil && asked.Step() != typed.AnyWord { // these two return only ids and scores
 			q.plan.DescribeFacets(result)
 			err = q.keepMatching(ctx, d.store.client, r, result.Hits)
 		}

@@ -39,7 +39,7 @@ func (q *request) selectElements(r *record, p *query.Plan) error {
 			continue
 		}
 		c := **at
-		if c.Nest == "" || p.Selection(c.Nest) == nil && !slices.Contains(q.stats, *at) { // a column has each value once
+		if c.Nest == "" || p.Selection(c.Nest) == nil && !slices.Contains(q.stats, *at) { // statistics need the elements, because a column drops repeated values
 			continue
 		}
 		if byList[c.Nest] == nil {

@@ -39,7 +39,7 @@ func (p *plan) addAggregations(body object) {
 	body["aggs"] = all
 }
 
-// Up to so many different values, their estimate is almost always exact. Each count needs about 8 bytes for each.
+// The engine almost always counts different values exactly up to these numbers. It needs about 8 bytes for each value.
 const (
 	distinctExactMax        = 40_000
 	distinctExactMaxInGroup = 3000

@@ -20,7 +20,8 @@ func newCatalog(props properties, dynamic bool) *query.Catalog {
 	return query.NewCatalog(index)
 }
 
-// markLists sets what a mapping does not tell of a query.Field. inList reports that the fields belong to an object in a list.
+// markLists sets Field.Many, DateOnly, Lossy, HasKeys and Unit, which a mapping does not have. inList reports that the
+// fields belong to an object in a list.
 func markLists(index *query.Index, fields []views.Field, inList bool) {
 	for i := range fields {
 		described := &fields[i]

@@ -22,7 +22,7 @@ func (p *plan) ofSelected(f *query.Field, aggregation object) object {
 	return p.ofElements(f.Nest, "inner", object{"inner": aggregation})
 }
 
-// ofElements applies aggregations to the selected elements of a list, or to all. name is that of the step between.
+// ofElements applies aggregations to the selected elements of a list, or to all. name names the filter that selects them.
 func (p *plan) ofElements(list, name string, aggs object) object {
 	selected := object{"match_all": object{}}
 	if braces := p.Selection(list); braces != nil {

@@ -22,7 +22,7 @@ func (p *Plan) planFacets() (problems []string) {
 		switch {
 		case err != nil || !all:
 		case !f.HasKeys:
-			err = fmt.Errorf("the keys of %q are not indexed, because it is no join with key and value; name each key", object)
+			err = fmt.Errorf("the keys of %q are not indexed, because it is not a join with key and value; name each key", object)
 		case !p.Fields.Numbers:
 			err = fmt.Errorf("the keys of %q are not indexed, because %s", object, p.Fields.NumbersObstacle)
 		default:
@@ -36,7 +36,7 @@ func (p *Plan) planFacets() (problems []string) {
 	return problems
 }
 
-// DescribeFacets sets what the facets of a result take from their fields.
+// DescribeFacets marks the facets of a result that list keys, and those that Facet.Sort must order by value.
 func (p *Plan) DescribeFacets(r *Result) {
 	for i := range r.Facets {
 		if r.Facets[i].Keys = p.Facets[i].Keys; slices.Contains(p.Query.ByValue, r.Facets[i].Field) {

@@ -52,7 +52,7 @@ const (
 // Hour is the longest period that begins at a time, and not on a date.
 const Hour = "hour"
 
-// Minutes returns the length of a period that is shorter than an hour, or 0. These begin at the same moments in all zones.
+// Minutes returns the length of a period that is shorter than an hour, or 0. Such a period does not depend on the zone.
 func (k GroupKey) Minutes() int { return minutes[k.Period] }
 
 // IsDate reports whether the key is a period that begins on a date.

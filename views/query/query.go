@@ -50,9 +50,11 @@ type Query struct {
 
 	// Stats are numbers or times that are summed over everything that matches. They count as facets.
 	Stats []string
-	// Distinct has the fields whose different values are counted, with Grouping in each group. They count as facets.
+	// Distinct names the fields whose different values are counted. With Grouping, they are counted in each group.
+	// They count as facets.
 	Distinct []string
-	// OnlyMatching is a nested list of which hits have only the elements of Plan.Selection. Default: none.
+	// OnlyMatching names a nested list. The engine removes the elements that do not meet Plan.Selection from each hit.
+	// Default: none.
 	OnlyMatching string
 	// Ranges count the matching documents between bounds. They count as facets.
 	Ranges []Ranges

@@ -20,8 +20,8 @@ type Stats struct {
 
 	// Digits has the same numbers as exact decimals. They are "" if Count is 0, and if the engine computes with doubles.
 	Digits struct{ Min, Max, Sum string }
-	// Rounded reports that the numbers may differ from the exact ones in their last digits, or with Distinct that Count is
-	// an estimate.
+	// Rounded reports that the numbers may differ from the exact ones in their last digits. If Distinct is set, it
+	// reports that Count is an estimate.
 	Rounded bool
 }
 

@@ -42,8 +42,8 @@ func (b *Box) countKeys(ctx context.Context, r Request, answer *Answer) error {
 	return nil
 }
 
-// pathsOf returns the paths that get a facet: at most fieldsMax, and none that the request counts anyway. Those in the
-// filters are left out last.
+// pathsOf returns up to fieldsMax paths that get a facet. It prefers the paths that the filters name, and skips those
+// that are in r.Facets already.
 func (r Request) pathsOf(keys *query.Facet) []string {
 	var chosen []string
 	for _, f := range query.Leaves(r.Filters...) {

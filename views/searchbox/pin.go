@@ -11,11 +11,11 @@ import (
 // pinsMax is how many ids Request.Pin may have.
 const pinsMax = 100
 
-// withPins answers a request whose hits begin with some documents. One search finds those that pass the filters,
-// and another the other hits. A third computes the summaries, on which pins have no effect.
+// withPins answers a request that has pins. One search finds the pinned documents that pass the filters, and a second
+// finds the other hits. A third computes the summaries, on which pins have no effect.
 func (b *Box) withPins(ctx context.Context, r Request) (*Answer, error) {
 	begins := !r.NoHits && r.Cursor == ""
-	if len(r.Pin) > pinsMax || begins && !r.Numbered && !r.SinglePage && len(r.Pin) >= r.Size { // a cursor continues after another hit
+	if len(r.Pin) > pinsMax || begins && !r.Numbered && !r.SinglePage && len(r.Pin) >= r.Size { // the cursor needs a hit that is not pinned
 		return nil, fmt.Errorf("%w: pin has %d ids; it may have at most %d, and without page fewer than size", query.ErrBadQuery, len(r.Pin), pinsMax)
 	}
 	pins, err := b.Engine(ctx, query.Query{

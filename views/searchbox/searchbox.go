@@ -37,7 +37,7 @@ type Request struct {
 	Share float64
 	// IgnoreOwnFilter has the fields whose facets, statistics and ranges do not apply the filters on the same field.
 	IgnoreOwnFilter []string
-	// Pin has the ids of the documents that come first if they pass the filters, whatever the text is.
+	// Pin has the ids of the documents that come first. They must pass the filters, but need not match the text.
 	Pin []string
 }
 
@@ -109,7 +109,7 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 	return answer, nil
 }
 
-// complete adds the summaries that need further searches to the answer to forHits, and orders the values of its facets.
+// complete runs the further searches that the summaries of an answer need, and then sorts each facet.
 func (b *Box) complete(ctx context.Context, r Request, answer *Answer) error {
 	err := b.ignoreOwnFilters(ctx, r, answer)
 	if err == nil && r.Approximate {

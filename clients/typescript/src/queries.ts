@@ -119,9 +119,9 @@ export interface SearchQuery<S> {
   within?: number | string | undefined;
   /** Paths, with "-" for descending order. "_score" is relevance, and "_distance" the distance from near. */
   sort?: readonly (ExactPath<S> | `-${ExactPath<S>}` | "_score" | "_distance")[] | undefined;
-  /** The ids of documents that come first if they pass filter, whatever the words are. */
+  /** The ids of documents that come first. They must pass filter, but need not match q or text. */
   pin?: readonly Id[] | undefined;
-  /** A nested list of which documents have only the elements that filter selects. */
+  /** Names a nested list. Each document then has only those elements of the list that filter selects. */
   onlyMatching?: string | undefined;
   /** Paths whose most frequent values are counted. "attrs.*" counts the keys of a join with key and value, and adds a facet for each. */
   facets?: readonly ExactPath<S>[] | undefined;

@@ -133,7 +133,7 @@ class AsyncView[
         return follow(self._caller, self._spec, options)
 
     def _with_zone(self, options: Mapping[str, Any]) -> dict[str, str | list[str]]:
-        """Return the parameters of a search. It gets the session's zone, unless it or one of its periods has one."""
+        """Return the parameters of a search. Add the session's zone, unless the options name a zone."""
         query = parameters(options)
         if self._caller.zone is not None and not names_zone(options.get("group_by")):
             query.setdefault("zone", self._caller.zone())

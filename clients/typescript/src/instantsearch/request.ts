@@ -18,7 +18,7 @@ export interface ViewOptions<S = AnyPaths> {
   facets?: readonly ExactPath<S>[] | undefined;
   /** Returns the ids of the documents that come first for a text, if they pass the filters. */
   pin?: ((text: string) => readonly Id[]) | undefined;
-  /** A nested list of which hits have only the elements that the filters select. */
+  /** Names a nested list. Each hit then has only those elements of the list that the filters select. */
   onlyMatching?: string | undefined;
   /** Count beyond 10,000 matches. Default: true. */
   exactTotal?: boolean | undefined;
