@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -176,9 +177,21 @@ func periodOf(st *statement, k query.GroupKey, value string) string {
 	case k.Zone == "":
 		return fmt.Sprintf("pg_catalog.date_trunc(%s, %s::timestamp)", literal(k.Period), value)
 	case k.Period == query.Hour:
-		return fmt.Sprintf("pg_catalog.date_trunc('hour', %s::timestamptz, %s)::timestamp", value, st.arg(k.Zone))
+		return fmt.Sprintf("pg_catalog.date_trunc('hour', %s::timestamptz, %s)::timestamp", value, st.arg(presentZone(k.Zone)))
 	}
-	return fmt.Sprintf("pg_catalog.date_trunc(%s, %s::timestamptz AT TIME ZONE %s)", literal(k.Period), value, st.arg(k.Zone))
+	return fmt.Sprintf("pg_catalog.date_trunc(%s, %s::timestamptz AT TIME ZONE %s)", literal(k.Period), value, st.arg(presentZone(k.Zone)))
+}
+
+// presentZone returns the present name of a zone that browsers report by a former one. Many servers lack the former names.
+func presentZone(name string) string { return cmp.Or(renamedZones[name], name) }
+
+var renamedZones = map[string]string{
+	"Africa/Asmera": "Africa/Asmara", "America/Buenos_Aires": "America/Argentina/Buenos_Aires", "America/Catamarca": "America/Argentina/Catamarca",
+	"America/Coral_Harbour": "America/Atikokan", "America/Cordoba": "America/Argentina/Cordoba", "America/Godthab": "America/Nuuk",
+	"America/Indianapolis": "America/Indiana/Indianapolis", "America/Jujuy": "America/Argentina/Jujuy", "Asia/Calcutta": "Asia/Kolkata",
+	"America/Louisville": "America/Kentucky/Louisville", "America/Mendoza": "America/Argentina/Mendoza", "Asia/Katmandu": "Asia/Kathmandu",
+	"Asia/Rangoon": "Asia/Yangon", "Asia/Saigon": "Asia/Ho_Chi_Minh", "Atlantic/Faeroe": "Atlantic/Faroe", "Europe/Kiev": "Europe/Kyiv",
+	"Pacific/Enderbury": "Pacific/Kanton", "Pacific/Ponape": "Pacific/Pohnpei", "Pacific/Truk": "Pacific/Chuuk",
 }
 
 func keyType(c *column, k query.GroupKey) string {

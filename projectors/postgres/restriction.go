@@ -62,7 +62,7 @@ func (q *request) notIndexed(row *searchRow) []string {
 // restricted reader does not get the server's text, which could quote another row.
 func (q *request) refused(err error) error {
 	if q.query.Restriction != nil {
-		return fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", query.ErrBadQuery)
+		return fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor, or a time zone", query.ErrBadQuery)
 	}
 	return fmt.Errorf("%w: postgres refused a value: %w", query.ErrBadQuery, err)
 }

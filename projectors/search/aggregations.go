@@ -117,7 +117,7 @@ func (a *searchAnswer) readSummaries(p *plan, r *query.Result) (err error) {
 		r.Ranges = append(r.Ranges, query.RangeCounts{Ranges: asked, Counts: counts})
 	}
 	if p.Grouping != nil {
-		r.Grouped, err = p.grouping().read(a.Facets)
+		r.Grouped, err = p.grouping().read(a.Facets, a.Shards.Total)
 	}
 	return err
 }

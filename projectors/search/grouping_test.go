@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -48,6 +49,11 @@ const salesDocuments = `SELECT id::text, (to_jsonb(s) || jsonb_build_object('ite
 
 func salesView(t *testing.T) *views.View {
 	t.Helper()
+	return salesViewIn(t, 3)
+}
+
+func salesViewIn(t *testing.T, shards int) *views.View {
+	t.Helper()
 	column := sinktest.Column
 	of := func(name string, typ row.Type) row.Column { return row.Column{Name: name, Type: typ} }
 	list := func(c row.Column) row.Column {
@@ -59,7 +65,7 @@ view: sales
 from: public.sales
 fields: {id: , country: , name: , mail: , priority: , paid: , votes: , total: , host: {as: ip}, sold_at: , seen_at: , due: , visits: , tags: , sizes: ,
   data: {as: flattened}, items: {many: public.items, on: {sale_id: id}, fields: {sku: , qty: , amount: , sent_at: }}}
-search: {settings: {number_of_shards: 3}, mappings: {items: {type: nested}}}
+search: {settings: {number_of_shards: `+strconv.Itoa(shards)+`}, mappings: {items: {type: nested}}}
 `, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "sales", Key: []int{0}, Identity: 'd', Columns: []row.Column{
 		id, column("country", "text", row.String), of("name", row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en", ICU: true}}),
 		column("mail", "public.citext", row.String), of("priority", row.Type{Name: "public.priority", Class: row.Enum, Labels: "low\x00high\x00urgent\x00"}),
@@ -364,6 +370,34 @@ func TestManyGroups(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Seven years of 40 tags are more buckets than the engine accepts in levels, and more days than a shard returns as its best.
+func TestGroupsOfManyYearsInOneShard(t *testing.T) {
+	var tags []string
+	for i := range 40 {
+		tags = append(tags, fmt.Sprintf(`"shop %02d"`, i))
+	}
+	var docs []idAndBody
+	for i := range 2500 {
+		day := time.Date(2019, time.January, 1+i, 12, 0, 0, 0, time.UTC).Format(time.RFC3339)
+		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"votes":%[1]d,"sold_at":%q,"tags":[%s]}`, i, day, strings.Join(tags, ","))})
+	}
+	view := salesViewIn(t, 1)
+	engine := engineOf(open)(t, view)
+	publish(t, engine, view, docs)
+	for _, c := range []struct{ keys, order, want string }{
+		{"tags,day(sold_at)", "key", `["shop 00" "2019-01-01"]`},
+		{"id", "-sum(votes)", "[2499]"},
+	} {
+		result, err := searchGroups(t, engine, &groupRequest{keys: []string{c.keys}, order: c.order, size: 1})
+		if err != nil {
+			t.Fatalf("%s: %v", c.keys, err)
+		}
+		if got := fmt.Sprintf("%s", result.Groups[0].Key); got != c.want || result.Approximate {
+			t.Errorf("%s: %s, approximate %t; want %s", c.keys, got, result.Approximate, c.want)
+		}
 	}
 }
 

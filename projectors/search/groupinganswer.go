@@ -63,19 +63,19 @@ func (n groupNode) number(name string) float64 {
 // groupReader collects the groups of an answer.
 type groupReader struct {
 	*grouping
-	key         []json.RawMessage // of the bucket that is being read
-	rows        []query.GroupRow
-	approximate bool
-	err         error
+	key     []json.RawMessage // of the bucket that is being read
+	rows    []query.GroupRow
+	leftOut bool // a shard has returned only its best groups, which may not be the best of all shards
+	err     error
 }
 
-// read returns the groups of an answer.
-func (g *grouping) read(answer aggregations) (*query.Grouped, error) {
+// read returns the groups of an answer from a number of shards.
+func (g *grouping) read(answer aggregations, shards int) (*query.Grouped, error) {
 	root := answer[groupsName].tree
 	if root == nil {
 		return nil, errors.New("search answer has no groups")
 	}
-	r := groupReader{grouping: g, key: make([]json.RawMessage, len(g.Keys)), approximate: answer[ignoredName].Documents > 0}
+	r := groupReader{grouping: g, key: make([]json.RawMessage, len(g.Keys))}
 	if len(g.composite) == 0 {
 		r.walk(root, g.levels, false)
 	}
@@ -90,7 +90,7 @@ func (g *grouping) read(answer aggregations) (*query.Grouped, error) {
 	}
 	grouped, err := g.Collect(r.rows, g.all && g.few == 0)
 	if err == nil {
-		grouped.Approximate = r.approximate
+		grouped.Approximate = answer[ignoredName].Documents > 0 || r.leftOut && shards > 1
 	}
 	return grouped, err
 }
@@ -106,7 +106,7 @@ func (r *groupReader) buckets(aggregation groupNode) (list []groupNode) {
 	if r.err != nil {
 		return nil
 	}
-	r.approximate = r.approximate || r.best && aggregation.number("doc_count_error_upper_bound") != 0
+	r.leftOut = r.leftOut || r.best && aggregation.number("doc_count_error_upper_bound") != 0
 	for _, bucket := range buckets {
 		node, _ := bucket.(map[string]any)
 		list = append(list, node)

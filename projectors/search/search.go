@@ -19,7 +19,10 @@ import (
 // where these apply; others are classified like those of writes, or are a *sink.OpenError.
 func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result, err error) {
 	search := func() error {
-		if result, err = s.find(ctx, q); errors.Is(err, errManyValues) {
+		result, err = s.find(ctx, q)
+		// The engine may refuse the levels of a few values, if they span more years than fewValues expects.
+		tooMany := errors.Is(err, query.ErrTooManyGroups) && q.Grouping != nil && len(q.Grouping.Keys) > 1 && q.Cursor == ""
+		if tooMany || errors.Is(err, errManyValues) {
 			q.Grouping = new(*q.Grouping)
 			q.Grouping.ManyValues = true
 			result, err = s.find(ctx, q)
