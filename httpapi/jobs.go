@@ -43,6 +43,8 @@ type jobPlan struct {
 	unit    string
 	// detail is state that only this kind of job has, or nil. It is replaced as a whole, never changed.
 	detail any
+	// phase returns what the running job does now. It is nil for a job without phases.
+	phase func(detail any) string
 	// run does the work. If it returns an error, the job has failed.
 	run func(ctx context.Context, j *job) error
 }
@@ -60,7 +62,7 @@ func (r *jobs) start(plan jobPlan) (*job, bool) {
 		}
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
-	j := &job{cancel: cancel, ended: make(chan struct{}), detail: plan.detail, state: wire.Job{
+	j := &job{cancel: cancel, ended: make(chan struct{}), phase: plan.phase, detail: plan.detail, state: wire.Job{
 		Kind: plan.kind, Subject: plan.subject, Unit: plan.unit, State: wire.JobRunning, Started: time.Now().UTC(),
 	}}
 	r.last[jobName{plan.kind, plan.subject}] = j
@@ -147,6 +149,7 @@ func (r *jobs) stop() {
 type job struct {
 	cancel context.CancelCauseFunc // ends the job early
 	ended  chan struct{}           // closed when it has ended
+	phase  func(detail any) string // see jobPlan
 
 	mu     sync.Mutex
 	meter  output.Meter
@@ -200,7 +203,10 @@ func (j *job) finish(err error) {
 
 // status returns the state and progress of the job.
 func (j *job) status() wire.Job {
-	status, _ := j.snapshot()
+	status, detail := j.snapshot()
+	if j.phase != nil && status.State == wire.JobRunning {
+		status.Phase = j.phase(detail)
+	}
 	return status
 }
 

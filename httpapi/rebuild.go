@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -159,6 +161,7 @@ func (c change) plan(view string, targets map[string]reads.Projector, allowMissi
 	}
 	return jobPlan{
 		kind: string(c), subject: view, besides: []string{string(changeRebuild), string(changeRollback), string(changeRetire)}, unit: c.unit(), detail: sinks,
+		phase: func(any) string { return earliestStep(targets) },
 		run: func(ctx context.Context, j *job) error {
 			if allowMissing {
 				ctx = projectors.AllowMissing(ctx)
@@ -185,7 +188,18 @@ func (c change) plan(view string, targets map[string]reads.Projector, allowMissi
 	}
 }
 
-// progressIn sets the progress in one sink, and with it that of the job.
+// earliestStep returns the step of the sink that has come least far, or "" if none has a change in progress.
+func earliestStep(targets map[string]reads.Projector) string {
+	earliest, place := "", math.MaxInt
+	for _, p := range targets {
+		if b := p.Status().Build; b != nil && slices.Index(b.Kind.Steps(), b.Step) < place {
+			earliest, place = string(b.Step), slices.Index(b.Kind.Steps(), b.Step)
+		}
+	}
+	return earliest
+}
+
+// progressIn sets the progress in one sink. The job has the mean of all sinks, so that it counts each document once.
 func (j *job) progressIn(sink string, done, total int64) {
 	j.changeIn(sink, func(state *sinkRebuild) { state.Done, state.Total = done, total })
 }
@@ -212,8 +226,9 @@ func (j *job) changeIn(sink string, edit func(*sinkRebuild)) {
 		edit(&state)
 		sinks[sink] = state
 		for _, s := range sinks {
-			done, total = done+s.Done, total+s.Total
+			done, total = done+s.Done, max(total, s.Total)
 		}
+		done /= int64(len(sinks))
 		return sinks
 	})
 	j.progress(done, total)

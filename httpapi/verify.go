@@ -107,6 +107,7 @@ func verifyState(j *job) wire.VerifyBody {
 func (s *viewRoutes) verifyPlan(view string, o verify.Options) jobPlan {
 	return jobPlan{
 		kind: kindVerify, subject: view, unit: "documents", detail: verifyDetail{},
+		phase: func(detail any) string { return string(detail.(verifyDetail).progress.Phase) },
 		run: func(ctx context.Context, j *job) error {
 			result, err := s.verify(ctx, view, o, func(p verify.Progress) {
 				j.change(func(any) any { return verifyDetail{progress: p} })

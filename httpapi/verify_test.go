@@ -46,6 +46,9 @@ func TestVerify(t *testing.T) {
 	if body := into[wire.VerifyBody](t, w.get(path).want(t, 200)); body.State != wire.JobRunning || body.Progress.Total != 9 || body.Result != nil {
 		t.Errorf("running: %+v", body)
 	}
+	if jobs := into[jobsBody](t, w.get("/v1/jobs").want(t, 200)).Jobs; jobs[len(jobs)-1].Phase != "comparing" {
+		t.Errorf("the jobs lack the phase: %+v", jobs)
+	}
 	go1 <- nil
 	if body := w.verified(path); body.State != wire.JobDone || body.Result == nil || body.Finished.IsZero() {
 		t.Errorf("done: %+v", body)

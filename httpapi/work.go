@@ -88,7 +88,8 @@ func (w *watch) look(s *Server) {
 	for _, p := range s.views.Projectors() {
 		status := p.Status()
 		if b := status.Build; b != nil && b.Step != projectors.StepWaiting && !s.jobs.changing(status.View) {
-			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
+			name := w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)
+			now[name], w.seen[name].job.Phase = true, string(b.Step)
 		}
 	}
 	var runs []consumers.RunStatus
@@ -137,7 +138,7 @@ func (w *watch) see(kind, subject, unit string, done, total int64) jobName {
 
 // end marks the work as ended. The status of its projector or of the load shows whether it succeeded.
 func (o *watched) end() {
-	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting = wire.JobDone, time.Now().UTC(), nil, ""
+	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting, o.job.Phase = wire.JobDone, time.Now().UTC(), nil, "", ""
 }
 
 func (w *watch) list() []wire.Job {

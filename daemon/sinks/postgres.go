@@ -68,10 +68,10 @@ func (s *postgresSink) Held(store sink.Store, _ *views.View) func(context.Contex
 func (s *postgresSink) Serve(view *reads.View, def projectors.Definition, p Projector, _ cache.Compose) {
 	store := def.Store.(*postgres.Store)
 	store.Guard(p.Admit)
-	view.Postgres = p
+	view.Postgres, view.PostgresDocuments = p, store.Documents()
 	if view.Cache == nil && def.View.Cache() != nil {
 		view.Definition = def.View
-		view.Cache = &reads.CacheSink{Documents: store.Documents(), Projector: p}
+		view.Cache = &reads.CacheSink{Documents: view.PostgresDocuments, Projector: p}
 	}
 	if view.Search == nil && (def.View.Search() != nil || def.View.Postgres() != nil) {
 		view.Search = &reads.SearchSink{Documents: store.Searcher(), Projector: p}

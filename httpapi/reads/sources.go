@@ -104,6 +104,9 @@ func (s *sourceRoutes) getSources(ctx context.Context, in *sourcesInput) (*sourc
 	if v.Search != nil && (v.Cache == nil || v.Cache.Projector != v.Search.Projector) {
 		body.Sinks = append(body.Sinks, s.compare(ctx, &View{Search: v.Search}, in.ID, &body))
 	}
+	if len(body.Sinks) < len(v.Projectors()) {
+		body.Sinks = append(body.Sinks, s.compare(ctx, &View{Cache: &CacheSink{v.PostgresDocuments, v.Postgres}}, in.ID, &body))
+	}
 	return &sourcesOutput{Body: body}, nil
 }
 

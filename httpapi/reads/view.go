@@ -21,6 +21,8 @@ type View struct {
 	// Postgres is the projector that writes the view into a Postgres database; nil when it does not go there. Cache and
 	// Search may be read from there, too, and then have the same projector.
 	Postgres Projector
+	// PostgresDocuments reads what that projector has written, also if other sinks serve all reads.
+	PostgresDocuments Documents
 	// Added is set if the view was added while the server runs. Such a view does not keep the server from being ready
 	// before it has documents.
 	Added bool

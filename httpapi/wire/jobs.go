@@ -13,6 +13,7 @@ type Job struct {
 	State    JobState  `json:"state" enum:"running,done,failed"`
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"`
+	Phase    string    `json:"phase,omitempty" doc:"What a running build, rebuild, rollback or verification does now. Its progress may begin again in each phase."`
 	Unit     string    `json:"unit" doc:"What is counted: documents, batches, rows, …"`
 	output.Reading
 	Error string `json:"error,omitempty"`
