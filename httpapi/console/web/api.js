@@ -38,6 +38,13 @@ function errorOf(problem) {
   return Object.assign(new Error(lines.join("\n")), { status: problem.status, code: problem.code });
 }
 
+function unanswered(cause) {
+  throw new Error("The daemon does not answer.", { cause });
+}
+
+/** Reports whether a request may succeed if it is repeated. */
+export const isTemporary = ({ status }) => !(status < 500) || status === 429;
+
 async function send(method, path, { body, signal, secret = token.get() }) {
   const headers = new Headers(body ? { "Content-Type": "application/json" } : {});
   if (secret) headers.set("Authorization", `Bearer ${secret}`);
@@ -47,9 +54,7 @@ async function send(method, path, { body, signal, secret = token.get() }) {
     signal,
     body: JSON.stringify(body),
     cache: "no-store",
-  }).catch((cause) => {
-    throw new Error("The daemon does not answer.", { cause });
-  });
+  }).catch(unanswered);
   if (response.ok) return response;
   if (response.status === 401 && secret && secret === token.get()) token.set("");
   const fromProxy = { status: response.status, detail: `The server answered ${response.status}.` };
@@ -61,27 +66,36 @@ async function send(method, path, { body, signal, secret = token.get() }) {
  * @param {{body?: object, signal?: AbortSignal, secret?: string}} options
  */
 export async function request(method, path, options = {}) {
-  const text = await (await send(method, path, options)).text();
+  const text = await (await send(method, path, options)).text().catch(unanswered);
   return text ? parse(text) : null;
 }
 
 export const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
-/** Starts a job and returns its last state. It throws if the job fails. */
+/** Starts a job and returns its last state. It throws if the job fails. The job outlives a broken connection. */
 export async function runJob(method, path, progressPath = path.split("?")[0]) {
   let job = await request(method, path);
   while (job.state === "running") {
     await sleep(300);
-    job = await request("GET", progressPath);
+    job = await request("GET", progressPath).catch((error) => (isTemporary(error) ? job : Promise.reject(error)));
   }
   if (job.state !== "failed") return job;
   throw new Error([job, ...Object.values(job.sinks ?? {})].flatMap((part) => part.error ?? []).join("\n"));
 }
 
-/** Yields the data of server-sent events. It uses fetch, because EventSource cannot send the token. */
-export async function* stream(path, signal) {
-  const reader = (await send("GET", path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = "", chunk; !(chunk = await reader.read()).done;) {
+/**
+ * Yields the data of server-sent events. It uses fetch, because EventSource cannot send the token.
+ * It gives up a connection that is silent for `patience` milliseconds.
+ */
+export async function* stream(path, signal, patience) {
+  const silence = new AbortController();
+  const within = (promise) => {
+    const timer = setTimeout(() => silence.abort(), patience);
+    return promise.finally(() => clearTimeout(timer));
+  };
+  const response = await within(send("GET", path, { signal: AbortSignal.any([signal, silence.signal]) }));
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = "", chunk; !(chunk = await within(reader.read().catch(unanswered))).done;) {
     const blocks = (rest + chunk.value).split("\n\n");
     rest = blocks.pop();
     for (const block of blocks) {
@@ -90,7 +104,7 @@ export async function* stream(path, signal) {
         .find((line) => line.startsWith("data: "))
         ?.slice(6);
       if (block.startsWith("event: problem")) throw errorOf(parse(data));
-      yield data && parse(data); // a block without data shows that the stream is open
+      if (data) yield parse(data);
     }
   }
   throw new Error("The daemon has closed the connection.");

@@ -1,12 +1,13 @@
 // The frame of the console: sign-in, menu, the stream of the status, and the screen that the address names.
 import { html, render, useErrorBoundary, useLayoutEffect, useRef, useState } from "./lib/preact-htm.min.js";
 import { token } from "./api.js";
-import { clock, sum } from "./format.js";
-import { Live, Scopes, scopesOf, useResource, useStream, useWindow } from "./hooks.js";
+import { sum } from "./format.js";
+import { Live, Scopes, scopesOf, useHeartbeat, useResource, useStream, useWindow } from "./hooks.js";
 import { currentRoute, link } from "./route.js";
 import { Finder } from "./parts/finder.js";
 import { Badge, Count, Empty, Failure, Page, ProblemCount } from "./parts/layout.js";
 import { problemsAt, problemsOf } from "./parts/problems.js";
+import { Loaded } from "./parts/states.js";
 import { Designer } from "./screens/designer.js";
 import { Document } from "./screens/document.js";
 import { Chain } from "./screens/chain.js";
@@ -49,14 +50,18 @@ function App({ needsToken }) {
   return html`<${Live.Provider} value=${live}><${Frame} ...${{ live, frozen, setFrozen }} /><//>`;
 }
 
-function useStatus(live) {
-  const [state, setState] = useState({ rates: [] });
-  const receive = ({ status, rates }) =>
-    setState((before) => {
-      const older = before.rates.filter((rate) => !rates.length || Date.parse(rate.time) < Date.parse(rates[0].time));
-      return { status, rates: [...older, ...rates].slice(-ratesKept), received: Date.now() };
-    });
-  return { ...state, error: useStream(live, () => "/v1/status/stream", receive) };
+/** Returns the newest status, with the rates of the last ten minutes. A new connection repeats those that it has. */
+function withRates(before, { status, rates }) {
+  const isOlder = (rate) => !rates.length || Date.parse(rate.time) < Date.parse(rates[0].time);
+  return { status, rates: [...(before?.rates.filter(isOlder) ?? []), ...rates].slice(-ratesKept) };
+}
+
+/** Returns the tone and the word for the connection to the daemon. */
+function connectionOf({ data, error, overdue }, frozen) {
+  if (frozen) return ["warn", "frozen"];
+  if (error) return ["bad", "offline"];
+  if (overdue) return ["warn", "outdated"];
+  return data ? ["good", "live"] : ["plain", "connecting"];
 }
 
 function Frame({ live, frozen, setFrozen }) {
@@ -64,15 +69,17 @@ function Frame({ live, frozen, setFrozen }) {
   const caller = useResource("/v1/whoami", { version: 0 });
   const has = scopesOf(caller.data);
   const entries = menu.filter((entry) => entry.shown(has));
-  const { status, rates, received, error: broken } = useStatus(live && monitors(has));
-  const error = caller.error ?? broken;
-  const connected = monitors(has) ? status : caller.data;
+  const streamed = useStream(live && monitors(has), "/v1/status/stream", withRates);
+  const polled = useResource(caller.data && !monitors(has) && "/v1/whoami", { every: 2000 });
+  const beat = useHeartbeat(!caller.data ? caller : monitors(has) ? streamed : polled);
+  const { status, rates } = streamed.data ?? {};
+  const connected = Boolean(beat.data);
   const address = link(segments);
   const finished = status?.jobs.map((job) => job.finished);
   const deployed = status?.projectors.map((p) => `${p.projector} ${p.generation}`).join();
   const version = [deployed, finished, address].join();
   const listing = useResource(connected && listsViews(has) && "/v1/views", { version, every: 200 });
-  const views = listsViews(has) ? listing.data?.views : connected && [];
+  const views = listing.data?.views ?? [];
   const listsProcesses = segments[0] === "processes" && segments.length < 3;
   const hasProcesses = status?.projectors.some((p) => p.projector.startsWith("process."));
   const overview = useResource(has("inspect") && (listsProcesses || hasProcesses) && "/v1/processes", {
@@ -84,25 +91,20 @@ function Frame({ live, frozen, setFrozen }) {
     main.current.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [address]);
-  const [tone, word] = error
-    ? ["bad", "offline"]
-    : frozen
-      ? ["warn", "frozen"]
-      : connected
-        ? ["good", "live"]
-        : ["plain", "connecting"];
+  const [tone, word] = connectionOf(beat, frozen);
+  const screen = () =>
+    html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views, problems, overview }} />`;
   return html`
     <div class="frame">
       <${Menu} entries=${entries} current=${segments[0] || entries[0]?.name} ...${{ status, problems }} />
       <header class="top">
-        <${Finder} menu=${entries} views=${views ?? []} />
+        <${Finder} menu=${entries} views=${views} />
         <${Badge} tone=${tone}>${word}<//>
         <button onClick=${() => setFrozen(!frozen)}>${frozen ? "Unfreeze page" : "Freeze page"}</button>
       </header>
       <main tabindex="-1" ref=${main}>
-        <${Failure} error=${error ?? listing.error}>${received && `This page shows the state of ${clock(received)}.`}<//>
         <${Scopes.Provider} value=${has}><${ProblemCount.Provider} value=${problemsAt(problems).length}>
-          ${views && html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views, problems, overview }} />`}
+          <${Loaded} from=${beat}>${listsViews(has) ? () => html`<${Loaded} from=${listing}>${screen}<//>` : screen}<//>
         <//><//>
       </main>
     </div>`;

@@ -1,13 +1,13 @@
 // The groups of a search, as a chart and as a table.
 import { html, useEffect, useRef, useState } from "../lib/preact-htm.min.js";
-import { clip, count, plain } from "../format.js";
+import { clip, count, number, plain } from "../format.js";
 import { unquoted } from "./filter.js";
-import { Card, Notes, Table } from "./layout.js";
+import { Card, Chooser, Notes, Table } from "./layout.js";
+import { CutOff } from "./states.js";
 import { isPersonal, Value } from "./values.js";
 
 const height = 240;
-const linesMax = 5; // the style sheet has a colour for each
-const barsMax = 30;
+const linesShown = 10; // until the user chooses others; the style sheet has a colour for each
 const periodsMax = 2000; // of an axis that includes the periods without a group
 const rowsShown = 12;
 const letterWidth = 7; // pixels
@@ -34,20 +34,24 @@ function measureOf(groups, order) {
 
 const labelOf = (group, keys) => keys.map(({ path }) => plain(group.key[path]) || '""').join(", ");
 
-function barsOf(groups, keys, measure) {
-  const drawn = groups.slice(0, barsMax);
-  return {
-    bars: true,
-    labels: drawn.map((group) => labelOf(group, keys)),
-    series: [{ values: drawn.map(measure.of) }],
-    note: groups.length > barsMax && `The chart has the first ${barsMax} groups.`,
+/** Returns a column of the table that draws the measure of each group as a bar. */
+function barColumn(groups, measure) {
+  const values = groups.map((group) => measure.of(group) ?? 0);
+  const [least, most] = [Math.min(0, ...values), Math.max(0, ...values)];
+  const share = (value) => `${(100 * value) / (most - least || 1)}%`;
+  const cell = (group) => {
+    const value = measure.of(group) ?? 0;
+    return html`<span class="bar" style=${{ marginLeft: share(Math.min(value, 0) - least), width: share(Math.abs(value)) }} />`;
   };
+  return { title: `${measure.title}, drawn`, cell };
 }
+
+const minutes = { minute: 1, "5minutes": 5, "15minutes": 15, hour: 60, day: 24 * 60, week: 7 * 24 * 60 };
 
 /** Returns the beginning of the next period. Times are in milliseconds. */
 function next(time, period) {
   const [date, months] = [new Date(time), { month: 1, quarter: 3, year: 12 }[period]];
-  return months ? date.setUTCMonth(date.getUTCMonth() + months) : time + { hour: 1, day: 24, week: 168 }[period] * 36e5;
+  return months ? date.setUTCMonth(date.getUTCMonth() + months) : time + minutes[period] * 6e4;
 }
 
 /** Returns some times in their order, with the periods between them unless those are too many. */
@@ -63,8 +67,9 @@ function withGaps(times, period) {
   return all;
 }
 
-/** Returns one line for each value of the keys after the first, which is a period. */
-function linesOf(groups, [{ path, period }, ...others], measure, complete) {
+/** Returns one line for each value of the other keys, the largest first. The key axis is a period. */
+function linesOf(groups, keys, axis, measure, complete) {
+  const [{ path, period }, others] = [axis, keys.filter((key) => key !== axis)];
   const timeOf = (group) => Date.parse(group.key[path]);
   const dated = groups.filter((group) => /^\d{4}-[^ ]*$/.test(group.key[path]));
   const times = withGaps(dated.map(timeOf), period);
@@ -74,11 +79,13 @@ function linesOf(groups, [{ path, period }, ...others], measure, complete) {
     const values = new Map(list.map((group) => [timeOf(group), measure.of(group)]));
     return { label, values: times.map((time) => (values.has(time) || !complete ? values.get(time) : measure.absent)) };
   };
-  const textOf = (iso) => (period === "hour" ? `${iso.slice(0, 16).replace("T", " ")} UTC` : iso.slice(0, 10));
+  const textOf = (iso) =>
+    minutes[period] < minutes.day ? `${iso.slice(0, 16).replace("T", " ")} UTC` : iso.slice(0, 10);
   return {
     labels: times.map((time) => textOf(new Date(time).toISOString())),
-    series: lines.slice(0, linesMax).map(lineOf),
-    note: lines.length > linesMax && `The chart has the ${linesMax} largest of ${lines.length} lines.`,
+    names: lines.map(([label]) => label),
+    seriesOf: (names) => lines.filter(([label]) => names.includes(label)).map(lineOf),
+    undated: groups.length - dated.length,
   };
 }
 
@@ -89,7 +96,7 @@ export function Groups({ answer, by, order, personal }) {
   const [keys, measure] = [keysOf(by), measureOf(groups, order)];
   const fields = groups[0]?.stats?.map((stats) => stats.field) ?? [];
   const drawn = groups.length > 0 && ![...keys.map((key) => key.path), ...fields].some((p) => isPersonal(p, personal));
-  const chart = drawn && (keys[0]?.period ? linesOf(groups, keys, measure, !more) : barsOf(groups, keys, measure));
+  const axis = keys.find((key) => key.period);
   const cell = (value, path) => html`<${Value} bare value=${value} limit=${48} masked=${isPersonal(path, personal)} />`;
   const statistic = (path, i, member) => ({
     title: `${member} of ${clip(path, 20)}`,
@@ -99,28 +106,42 @@ export function Groups({ answer, by, order, personal }) {
   });
   const columns = [
     ...keys.map(({ path }) => ({ title: clip(path, 20), cell: (group) => cell(group.key[path], path) })),
+    ...(drawn && !axis ? [barColumn(groups, measure)] : []),
     { title: "count", numeric: true, cell: (group) => group.count },
     ...fields.flatMap((path, i) => ["sum", "avg", "min", "max"].map((member) => statistic(path, i, member))),
   ];
-  const notes = [approximate && "A group may be missing, or lack documents.", chart?.note].filter(Boolean);
+  const hidden = !all && groups.length > rowsShown;
   return html`
-    <${Card} title="${more ? "More than " : ""}${count(groups.length, "group")}" aside=${chart && measure.title}>
-      ${chart?.labels?.length > 0 && html`<${Plot} ...${chart} title=${measure.title} />`}
-      <${Notes} notes=${notes} tone="busy" />
+    <${Card} title="${more ? "More than " : ""}${count(groups.length, "group")}" aside=${drawn && axis && measure.title}>
+      ${drawn && axis && html`<${Lines} ...${linesOf(groups, keys, axis, measure, !more)} title=${measure.title} />`}
+      <${Notes} notes=${approximate ? ["A group may be missing, or lack documents."] : []} tone="busy" />
       <${Table} columns=${columns} rows=${all ? groups : groups.slice(0, rowsShown)} empty="No groups." />
-      ${!all && groups.length > rowsShown && html`<button onClick=${() => setAll(true)}>Show all groups</button>`}
+      ${hidden && html`<${CutOff} more=${[`Show ${count(groups.length, "group")}`, () => setAll(true)]}>The table has the first ${rowsShown}.<//>`}
+      ${more && html`<${CutOff}>Only the first ${number(groups.length)} groups were read. To see others, add a filter or change their order.<//>`}
     <//>`;
 }
 
-/** Lines or bars. The legend has the values under the pointer. Labels are drawn on the canvas, so they stay text. */
-function Plot({ title, bars, labels, series }) {
+/** The chart of the largest lines, or of those that the user has chosen. */
+function Lines({ title, labels, names, seriesOf, undated }) {
+  const [choice, choose] = useState();
+  const chosen = choice?.filter((name) => names.includes(name)) ?? names.slice(0, linesShown);
+  const omitted = names.filter((name) => !chosen.includes(name));
+  return html`
+    ${labels.length > 0 && html`<${Plot} title=${title} labels=${labels} series=${seriesOf(chosen)} />`}
+    ${undated > 0 && html`<${CutOff}>The chart leaves out ${count(undated, "group")} without a time.<//>`}
+    ${omitted.length > 0 && html`<${CutOff}>The chart leaves out ${count(omitted.length, "line")}: ${clip(omitted.join("; "), 200)}<//>`}
+    ${names.length > 1 && html`<${Chooser} title="Lines" offered=${names} chosen=${chosen} choose=${choose} />`}`;
+}
+
+/** The legend has the values under the pointer. Labels are drawn on the canvas, so they stay text. */
+function Plot({ title, labels, series }) {
   const box = useRef();
   const legend = useRef();
   const [pointed, setPointed] = useState(null);
   useEffect(() => {
     const element = box.current;
     const data = [labels.map((_, i) => i), ...series.map(({ values }) => values.map((value) => value ?? null))];
-    const plot = new uPlot(optionsFor(element, [...legend.current.children], bars, labels, setPointed), data, element);
+    const plot = new uPlot(optionsFor(element, [...legend.current.children], labels, setPointed), data, element);
     const resizing = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
     resizing.observe(element);
     const scheme = matchMedia("(prefers-color-scheme: dark)");
@@ -130,33 +151,29 @@ function Plot({ title, bars, labels, series }) {
       resizing.disconnect();
       plot.destroy();
     };
-  }, [JSON.stringify([bars, labels, series])]);
+  }, [JSON.stringify([labels, series])]);
   const at = labels[pointed];
   const item = ({ label, values }) =>
     html`<li>${clip(label || title, 40)} <span class="muted">${values[pointed]?.toLocaleString("en")}</span></li>`;
   return html`
-    <div class="chart groups" ref=${box} role="img" aria-label="${bars ? "Bars" : "Lines"}: ${title}" />
+    <div class="chart groups" ref=${box} role="img" aria-label="Lines: ${title}" />
     <div class="row"><ul class="row legend" ref=${legend}>${series.map(item)}</ul><span>${at && clip(at, 80)}</span></div>`;
 }
 
 /** Each series has the colour of its item in the legend. Colours are read at each drawing, so they follow the scheme. */
-function optionsFor(element, items, bars, labels, point) {
+function optionsFor(element, items, labels, point) {
   const colour = (of, property) => () => getComputedStyle(of)[property];
   const axis = { stroke: colour(element, "color"), ticks: { show: false }, font: "11px system-ui" };
-  const letters = Math.min(20, Math.max(...labels.map((label) => label.length)));
-  const room = (plot) => Math.floor(plot.bbox.width / uPlot.pxRatio / labels.length / letterWidth);
-  const lengthOf = (plot) => (bars ? Math.max(room(plot), 6) : letters);
+  const letters = labels[0].length;
   const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
   const seriesOf = (item) => {
     const stroke = colour(item, "stroke");
-    return bars
-      ? { stroke, fill: stroke, paths: uPlot.paths.bars({ size: [0.7, 80] }), points: { show: false } }
-      : { stroke, width: 2, points: { fill: stroke } };
+    return { stroke, width: 2, points: { fill: stroke } };
   };
   return {
     width: element.clientWidth,
     height,
-    padding: [8, bars ? 0 : (letters * letterWidth) / 2, 0, 0],
+    padding: [8, (letters * letterWidth) / 2, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },
     hooks: { setCursor: [(plot) => point(plot.cursor.idx)] },
@@ -168,10 +185,10 @@ function optionsFor(element, items, bars, labels, point) {
       {
         ...axis,
         size: 28,
-        space: (bars ? Math.min(letters, 6) : letters) * letterWidth + 6,
+        space: letters * letterWidth + 6,
         incrs: [1, 2, 3, 6, 12, 24, 50, 100, 200, 500, 1000, 2000, 5000, 10000],
         grid: { show: false },
-        values: (plot, places) => places.map((i) => clip(labels[i] ?? "", lengthOf(plot))),
+        values: (_, places) => places.map((i) => labels[i] ?? ""),
       },
       {
         ...axis,

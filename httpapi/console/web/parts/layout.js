@@ -51,12 +51,6 @@ export function Failure({ error, children }) {
   return error && html`<p class="notice bad" role="alert"><${Message} text=${error.message} /> ${children}</p>`;
 }
 
-/** Shows a result of useResource. Its child is a function of the data. */
-export function Loaded({ from: { data, error }, children }) {
-  if (error) return html`<${Failure} error=${error} />`;
-  return data ? children(data) : html`<p class="empty" aria-busy="true">Loading…</p>`;
-}
-
 /** Shows the state of useAction. */
 export function Outcome({ of: { busy, message, error } }) {
   return html`
@@ -128,6 +122,18 @@ export function Field({ label, initial, ...attributes }) {
 /** A labelled checkbox. */
 export function Check({ checked, toggle, children }) {
   return html`<label class="check"><input type="checkbox" checked=${checked} onChange=${toggle} /><span>${children}</span></label>`;
+}
+
+/** Checkboxes for some of the offered names, folded behind their number. */
+export function Chooser({ title, offered, chosen, choose }) {
+  const toggle = (name) => choose(offered.filter((other) => chosen.includes(other) !== (other === name)));
+  const box = (name) =>
+    html`<${Check} key=${name} checked=${chosen.includes(name)} toggle=${() => toggle(name)}><${Name} of=${name} /><//>`;
+  return html`
+    <details>
+      <summary>${title} <span class="muted">${chosen.length} of ${number(offered.length)}</span></summary>
+      <div class="row checks" role="group" aria-label=${title}>${offered.map(box)}</div>
+    </details>`;
 }
 
 /** A labelled list of options, each a text or a pair of value and text. */

@@ -2,7 +2,8 @@
 import { html } from "../lib/preact-htm.min.js";
 import { useResource } from "../hooks.js";
 import { link } from "../route.js";
-import { Badge, Card, Loaded, Name, Notes, Table } from "./layout.js";
+import { Badge, Card, Name, Notes, Table } from "./layout.js";
+import { Loaded } from "./states.js";
 
 function stateOf(node) {
   if (!node.alive) return ["bad", "down"];

@@ -29,16 +29,23 @@ export function Parked({ of: { parked, projector } }) {
   return parked ? html`<a href=${link(["letters"], { projector })}>${number(parked)}</a>` : "0";
 }
 
+/** The bar moves only while the rest is known, so it is never full before the work ends. */
+function Job({ kind, subject, phase, done, total, unit, left_seconds: left }) {
+  const measured = done < total;
+  const amount = measured ? `${number(done)} of ${measure(total, unit)}` : !phase && measure(done, unit);
+  const words = [phase, amount, measured && left > 0 && `${duration(left)} left`];
+  return html`
+    <label class="job">
+      <strong>${kind} ${subject}</strong>
+      ${measured ? html`<progress key="measured" max=${total} value=${done} />` : html`<progress key="unknown" />`}
+      <span class="muted">${words.filter(Boolean).join(", ")}</span>
+    </label>`;
+}
+
 /** Shows the jobs that run. The daemon reports them, so they survive a reload of the page. */
 export function Jobs({ jobs }) {
   const running = jobs.filter((job) => job.state === "running");
-  const bar = (job) => html`
-    <label class="job">
-      <strong>${job.kind} ${job.subject}</strong>
-      <progress max=${job.total || 1} value=${job.total ? job.done : 0} />
-      <span class="muted">
-        ${measure(job.done, job.unit)}${job.left_seconds > 0 && `, ${duration(job.left_seconds)} left`}
-      </span>
-    </label>`;
-  return running.length > 0 && html`<${Card} title="Now running">${running.map(bar)}<//>`;
+  return (
+    running.length > 0 && html`<${Card} title="Now running">${running.map((job) => html`<${Job} ...${job} />`)}<//>`
+  );
 }

@@ -43,8 +43,8 @@ export function Steps({ entries, waiting }) {
     const open = waiting.find(({ step, undo }) => step === call.step && undo === call.undo);
     return !open ? ["plain", "no result"] : open.error ? ["warn", "retrying"] : ["busy", "waiting"];
   };
-  const line = ({ id, type, summary }) =>
-    html`<div class="line"><a href=${link(["events", id])}>${type}</a><p>${summary}</p></div>`;
+  const line = ({ id, time, type, summary }) =>
+    html`<div class="line"><a href=${link(["events", id], { from: time })}>${type}</a><p>${summary}</p></div>`;
   const content = (entry) => {
     const { call, events } = entry;
     const [tone, word] = stateOf(entry);

@@ -5,6 +5,7 @@ import { useResource } from "../hooks.js";
 
 const membersShown = 50;
 const charactersShown = 200;
+const differenceShown = 80; // characters
 const depthShown = 12;
 const fragmentsShown = 2;
 
@@ -20,11 +21,25 @@ export function Masked({ when, children }) {
   return html`<button class="masked" aria-label="Show personal data" title="Show personal data" onClick=${() => setShown(true)} />`;
 }
 
-/** One value. With `limit`, it is cut to that many characters; with `bare`, a string has no quotes. */
-export function Value({ value = null, limit = Infinity, bare, masked }) {
+/** One value. With `limit`, it has that many characters, after the first `skip`. With `bare`, a string has no quotes. */
+export function Value({ value = null, skip = 0, limit = Infinity, bare, masked }) {
   const type = value === null ? "null" : JSON.isRawJSON?.(value) ? "number" : typeof value;
-  const text = clip(bare ? plain(value) : JSON.stringify(value), limit);
+  const text =
+    (skip ? "…" : "") + clip((bare ? plain(value) : JSON.stringify(value)).slice(skip), limit).toWellFormed();
   return html`<${Masked} when=${masked}><span class=${bare && value !== null ? "" : `value ${type}`}>${text}</span><//>`;
+}
+
+/** A value before and after a change. Long ones begin shortly before their first difference. */
+export function Difference({ was = null, is = null, masked }) {
+  const [all, setAll] = useState(false);
+  const [before, after] = [JSON.stringify(was), JSON.stringify(is)];
+  const cut = !all && Math.max(before.length, after.length) > differenceShown;
+  let same = 0;
+  while (same < before.length && before[same] === after[same]) same++;
+  const part = cut ? { skip: same > differenceShown / 2 ? same - differenceShown / 4 : 0, limit: differenceShown } : {};
+  return html`
+    <${Value} value=${was} masked=${masked} ...${part} />${" → "}<${Value} value=${is} masked=${masked} ...${part} />
+    ${cut && html`${" "}<button class="small" onClick=${() => setAll(true)}>Whole values</button>`}`;
 }
 
 const entities = { lt: "<", gt: ">", amp: "&", quot: '"' };

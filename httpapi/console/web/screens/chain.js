@@ -1,15 +1,17 @@
 import { html } from "../lib/preact-htm.min.js";
 import { query } from "../api.js";
 import { useResource } from "../hooks.js";
-import { link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
-import { Badge, Card, Facts, Loaded, Notes, Page } from "../parts/layout.js";
+import { eventLink } from "../parts/journal.js";
+import { Badge, Card, Facts, Page } from "../parts/layout.js";
+import { CutOff, Loaded } from "../parts/states.js";
 import { Timeline } from "../parts/timeline.js";
 import { Payload } from "../parts/values.js";
 
 /** One event with its causes and effects. */
-export function Chain({ args: [id], status }) {
-  const at = `/v1/events/chain${query({ id })}`;
+export function Chain({ args: [id], params, status }) {
+  const from = params.get("from");
+  const at = `/v1/events/chain${query({ id, from })}`;
   const chain = useResource(at, { every: 15000, version: status.journal.head });
   const event = chain.data?.events.find((entry) => entry.relation === "event")?.event;
   const content = (data) => html`
@@ -20,7 +22,7 @@ export function Chain({ args: [id], status }) {
   return html`
     <${Page} title=${event?.event_type ?? "Event"} lead=${id}>
       <${Loaded} from=${chain}>${content}<//>
-      <${Commands} of=${[cli("events", "chain", id), curl(at)]} />
+      <${Commands} of=${[cli("events", "chain", id, ...(from ? ["--from", from] : [])), curl(at)]} />
     <//>`;
 }
 
@@ -28,19 +30,16 @@ function Related({ events, missing, searched }) {
   const types = new Map(events.map(({ event }) => [event.event_id, event.event_type]));
   const entry = ({ relation, event }) => html`
     <div class="heading">
-      <a href=${link(["events", event.event_id])}>${event.event_type}</a>
+      <a href=${eventLink(event.event_id, event.offset)}>${event.event_type}</a>
       <${Badge} tone=${relation === "event" ? "busy" : "plain"}>${relation === "event" ? "this event" : relation}<//>
     </div>
     <code>${event.subject}</code>
     ${types.has(event.causation_id) && html`<p class="muted">caused by ${types.get(event.causation_id)}</p>`}`;
-  const notes = [
-    missing && `The cause ${missing} was not found.`,
-    !searched.complete && "Only a part of the journal was searched.",
-  ];
   return html`
     <${Timeline} entries=${events} keyOf=${(e) => e.event.offset} timeOf=${(e) => e.event.timestamp}>${entry}<//>
-    ${events.length === 1 && html`<p class="muted">No other event is linked to it by causation_id or correlation_id.</p>`}
-    <${Notes} notes=${notes.filter(Boolean)} />`;
+    ${events.length === 1 && searched.complete && !missing && html`<p class="muted">No other event is linked to it by causation_id or correlation_id.</p>`}
+    ${missing && html`<${CutOff}>The cause ${missing} was not found.<//>`}
+    ${!searched.complete && html`<${CutOff}>Later events may be linked, too: the search has stopped at offset ${searched.to}.<//>`}`;
 }
 
 function Details({ event }) {

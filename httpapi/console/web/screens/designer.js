@@ -1,14 +1,15 @@
-import { html, useEffect, useRef, useState } from "../lib/preact-htm.min.js";
-import { path, request, runJob } from "../api.js";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../lib/preact-htm.min.js";
+import { path, request, runJob, sleep, urlOf } from "../api.js";
 import { count, number, tableName } from "../format.js";
 import { useAction, useResource } from "../hooks.js";
 import { link } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { draftOf, mostJoined, nameOf, shapeOf, suggestedName, tableOf, withName, yamlOf } from "../parts/draft.js";
-import { Card, Field, Listing, Loaded, Message, Notes, Outcome, Page, Select } from "../parts/layout.js";
+import { Card, Field, Listing, Message, Notes, Outcome, Page, Select } from "../parts/layout.js";
 import { Picker } from "../parts/picker.js";
 import { Jobs } from "../parts/progress.js";
+import { Loaded } from "../parts/states.js";
 import { Tree } from "../parts/values.js";
 
 const typingPause = 250; // milliseconds
@@ -20,17 +21,29 @@ export function Designer({ args: [name], views, status }) {
   return html`
     <${Page} title="Designer" lead="Choose columns and joins. The daemon composes the preview from your data.">
       <${Jobs} jobs=${status.jobs.filter((job) => job.kind === "apply")} />
-      <${Loaded} from=${catalog}>${(data) => html`<${Editor} ...${data} views=${views} initial=${initial} />`}<//>
+      <${Loaded} from=${catalog}>${(data) => html`<${Editor} ...${data} views=${views} initial=${initial} storageKey="lanternist.draft ${urlOf(`/${name ?? ""}`)}" />`}<//>
     <//>`;
 }
 
-function Editor({ tables, sections, editable, notes, views, initial }) {
+function Editor({ tables, sections, editable, notes, views, initial, storageKey }) {
   const written = (draft) => ({ draft, yaml: yamlOf(draft) });
   // After the user has typed, the draft is that of the earlier YAML until the daemon has parsed the new one.
-  const [{ draft, yaml, typed }, setState] = useState(() =>
+  const [fresh] = useState(() =>
     initial ? { draft: {}, yaml: initial, typed: true } : written(draftOf(mostJoined(tables), sections)),
   );
-  const [name, setName] = useState("");
+  const [kept, setKept] = useState(() => JSON.parse(sessionStorage.getItem(storageKey)));
+  const [{ draft, yaml, typed }, setState] = useState(kept ?? fresh);
+  const [name, setName] = useState(kept?.name ?? "");
+  const unsaved = yaml !== fresh.yaml && !views.some((view) => view.yaml === yaml);
+  useLayoutEffect(() => {
+    if (unsaved) sessionStorage.setItem(storageKey, JSON.stringify({ draft, yaml, typed, name }));
+    else sessionStorage.removeItem(storageKey);
+  }, [unsaved, yaml, typed, name]);
+  const discard = () => {
+    setKept(null);
+    setState(fresh);
+    setName("");
+  };
   const [id, setID] = useState("");
   const others = useRef(new Map()); // the drafts of tables that were chosen before
   const action = useAction();
@@ -39,10 +52,11 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
   const shape = shapeOf(draft); // the checkboxes offer the columns of one table, which such a view does not have
   useEffect(() => {
     const members = preview.data?.members;
-    if (!typed || !members || preview.yaml !== yaml) return;
+    if (!typed || !members || preview.loading) return;
     setState((now) => (now.yaml === yaml ? { draft: { members }, yaml } : now));
     setName(nameOf({ members }));
-  }, [preview, typed, yaml]);
+  }, [preview.data, preview.loading, typed, yaml]);
+  useEffect(() => setID(""), [table]);
   const change = (next) => setState(written(next));
   const rename = (text) => {
     setName(text);
@@ -59,11 +73,16 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
     change(withName(next, name || suggestedName(chosen)));
   };
   const download = html`
-    <a download="${preview.data?.view ?? "view"}.yaml" href="data:application/yaml,${encodeURIComponent(yaml.toWellFormed())}">Download</a>
+    <a download="${yaml.match(/(?:^|[{,] *)view: *["']?(\w+)/m)?.[1] ?? "view"}.yaml" href="data:application/yaml,${encodeURIComponent(yaml.toWellFormed())}">Download</a>
     <${Copy} text=${yaml} />`;
   const hint = typed ? "Waiting for valid YAML" : /(^|\s)#/.test(yaml) && "A choice removes the comments of the YAML";
   return html`
     <${Notes} notes=${notes} />
+    ${
+      kept &&
+      unsaved &&
+      html`<p class="notice busy heading">This is your unsaved draft.<button class="small" onClick=${discard}>Discard the draft</button></p>`
+    }
     <div class="row form">
       ${
         !shape &&
@@ -89,29 +108,18 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
             onInput=${(event) => setState({ draft, yaml: event.target.value, typed: true })} />
         <//>
       </div>
-      <${Preview} result=${preview} shape=${shape} choose=${setID} />
+      <${Preview} key=${table} result=${preview} shape=${shape} choose=${setID} />
     </div>
     <${Commands} of=${[`jq -Rs '{yaml: .}' view.yaml | ${curl("/v1/preview", "--json", "@-")}`, cli("apply", "--dry-run")]} />`;
 }
 
 function usePreview(yaml, id) {
-  const [result, setResult] = useState({});
-  useEffect(() => {
-    const stop = new AbortController();
-    const timer = setTimeout(async () => {
-      const body = { yaml, ids: id ? [id] : [], limit: 10, check: true, members: true };
-      const answer = await request("POST", "/v1/preview", { body, signal: stop.signal }).then(
-        (data) => ({ data }),
-        (error) => ({ error }),
-      );
-      if (!stop.signal.aborted) setResult({ yaml, ...answer });
-    }, typingPause);
-    return () => {
-      clearTimeout(timer);
-      stop.abort();
-    };
-  }, [yaml, id]);
-  return result;
+  const body = { yaml, ids: id ? [id] : [], limit: 10, check: true, members: true };
+  const read = async (signal) => {
+    await sleep(typingPause);
+    return request("POST", "/v1/preview", { body, signal });
+  };
+  return useResource(JSON.stringify(body), { version: 0, keep: true, read });
 }
 
 const problemText = ({ line, text }) => `Line ${line}: ${text}`;

@@ -4,10 +4,12 @@ import { count, tableName, within } from "../format.js";
 import { useResource, useScopes } from "../hooks.js";
 import { link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
-import { Badge, Card, Empty, Loaded, Notes, Page } from "../parts/layout.js";
+import { justBefore } from "../parts/journal.js";
+import { Badge, Card, Empty, Notes, Page } from "../parts/layout.js";
 import { Problems, projectorProblems } from "../parts/problems.js";
+import { CutOff, Loaded, useOutdated } from "../parts/states.js";
 import { Timeline } from "../parts/timeline.js";
-import { isPersonal, Tree, Value } from "../parts/values.js";
+import { Difference, isPersonal, Tree } from "../parts/values.js";
 
 const panes = ["Document", "Source rows", "History"];
 const tones = { same: "good", behind: "busy", newer: "busy", paused: "warn" };
@@ -41,17 +43,19 @@ export function Document({ args: [name, id], params, views, status }) {
 function Alone({ name, id, at, lead, personal }) {
   return html`
     <${Page} title="${name} / ${id}" lead=${lead}>
-      <${Card} title="Document"><${Stored} at=${at()} personal=${personal} /><//>
+      <${Card} title="Document"><${Stored} at=${at()} every=${2000} personal=${personal} /><//>
     <//>`;
 }
 
-function Stored({ at, personal }) {
-  const stored = useResource(at, { version: 0 });
+/** Without `every`, the document is one of the past, which does not change. */
+function Stored({ at, every, personal }) {
+  const stored = useResource(at, every ? { every } : { version: 0 });
   return html`<${Loaded} from=${stored}>${(value) => html`<${Tree} value=${value} personal=${personal} />`}<//>`;
 }
 
 function Current({ name, id, at, moment, personal, paused }) {
   const sources = useResource(at("/sources"), { every: 1000 });
+  const isCurrent = !useOutdated() && sources.data && !sources.error && !sources.overdue;
   const [pane, setPane] = useState(0);
   const [selected, select] = useState({});
   useEffect(() => setPane(0), [moment]);
@@ -59,7 +63,7 @@ function Current({ name, id, at, moment, personal, paused }) {
     document.querySelector(selected.row ? ".tree .marked" : ".source.marked")?.scrollIntoView({ block: "nearest" });
   }, [selected]);
   const href = (position) => link(["views", name, id], { at: position });
-  const badges = sources.data?.sinks.map(({ sink, state }) => {
+  const badges = (isCurrent ? sources.data.sinks : []).map(({ sink, state }) => {
     const word = state === "parked" ? "dead letter" : paused.some((p) => p.sink === sink) ? "paused" : state;
     return html`<${Badge} tone=${tones[word] ?? "bad"}>${sink}: ${word}<//>`;
   });
@@ -83,8 +87,9 @@ function Current({ name, id, at, moment, personal, paused }) {
           }
         </div>
       <//>
-      <${Card} title="Source rows" aside="${data.more ? "first " : ""}${count(data.rows.length, "row")}, as of now">
+      <${Card} title="Source rows" aside="${count(data.rows.length, "row")}, as of now">
         <div class="scroll">${data.rows.map((row) => html`<${Source} ...${{ row, selected, select }} />`)}</div>
+        ${data.more && html`<${CutOff}>The document has more rows than these.<//>`}
       <//>
       <${Card} title="History">
         <${History} ...${{ at, href, personal }} paused=${paused.length > 0} version=${JSON.stringify([data.document, paused.length])} />
@@ -139,22 +144,15 @@ function History({ at, href, personal, paused, version }) {
   const history = useResource(at("/history", { limit: 20, cursor }), { version, every: 1000 });
   if (paused && history.error?.code === "history_unavailable")
     return html`<${Empty}>The history cannot be read while the view is paused.<//>`;
-  const difference = ({ path, was, is }) => html`
-    <li>
-      <span class="name">${path}</span>
-      <${Value} value=${was} limit=${80} masked=${isPersonal(path, personal)} />${" → "}
-      <${Value} value=${is} limit=${80} masked=${isPersonal(path, personal)} />
-    </li>`;
-  const entry = ({ change, events, fields, error, position }) => html`
-    <p><strong>${change}</strong> by ${events.join(", ")}</p>
-    ${error && html`<${Badge} tone="bad">failed<//> <code>${error}</code>`}
-    ${
-      change === "updated" &&
-      html`
-      <ul class="tree">${fields?.slice(0, fieldsShown).map(difference)}</ul>
-      ${fields?.length > fieldsShown && html`<p class="muted">and more fields</p>`}`
-    }
-    ${["created", "updated"].includes(change) && html`<a href=${href(position)}>Show this version</a>`}`;
+  const entry = ({ change, events = [], fields, more, error, position, offset }) => {
+    const cause = (type, i) =>
+      html`${i > 0 && ", "}<a href=${link(["events"], { type, after: justBefore(offset), to: position.split("@")[0] })}>${type}</a>`;
+    return html`
+      <p><strong>${change}</strong>${events.length > 0 && " by "}${events.map(cause)}</p>
+      ${error && html`<${Badge} tone="bad">failed<//> <code>${error}</code>`}
+      ${change === "updated" && html`<${Differences} ...${{ fields, more, personal }} />`}
+      ${["created", "updated"].includes(change) && html`<a href=${href(position)}>Show this version</a>`}`;
+  };
   const list = (data) => html`
     <div class="scroll" tabindex="0">
       <${Timeline} entries=${data.changes} keyOf=${(change) => change.position} toneOf=${(change) => change.error && "bad"}>${entry}<//>
@@ -163,8 +161,21 @@ function History({ at, href, personal, paused, version }) {
       ${
         (cursor || data.cursor) &&
         html`
-        <button onClick=${() => setCursor(data.cursor)}>${data.cursor ? "Older" : "Newest"} changes</button>`
+        <${CutOff} more=${[data.cursor ? "Older changes" : "Newest changes", () => setCursor(data.cursor)]}>
+          This page has ${count(data.changes.length, "change")}.
+        <//>`
       }
     </div>`;
   return html`<${Loaded} from=${history}>${list}<//>`;
+}
+
+/** The fields that one change has changed. With `more`, the daemon has left some out. */
+function Differences({ fields, more, personal }) {
+  const [all, setAll] = useState(false);
+  const hidden = all ? 0 : Math.max(0, fields.length - fieldsShown);
+  const line = ({ path, was, is }) =>
+    html`<li><span class="name">${path}</span><${Difference} was=${was} is=${is} masked=${isPersonal(path, personal)} /></li>`;
+  return html`
+    <ul class="tree">${fields.slice(0, fields.length - hidden).map(line)}</ul>
+    ${(hidden > 0 || more) && html`<${CutOff} more=${hidden > 0 && [`Show ${hidden} more`, () => setAll(true)]}>More fields have changed.<//>`}`;
 }

@@ -5,7 +5,8 @@ import { useAction, useResource } from "../hooks.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Graph } from "../parts/graph.js";
-import { Badge, Card, Facts, Field, Loaded, Notes, Outcome, Page } from "../parts/layout.js";
+import { Badge, Card, Facts, Field, Notes, Outcome, Page } from "../parts/layout.js";
+import { Loaded } from "../parts/states.js";
 import { entriesOf, recordOf, Steps } from "../parts/steps.js";
 
 /** The tone of each status of an instance. */
@@ -45,6 +46,7 @@ function pathOf(instance) {
     if (undos.get(id)?.failure) return ["bad", "undo failed"];
     if (current || (id === last && instance.status === "cancelled")) return statusOf(instance);
     if (kind === "undo" && instance.status === "stuck" && failed) return statusOf(instance);
+    if (undos.get(id)?.answered) return ["plain", "undone"];
     return visited ? [failed ? "plain" : "good", "visited"] : [];
   };
 }
@@ -57,8 +59,9 @@ function verbsFor({ status, history }) {
   return Object.keys(effects).filter((verb) => !unfit[verb]);
 }
 
-async function intervene(verb, { process: name, key, state, status, waits }) {
-  const step = verb === "Skip" ? [waits.calls[0]?.step ?? (status === "running" ? state : "")] : [];
+async function intervene(verb, { process: name, key, state, status, waits, history }) {
+  const failedUndo = entriesOf(history).findLast(({ call, failure }) => call?.undo && failure)?.call.step;
+  const step = verb === "Skip" ? [waits.calls[0]?.step ?? (status === "running" ? state : failedUndo)] : [];
   const word = verb.toLowerCase();
   const body = await confirm({
     title: `${verb} ${name} / ${key}?`,

@@ -5,8 +5,10 @@ import { report, useAction, useResource } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { Badge, Card, Empty, Field, Loaded, Notes, Outcome, Page } from "../parts/layout.js";
+import { eventLink } from "../parts/journal.js";
+import { Badge, Card, Empty, Field, Outcome, Page } from "../parts/layout.js";
 import { Jobs } from "../parts/progress.js";
+import { CutOff, Loaded } from "../parts/states.js";
 import { Payload } from "../parts/values.js";
 
 const redrive = { verb: "Redrive", method: "POST", at: "/v1/deadletters/redrive", progress: "/v1/deadletters/redrive" };
@@ -43,7 +45,7 @@ export function Letters({ params, status }) {
   const list = ({ groups, other, more }) => html`
     ${groups.map((group) => html`<${Group} key=${group.group} group=${group} reason=${filter.reason} start=${start} />`)}
     ${!groups.length && html`<${Card}><${Empty}>${flags.length ? "No dead letter matches." : "There are no dead letters."}<//><//>`}
-    <${Notes} notes=${other || more ? ["There are more letters than these. Use a filter to see them."] : []} />`;
+    ${Boolean(other || more) && html`<${CutOff}>There are more letters than these. Use a filter to see them.<//>`}`;
   return html`
     <${Page} title="Dead letters" lead="What a sink has refused. Correct the cause, then redrive." actions=${all}>
       <form class="row form" onSubmit=${submit((values) => go(["letters"], values))}>
@@ -85,17 +87,19 @@ function Members({ filter, version }) {
     ${
       (cursor || data.cursor) &&
       html`
-      <div><button onClick=${() => setCursor(data.cursor)}>${data.cursor ? "Next" : "First"} page</button></div>`
+      <${CutOff} more=${[data.cursor ? "Next page" : "First page", () => setCursor(data.cursor)]}>
+        This page has ${data.letters.length} of ${count(version.letters, "letter")}.
+      <//>`
     }`;
   return html`<${Loaded} from=${page}>${list}<//>`;
 }
 
-function Letter({ letter: { id, view, document_id: subject, attempts, time } }) {
+function Letter({ letter: { id, view, document_id: subject, offset, attempts, time } }) {
   const [open, setOpen] = useState(false);
   const full = useResource(open && path`/v1/deadletters/${id}`, { version: attempts });
   const content = ({ reason, payload }) => html`
     <div class="stack">
-      <a href=${link(view ? ["views", view, subject] : ["events", subject])}>Open the ${view ? "document and its rows" : "event"}</a>
+      <a href=${view ? link(["views", view, subject]) : eventLink(subject, offset)}>Open the ${view ? "document and its rows" : "event"}</a>
       <pre>${reason}</pre>
       ${payload !== undefined && html`<${Payload} value=${payload} />`}
     </div>`;

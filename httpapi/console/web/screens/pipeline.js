@@ -9,6 +9,7 @@ import { Preparation } from "../parts/preparation.js";
 import { placeOf, Problems, problemsAt } from "../parts/problems.js";
 import { isLate, Jobs, lag, Parked, State, worstFirst } from "../parts/progress.js";
 import { Recoveries } from "../parts/recoveries.js";
+import { useOutdated } from "../parts/states.js";
 
 const columns = [
   { title: "Projector", cell: (p) => html`<a href=${screenOf(p)}>${p.projector}</a>` },
@@ -29,10 +30,11 @@ export function Pipeline({ status, rates, problems: all }) {
   const problems = problemsAt(all);
   const late = status.projectors.filter(isLate).length;
   const explained = problems.some((problem) => problem.tone !== "warn");
+  const outdated = useOutdated();
   const tone = explained || !status.ready ? "bad" : problems.length || late ? "warn" : "good";
   const pace = late ? `${count(late, "projector")} late` : "healthy";
   const verdict = problems.length ? count(problems.length, "problem") : status.ready ? pace : "not ready";
-  const ready = html`<${Badge} tone=${tone}>${verdict}<//>`;
+  const ready = outdated ? html`<${Badge}>state unknown<//>` : html`<${Badge} tone=${tone}>${verdict}<//>`;
   return html`
     <${Page} title="Pipeline" lead="Changes on their way from Postgres into documents." actions=${ready}>
       <${Problems} of=${problems} />
@@ -56,6 +58,7 @@ export function Pipeline({ status, rates, problems: all }) {
 
 function Stages({ deployment, source, journal, mirror, load, projectors, disks }) {
   const ofViews = projectors.filter((p) => p.view && p.state !== "frozen");
+  const when = useOutdated() ? clock : ago;
   const running = ofViews.filter((p) => p.state === "running").length;
   const store = (name, word) => (disks?.some((disk) => disk.store === name) ? ["bad", "waiting"] : ["good", word]);
   const stage = (title, [tone, word], ...lines) => html`
@@ -74,7 +77,7 @@ function Stages({ deployment, source, journal, mirror, load, projectors, disks }
       "Journal",
       store("journal", "recording"),
       `at ${journal.lsn}`,
-      journal.time ? `last change ${ago(journal.time)}` : "no change yet",
+      journal.time ? `last change ${when(journal.time)}` : "no change yet",
     ),
     stage(
       "Mirror",

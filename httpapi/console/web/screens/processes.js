@@ -6,9 +6,10 @@ import { go, link, submit } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { Graph } from "../parts/graph.js";
-import { Badge, Card, Choices, Empty, Field, Loaded, Outcome, Page, Select, Table } from "../parts/layout.js";
+import { Badge, Card, Choices, Empty, Field, Outcome, Page, Select, Table } from "../parts/layout.js";
 import { Problems, problemsAt } from "../parts/problems.js";
 import { InstanceStatus, statuses } from "./instance.js";
+import { CutOff, Loaded } from "../parts/states.js";
 
 const columns = [
   { title: "Key", cell: (row) => html`<a href=${link(["processes", row.process, row.key])}>${row.key}</a>` },
@@ -77,9 +78,9 @@ function Instances({ process: { name, states }, params }) {
   const picker = (label, param, options) => html`
     <${Select} label=${label} value=${filter[param]} options=${[["", "any"], ...new Set(options.filter(Boolean))]}
       choose=${(value) => go(["processes", name], { ...filter, [param]: value })} />`;
-  const list = ({ instances, next }) => html`
+  const list = ({ instances, next, total }) => html`
     <${Table} columns=${columns} rows=${instances} keyOf=${(row) => row.key} empty="No instance matches." />
-    ${next && html`<a class="button" href=${link(["processes", name], { ...filter, cursor: next })}>Next page</a>`}`;
+    ${next && html`<${CutOff} more=${["Next page", link(["processes", name], { ...filter, cursor: next })]}>This page has ${instances.length} of ${count(total, "instance")}.<//>`}`;
   return html`
     <${Card} title=${page.data ? count(page.data.total, "instance") : "Instances"} aside="oldest first">
       <form class="row form" onSubmit=${submit(({ key }) => go(["processes", name, key]))}>

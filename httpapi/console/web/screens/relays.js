@@ -1,12 +1,13 @@
 import { html } from "../lib/preact-htm.min.js";
 import { path, query, runJob } from "../api.js";
-import { ago, clock, count, duration, number, plain } from "../format.js";
-import { report, useAction, useResource } from "../hooks.js";
+import { ago, clock, count, duration, moment, number, plain } from "../format.js";
+import { report, useAction, useResource, worstOf } from "../hooks.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { Card, Empty, Facts, Failure, Field, Name, Notes, Outcome, Page, Table } from "../parts/layout.js";
+import { Card, Empty, Facts, Field, Name, Notes, Outcome, Page, Table } from "../parts/layout.js";
 import { Problems, problemsAt } from "../parts/problems.js";
 import { Jobs, lag, Parked, State } from "../parts/progress.js";
+import { Loaded } from "../parts/states.js";
 
 const consumerOf = ({ projector }) => projector.replace(/^\w+\./, "");
 
@@ -25,9 +26,8 @@ export function Relays({ status, problems }) {
       queue=${queues.data?.queues.find(({ queue }) => p.projector === `queue.${queue}`)} />`;
   return html`
     <${Page} title="Relays" lead="Events on their way to brokers, queues and webhooks, counted since ${clock(status.started)}.">
-      <${Failure} error=${deployment.error ?? queues.error ?? usage.error} />
       <${Jobs} jobs=${status.jobs.filter((job) => relays.some((p) => p.projector === job.subject))} />
-      ${relays.map(card)}
+      <${Loaded} from=${worstOf(deployment, queues, usage)}>${() => relays.map(card)}<//>
       ${
         !relays.length &&
         html`
@@ -38,16 +38,16 @@ export function Relays({ status, problems }) {
 }
 
 async function sendAgain(projector) {
-  const anHourAgo = new Date(Date.now() - 3600e3).toISOString().replace(/\.\d+/, "");
+  const anHourAgo = clock(Date.now() - 3600e3);
   const answer = await confirm({
     title: `Send events of ${projector} again?`,
     effect: "The target gets the events from this point on a second time, with the same ids.",
     fields: html`<${Field} label="From (time, position or offset)" name="from" initial=${anHourAgo} required />`,
-    command: ({ from }) => cli("replay", projector, "--from", from || "FROM"),
+    command: ({ from }) => cli("replay", projector, "--from", from ? moment(from) : "FROM"),
     verb: "Send",
   });
   if (!answer) return;
-  const job = await runJob("POST", path`/v1/projectors/${projector}/replay` + query(answer));
+  const job = await runJob("POST", path`/v1/projectors/${projector}/replay` + query({ from: moment(answer.from) }));
   return report(`Replayed ${count(job.events, "event")} of the journal; ${number(job.parked)} refused.`, job.parked);
 }
 

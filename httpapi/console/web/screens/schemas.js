@@ -1,13 +1,14 @@
 import { html, useRef } from "../lib/preact-htm.min.js";
 import { path, request } from "../api.js";
 import { ago, clock, number, plain } from "../format.js";
-import { useAction, useResource } from "../hooks.js";
+import { useAction, useResource, worstOf } from "../hooks.js";
 import { go, link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { Badge, Card, Empty, Loaded, Name, Notes, Outcome, Page, Select, Table } from "../parts/layout.js";
+import { Badge, Card, Empty, Name, Notes, Outcome, Page, Select, Table } from "../parts/layout.js";
 import { Problems, projectorProblems } from "../parts/problems.js";
 import { State } from "../parts/progress.js";
+import { Loaded } from "../parts/states.js";
 
 const deepestField = 6; // a schema may refer to itself
 
@@ -43,7 +44,7 @@ export function Schemas({ args, params, status }) {
   };
   return html`
     <${Page} title="Schemas" lead="The versions of tables and event types, and who reads them.">
-      <${Loaded} from=${schemas.data ? listing : schemas}>${() => content(schemas.data, listing.data)}<//>
+      <${Loaded} from=${worstOf(schemas, listing)}>${() => content(schemas.data, listing.data)}<//>
     <//>`;
 }
 

@@ -1,12 +1,13 @@
 import { html, useEffect, useState } from "../lib/preact-htm.min.js";
-import { path, query } from "../api.js";
+import { path, query, request } from "../api.js";
 import { clip, clock, count, number, plain, within } from "../format.js";
 import { useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { Commands, curl } from "../parts/commands.js";
 import { withPicks } from "../parts/filter.js";
 import { Groups } from "../parts/groups.js";
-import { Card, Check, Choices, Empty, Field, Loaded, Name, Notes, Page, Table } from "../parts/layout.js";
+import { Card, Choices, Chooser, Empty, Field, Notes, Page, Table } from "../parts/layout.js";
+import { CutOff, Loaded } from "../parts/states.js";
 import { Highlight, isPersonal, Masked, Value } from "../parts/values.js";
 
 const pageSize = 20;
@@ -103,17 +104,22 @@ function wordsOf(view, { q, meaning, in: fields }) {
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
-function notesOf({ notes = [], matched, total, pending }) {
+function notesOf({ notes = [], matched, total, pending, dead_letters: letters }) {
   return [
     ...notes,
     matched === "some" && total > 0 && "No document has all words. These have some of them.",
+    letters > 0 && `The view has ${count(letters, "dead letter")}, so documents may be missing or outdated.`,
     pending > 0 && `Not yet found by meaning: ${count(pending, "document")}.`,
   ].filter(Boolean);
 }
 
+const pathsOf = (fields) => fields.map((field) => field.path);
+
 function Results({ view, params }) {
   const asked = Object.fromEntries(formFields.map((name) => [name, params.get(name)]));
-  const kept = Object.fromEntries(["columns", "facets", "pick"].map((name) => [name, params.getAll(name)]));
+  const kept = Object.fromEntries(
+    ["columns", "facets", "pick", "facet_size"].map((name) => [name, params.getAll(name)]),
+  );
   const size = Number(params.get("size")) || pageSize;
   const plainFields = view.fields.filter((f) => f.type !== "object");
   const countable = plainFields.filter((f) => !f.type.startsWith("json") && !isPersonal(f.path, view.personal));
@@ -134,11 +140,17 @@ function Results({ view, params }) {
     sort: asked.sort,
     ...(asked.group_by && { group_by: asked.group_by, stats: asked.stats, group_sort: asked.group_sort }),
     facets: [...new Set([...facets.map((f) => f.path), ...picked])],
+    facet_size: kept.facet_size,
     ignore_own_filter: picked,
   };
   // Each refresh would open a cursor and push those of applications out, so the screen reads one growing page.
   const at = path`/v1/views/${view.name}/search` + query({ ...search, size, single_page: true });
-  const result = useResource(at, { every: 10000, keep: true });
+  const read = async (signal) => ({
+    ...(await request("GET", at, { signal })),
+    by: asked.group_by,
+    order: asked.group_sort,
+  });
+  const result = useResource(at, { every: 10000, keep: true, read });
   useEffect(() => {
     if (!kept.facets.length && !listsRefused && result.error?.status === 422) setRefused(params.toString());
   }, [result.error]);
@@ -147,24 +159,29 @@ function Results({ view, params }) {
     href({ pick: kept.pick.includes(pick) ? kept.pick.filter((other) => other !== pick) : [...kept.pick, pick] });
   const choose = (name) => (paths) => location.replace(href({ [name]: paths.length ? paths : noField }));
   const useful = (data) => data.facets?.filter((f) => kept.facets.length || picks.has(f.field) || groups(f)) ?? [];
-  const facet = (f) => html`<${Facet} key=${f.field} ...${f} picked=${picks.get(f.field)} toggle=${toggle} />`;
+  const moreValues = (shown) =>
+    shown < largestPage && ["More values", href({ facet_size: Math.min(5 * shown, largestPage) })];
+  const facet = (f) =>
+    html`<${Facet} key=${f.field} ...${{ ...f, toggle, moreValues }} picked=${picks.get(f.field)} />`;
+  const moreHits = size < largestPage && ["Show more", href({ size: Math.min(2 * size, largestPage) })];
   const content = (data) => html`
     <${Notes} notes=${data.corrected && [`Showing results for “${data.corrected}”.`]} tone="busy" />
     <${Notes} notes=${notesOf(data)} />
     <${Notes} notes=${!asked.group_by && (asked.stats || asked.group_sort) ? [keysMissing] : []} />
     ${
-      asked.group_by &&
       data.groups &&
-      html`<${Groups} answer=${data} by=${asked.group_by} order=${asked.group_sort} personal=${view.personal} />`
+      html`<${Groups} key=${data.by} answer=${data} by=${data.by} order=${data.order} personal=${view.personal} />`
     }
     <div class="columns ${useful(data).length ? "with-aside" : ""}">
       <${Card} title="${data.exact ? "" : "More than "}${count(data.total, "document")}" aside="${data.took_ms} ms">
         <${Table} columns=${columnsOf(view, columns)} rows=${data.documents} keyOf=${(hit) => hit.id}
           below=${(hit) => excerptsOf(view, columns, hit)} empty="Nothing matches." />
         ${
-          size < Math.min(data.total, largestPage) &&
+          data.documents.length < data.total &&
           html`
-          <a class="button" href=${href({ size: Math.min(2 * size, largestPage) })}>Show more</a>`
+          <${CutOff} more=${moreHits}>
+            These are the first ${number(data.documents.length)}.${!moreHits && " To see others, add a filter or change the sort."}
+          <//>`
         }
       <//>
       <div class="stack">${useful(data).map(facet)}</div>
@@ -184,23 +201,12 @@ function Results({ view, params }) {
       <button class="primary">Search</button>
     </form>
     <div>
-      <${Chooser} title="Columns" offered=${plainFields} chosen=${columns} choose=${choose("columns")} />
-      <${Chooser} title="Facets" offered=${countable} chosen=${facets} choose=${choose("facets")} />
+      <${Chooser} title="Columns" offered=${pathsOf(plainFields)} chosen=${pathsOf(columns)} choose=${choose("columns")} />
+      <${Chooser} title="Facets" offered=${pathsOf(countable)} chosen=${pathsOf(facets)} choose=${choose("facets")} />
     </div>
     ${picks.size > 0 && html`<p><a href=${href({ pick: [] })}>Clear the chosen values</a></p>`}
     <${Loaded} from=${result}>${content}<//>
     <${Commands} of=${[curl(at)]} />`;
-}
-
-function Chooser({ title, offered, chosen, choose }) {
-  const toggle = (field) => choose(offered.filter((f) => chosen.includes(f) !== (f === field)).map((f) => f.path));
-  const box = (f) =>
-    html`<${Check} key=${f.path} checked=${chosen.includes(f)} toggle=${() => toggle(f)}><${Name} of=${f.path} /><//>`;
-  return html`
-    <details>
-      <summary>${title} <span class="muted">${chosen.length} of ${offered.length}</span></summary>
-      <div class="row checks" role="group" aria-label=${title}>${offered.map(box)}</div>
-    </details>`;
 }
 
 /** Reports whether a facet divides the documents into groups. One with a single value, or only unique ones, does not. */
@@ -217,12 +223,16 @@ function picksOf(texts, fields) {
 }
 
 /** The values of a facet. A click chooses a value or drops it. A chosen value is listed even if it was not counted. */
-function Facet({ field, values, picked = [], toggle }) {
+function Facet({ field, values, other, picked = [], toggle, moreValues }) {
   const counts = new Map((values ?? []).map(({ value, count }) => [plain(value), number(count)]));
   const item = (value) => html`
     <a key=${value} href=${toggle(`${field},${value}`)} aria-current=${picked.includes(value)}>
       <span>${value || '""'}</span> <span class="muted">${counts.get(value)}</span>
     </a>`;
   const listed = [...new Set([...counts.keys(), ...picked])];
-  return html`<${Card} title=${field}><div class="list">${listed.map(item)}</div><//>`;
+  return html`
+    <${Card} title=${field}>
+      <div class="list">${listed.map(item)}</div>
+      ${other > 0 && html`<${CutOff} more=${moreValues(counts.size)}>Other values occur ${count(other, "time")}.<//>`}
+    <//>`;
 }

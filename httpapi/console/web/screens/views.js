@@ -9,11 +9,20 @@ import { Badge, Card, Choices, Empty, Facts, Failure, Field, Listing, Outcome, P
 import { Preparation } from "../parts/preparation.js";
 import { Problems, problemsAt } from "../parts/problems.js";
 import { Jobs, lag, State } from "../parts/progress.js";
+import { Loaded } from "../parts/states.js";
+import { hasFailed, summaryOf, Verification } from "../parts/verification.js";
 
-const compared = (s) =>
-  `${s.sink}: ${number(s.compared)} compared, ${number(s.different)} different, ${number(s.missing)} missing, ${number(s.extra)} extra.`;
+const verified = ({ result }) => report(summaryOf(result), hasFailed(result));
 
-const differs = (s) => s.different || s.missing || s.extra;
+const repair = {
+  verb: "Repair",
+  route: "verify",
+  values: { repair: true },
+  words: ["verify", "--full", "--repair"],
+  effect:
+    "Compares every document with the mirror, writes the wrong ones again, and deletes those that should not exist.",
+  outcome: verified,
+};
 
 const operations = [
   {
@@ -21,7 +30,7 @@ const operations = [
     route: "verify",
     words: ["verify", "--full"],
     effect: "Compares every document in all sinks with the mirror. Nothing is changed.",
-    outcome: ({ result: { sinks } }) => report(sinks.map(compared).join("\n"), sinks.some(differs)),
+    outcome: verified,
   },
   {
     verb: "Rebuild",
@@ -47,9 +56,9 @@ const generationColumns = [
   { title: "Use", cell: (g) => (g.live ? html`<${Badge} tone="good">live<//>` : (g.refusal ?? "for a rollback")) },
 ];
 
-async function operate({ verb, route, words, effect, outcome }, view) {
+async function operate({ verb, route, values = {}, words, effect, outcome }, view) {
   if (!(await confirm({ title: `${verb} ${view}?`, effect, verb, command: cli(...words, view) }))) return;
-  return outcome(await runJob("POST", path`/v1/views/${view}/${route}`));
+  return outcome(await runJob("POST", path`/v1/views/${view}/${route}` + query(values)));
 }
 
 /** The definition and the generations of a view. */
@@ -77,6 +86,15 @@ function View({ view, view: { name }, status = noStatus }) {
     version: action.message ?? "",
     every: 200,
   });
+  const comparison = status.jobs.find((job) => job.kind === "verify" && job.subject === name);
+  const operates = has("operate") && reads;
+  const verification = useResource(
+    (comparison || status === noStatus) && (operates || has("inspect")) && path`/v1/views/${name}/verify`,
+    { version: [comparison?.state, comparison?.started, action.busy].join(), every: 200 },
+  );
+  const lastResult = (job) =>
+    html`<${Verification} job=${job} repair=${operates && (() => action.run(() => operate(repair, name)))} />`;
+  const hasResult = verification.data || (verification.error && verification.error.code !== "job_not_found");
   const sinks = listed.data ? Object.values(listed.data.sinks) : projectors.map((p) => p.generations ?? []);
   const hasOlder = sinks.length > 0 && sinks.every((held) => held.some((g) => !g.live && !g.refusal));
   const possible = { verify: reads, rebuild: true, rollback: hasOlder };
@@ -92,6 +110,7 @@ function View({ view, view: { name }, status = noStatus }) {
     <${Failure} error=${listed.error} />
     <${Outcome} of=${action} />
     <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
+    ${hasResult && html`<${Loaded} from=${verification}>${lastResult}<//>`}
     <div class="columns two">
       <div class="stack">
         <${Card} title="Documents" aside=${reads && view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
@@ -120,13 +139,14 @@ function Counts({ view, projectors }) {
   const search = path`/v1/views/${view.name}/search` + query({ size: 0, single_page: true, exact_total: exact });
   const built = projectors.some((p) => p.generation);
   const found = useResource(view.searchable && built && search, exact ? { version: 0 } : { every: 5000 });
-  const total = ({ total, exact }) =>
-    exact
-      ? number(total)
-      : html`more than ${number(total)} <button class="small" onClick=${() => setExact(true)}>Count all</button>`;
-  const facts = {
-    Documents: found.data && !found.error ? total(found.data) : view.searchable ? "–" : "not counted without search",
-    "Dead letters": number(sum(projectors, "parked")),
+  const facts = (documents) =>
+    html`<${Facts} of=${{ Documents: documents, "Dead letters": number(sum(projectors, "parked")) }} />`;
+  if (!view.searchable || !built) return facts(view.searchable ? "not built yet" : "not counted without search");
+  const countAll = html`<button class="small" onClick=${exact ? found.reload : () => setExact(true)}>Count ${exact ? "again" : "all"}</button>`;
+  const counted = (data) => {
+    if (exact)
+      return facts(html`${number(data.total)} <span class="muted">at ${clock(found.received)}</span> ${countAll}`);
+    return facts(data.exact ? number(data.total) : html`more than ${number(data.total)} ${countAll}`);
   };
-  return html`<${Facts} of=${facts} />`;
+  return html`<${Loaded} from=${found}>${counted}<//>`;
 }
