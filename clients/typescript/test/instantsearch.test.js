@@ -68,6 +68,7 @@ test("filters are translated, and their values stay values", async () => {
     [{ numericFilters: ["price>=-1.5", ["n=1", "n!=2"], "price < 9"] }, '"price">="-1.5" ("n":"1" | -("n":"2")) "price"<"9"'],
     [{ filters: 'a:true AND (b:"x \\"y\\" AND" OR n:1 TO 2) AND NOT n<=3' }, '"a":"true" ("b":"x \\"y\\" AND" | "n">="1" "n"<="2") -("n"<="3")'],
     [{ filters: "a.b:'x y' OR a.b:z", facetFilters: ["c:1"] }, '"a.b":"x y","z" "c":"1"'],
+    [{ numericFilters: "temp:-5 TO 7", facetFilters: "a:b", tagFilters: [] }, '"a":"b" "temp">="-5" "temp"<="7"'],
     [{ filters: " ", tagFilters: "", userToken: undefined }, undefined],
   ]) {
     const { search, requests } = adapter();
@@ -93,11 +94,13 @@ test("what cannot be served is refused before any request", async () => {
     [{ aroundLatLng: "1,2", distinct: true }, /does not support aroundLatLng, distinct/],
     [{ clickAnalytics: true }, /does not support clickAnalytics/],
     [{ facets: ["*"] }, /needs the option facets/],
-    [{ hitsPerPage: 1001 }, /hitsPerPage is 1001; want a whole number from 0 to 1000/],
-    [{ page: "2" }, /page is "2"/],
+    [{ maxValuesPerFacet: 1001 }, /maxValuesPerFacet is 1001; want a whole number from 1 to 1000/],
+    [{ facetQuery: "a", tagFilters: ["new"] }, /does not support tagFilters, facetQuery/],
+    [{ attributesToRetrieve: ["*", "-secret"] }, /cannot exclude a path/],
+    [{ facetFilters: ["brand:A<score=2>"] }, /does not support scores/],
     [{ query: 5 }, /query: want a string/],
     [{ facetFilters: ["brand"] }, /want attribute:value/],
-    [{ facetFilters: "a:b" }, /facetFilters: want a list/],
+    [{ facetFilters: [[["a:b"]]] }, /facetFilters: want a list/],
     [{ numericFilters: ["price"] }, /want a comparison/],
     [{ filters: "a:1 b:2" }, /want AND before "b"/],
     [{ filters: "(a:1 AND b:2) OR c:3" }, /want OR or "\)" before "AND"/],
@@ -109,6 +112,11 @@ test("what cannot be served is refused before any request", async () => {
   }
   await assert.rejects(search({ filters: "objectID:2" }), /cannot use objectID/);
   await assert.rejects(client.search([{ indexName: "products:" }]), /want a view, or a view with a sort/);
+  await assert.rejects(client.search([{ indexName: "products", typoTolerance: false }]), /does not support typoTolerance/);
+  await assert.rejects(client.search([{ indexName: "products", params: "query=a" }]), /params: want an object/);
+  await assert.rejects(client.search([{ indexName: "products", type: "rule" }]), /want default or facet/);
+  await assert.rejects(client.search([{ indexName: "products" }], { headers: {} }), /does not support headers/);
+  await assert.rejects(client.search({ requests: [] }), /want a list of requests/);
   assert.throws(() => searchClient(api, { ranges: ["price"] }), /want options by view/);
   assert.throws(() => searchClient(api, { products: { range: [] } }), /unknown option "range"/);
   assert.equal(requests.length, 0);
@@ -197,30 +205,72 @@ test("the search of a long list misses no value", async () => {
   await assert.rejects(adapter([frequent, frequent]).values("obe"), /over 1000 values/);
 });
 
-test("a superseded search is cancelled, and is no error", async (t) => {
-  inPage(t);
-  const { search, requests } = adapter([() => deferred().promise, () => deferred().promise, found({ total: 3 })]);
-  const ended = [];
-  for (const query of ["l", "la"]) {
-    search({ query }).then(() => ended.push(query), (error) => ended.push(error));
-    await settle();
-  }
-  assert.equal((await search({ query: "lam" }))[0].nbHits, 3);
-  await settle();
-  assert.deepEqual([requests.map((r) => r.signal.aborted), ended], [[true, true, false], []]);
-});
-
-test("another page, another view and the search of a list cancel nothing", async (t) => {
+test("a later search cancels none, because it may be that of another widget", async (t) => {
   inPage(t);
   const slow = deferred();
-  const { client, search, values } = adapter([() => slow.promise, found(), found(), found()]);
-  const first = search({ page: 1 });
+  const { search, values } = adapter([() => slow.promise, found({ total: 3 }), found()]);
+  const first = search({ query: "lamp" });
   await settle();
-  await search({ page: 2 });
-  await client.search([{ indexName: "brands" }]);
+  assert.equal((await search({ query: "" }))[0].nbHits, 3);
   await values("a");
   slow.resolve(found({ total: 5 }));
   assert.equal((await first)[0].nbHits, 5);
+});
+
+test("parameters may stand beside params", async () => {
+  const { client, requests } = adapter();
+  await client.search([{ indexName: "products", type: "default", query: "lamp", hitsPerPage: 3, params: { page: 1 } }]);
+  assert.deepEqual([requests[0].query.text, requests[0].query.size, requests[0].query.page], ["lamp", "3", "2"]);
+});
+
+test("a facet has no empty value, and keeps a chosen one", async () => {
+  const { search } = adapter([found({ facets: [facet("tags", { "": 4, new: 2 })] })]);
+  const [result] = await search({ facets: ["tags"], facetFilters: ["tags:new", "tags:sale", "tags:-old"], filters: "tags:hidden" });
+  assert.deepEqual(result.facets, { tags: { new: 2, sale: 0 } });
+});
+
+test("a pasted text is cut to the limits", async () => {
+  for (const [query, text] of [
+    ["lamp ".repeat(128), "lamp ".repeat(128)], ["a-b ".repeat(100), "a-b ".repeat(64)], ["灯".repeat(200), "灯".repeat(128)],
+    ["é".repeat(5000), "é".repeat(1024)],
+  ]) {
+    const { search, requests } = adapter();
+    const [result] = await search({ query });
+    assert.deepEqual([requests[0].query.text, result.query, result.lanternist.notes?.length], [text, query, text === query ? undefined : 1]);
+  }
+});
+
+test("a wrong page of a URL is corrected or empty", async () => {
+  for (const [params, page, size] of [[{ page: -2 }, "1", "20"], [{ page: NaN }, "1", "20"], [{ page: 599 }, undefined, "0"], [{ hitsPerPage: "9999" }, "1", "1000"]]) {
+    const { search, requests } = adapter([found({ total: 50 })]);
+    assert.equal((await search(params))[0].nbHits, 50);
+    assert.deepEqual([requests[0].query.page, requests[0].query.size], [page, size]);
+  }
+});
+
+test("a value that its field cannot have matches nothing", async () => {
+  const daemon = () => {
+    const made = adapter(() => (/abc|typo/.test(made.requests.at(-1).query.filter) ? problem(422, { detail: "refused" }) : found()));
+    return made;
+  };
+  for (const [params, filter] of [
+    [{ facetFilters: ["a:1", ["rating:abc", "rating:4"]] }, '"a":"1" "rating":"4"'],
+    [{ facetFilters: ["a:1", "rating:-abc"] }, '"a":"1"'],
+    [{ numericFilters: ["rating>=abc"] }, '-("rating":*) "rating":*'],
+  ]) {
+    const { search, requests } = daemon();
+    await search(params);
+    assert.equal(requests.at(-1).query.filter, filter);
+  }
+  for (const params of [{ facetFilters: ["typo:1"] }, { filters: "rating:abc" }]) await assert.rejects(daemon().search(params), /refused/);
+});
+
+test("17 facets are two searches", async () => {
+  const names = Array.from({ length: 17 }, (_, i) => `f${i}`);
+  const { search, requests } = adapter([found({ total: 2, facets: [facet("f0", { a: 2 })] }), found({ facets: [facet("f16", { b: 2, c: 1 })] })]);
+  const [main, last] = await search({ facets: names, facetFilters: [["f16:b"]] }, { ...auxiliary, facets: "f16" });
+  assert.deepEqual(requests.map(({ query }) => [query.facets, query.size, query.ignore_own_filter]), [[names.slice(0, 16).join(), "20", undefined], ["f16", "0", "f16"]]);
+  assert.deepEqual([main.nbHits, main.facets.f0, last.facets], [2, { a: 2 }, { f16: { b: 2, c: 1 } }]);
 });
 
 test("a superseded search of a list gets the newest answer", async (t) => {
@@ -234,10 +284,10 @@ test("a superseded search of a list gets the newest answer", async (t) => {
 
 test("on a server, no search cancels that of another visitor", async () => {
   const slow = deferred();
-  const { search } = adapter([() => slow.promise, found()]);
-  const first = search({ query: "a" });
+  const { values } = adapter([() => slow.promise, found()]);
+  const first = values("a");
   await settle();
-  await search({ query: "b" });
-  slow.resolve(found({ total: 5 }));
-  assert.equal((await first)[0].nbHits, 5);
+  await values("b");
+  slow.resolve(found({ facets: [facet("brand", { Oak: 5 })] }));
+  assert.equal((await first)[0].count, 5);
 });

@@ -15,6 +15,8 @@ export interface Clause {
   terms: Term[];
   /** The clause has the form that a widget uses for a choice among alternatives: an "or" list, or a bound. */
   choice: boolean;
+  /** The clause is from facetFilters or numericFilters, whose values a visitor can change in the URL. */
+  ofWidget?: boolean;
 }
 
 type AnyFilter = Filter<Record<string, "any">>;
@@ -32,7 +34,7 @@ export function filterOf(clauses: readonly Clause[]): AnyFilter[] {
 }
 
 /** Returns the value that a term asks for, if it is an equality. */
-function chosenValue({ condition, negated }: Term): string | undefined {
+export function chosenValue({ condition, negated }: Term): string | undefined {
   return typeof condition === "string" && !negated ? condition : undefined;
 }
 
@@ -41,26 +43,31 @@ export function facetClauses(filters: unknown): Clause[] {
   return clausesOf("facetFilters", filters, (text) => {
     const [, field, minus, value] = /^([^:]+):(-?)(.*)$/s.exec(text) ?? [];
     if (field === undefined || value === undefined) throw new TypeError(`instantsearch: facetFilters: want attribute:value, not ${JSON.stringify(text)}`);
+    if (/<score=\d+>$/.test(value)) throw new TypeError("instantsearch: facetFilters: Lanternist does not support scores");
     return { field, condition: value.replace(/^\\-/, "-"), negated: minus === "-" };
   });
 }
 
-/** Reads numericFilters, such as ["price>=10"]. */
+/** Reads numericFilters, such as ["price>=10", "temp:-5 TO 7"]. */
 export function numericClauses(filters: unknown): Clause[] {
   const clauses = clausesOf("numericFilters", filters, (text) => {
+    const [, bounded, gte, lte] = /^([^:]+):\s*(\S+) TO (\S+)$/.exec(text) ?? [];
+    if (bounded !== undefined && gte !== undefined && lte !== undefined) return { field: bounded, condition: { gte, lte }, negated: false };
     const [, field, operator, value] = /^([^<>=!]+?)\s*(<=|>=|!=|<|>|=)\s*([^\s<>=]+)$/.exec(text) ?? [];
     if (field === undefined || operator === undefined || value === undefined) {
       throw new TypeError(`instantsearch: numericFilters: want a comparison such as price>=10, not ${JSON.stringify(text)}`);
     }
     return comparison(field, operator, value);
   });
-  return clauses.map(({ terms }) => ({ terms, choice: true }));
+  return clauses.map((clause) => ({ ...clause, choice: true }));
 }
 
 function clausesOf(name: string, filters: unknown, read: (text: string) => Term): Clause[] {
   const wrong = () => new TypeError(`instantsearch: ${name}: want a list of strings, or of lists of strings`);
-  if (!Array.isArray(filters)) throw wrong();
-  const clauses = filters.map((entry: unknown) => ({
+  const entries: unknown = typeof filters === "string" ? [filters].filter(Boolean) : filters;
+  if (!Array.isArray(entries)) throw wrong();
+  const clauses = entries.map((entry: unknown) => ({
+    ofWidget: true,
     choice: Array.isArray(entry),
     terms: [entry].flat().map((text) => {
       if (typeof text !== "string") throw wrong();

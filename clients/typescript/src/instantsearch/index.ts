@@ -6,7 +6,7 @@ import { page } from "../page.js";
 import type { ViewTypes } from "../queries.js";
 import { type SearchResult, searchAll } from "./batch.js";
 import { Latest } from "./latest.js";
-import { readRequest, type Search, type SearchRequest, type ViewOptions } from "./request.js";
+import { readRequest, refuseOthers, type Search, type SearchRequest, type ViewOptions } from "./request.js";
 import { searchValues, type ValuesResult } from "./values.js";
 
 export type { SearchHit, SearchResult } from "./batch.js";
@@ -18,7 +18,7 @@ export interface SearchClient {
 }
 
 /**
- * Returns a client for one InstantSearch. It searches with the credential and the position tokens of `api`.
+ * Returns a client for InstantSearch. It searches with the credential and the position tokens of `api`.
  * An index name is a view, or a view with a sort, such as "products:-price,id".
  */
 export function searchClient<V extends Record<keyof V, ViewTypes>>(
@@ -27,32 +27,25 @@ export function searchClient<V extends Record<keyof V, ViewTypes>>(
 ): SearchClient {
   const options = checkOptions(views);
   const untyped = api as unknown as Lanternist;
-  const pages = new Latest<SearchResult<unknown>[]>();
   const lists = new Latest<ValuesResult>();
 
   async function answer(searches: Search[]): Promise<(SearchResult<unknown> | ValuesResult)[]> {
-    // On a server, the searches may be those of different visitors, so none supersedes another.
-    const slot = (name: string) => (page() ? name : Symbol());
     const [first] = searches;
     if (first?.valuesOf && searches.length === 1) {
       const { valuesOf } = first;
-      const outcome = await lists.run(slot(`${first.view}:${valuesOf.field}`), JSON.stringify(first), (signal) =>
-        searchValues(untyped, first, valuesOf, signal),
-      );
-      // InstantSearch counts these searches until they end, and shows each answer.
-      return [structuredClone(await lists.newest(outcome))];
+      // InstantSearch shows each of these answers, also a late one. On a server, they may be for different visitors.
+      const slot = page() ? `${first.view}:${valuesOf.field}` : Symbol();
+      return [structuredClone(await lists.run(slot, (signal) => searchValues(untyped, first, valuesOf, signal)))];
     }
     if (searches.some((search) => search.valuesOf)) throw new TypeError("instantsearch: send a search for facet values in a call of its own");
-    // Infinite hits need every page that they have asked for, so another page supersedes nothing.
-    const subject = JSON.stringify(searches.map((search) => ({ ...search, page: 0 })));
-    const views = [...new Set(searches.map((search) => search.view))].join();
-    const outcome = await pages.run(slot(views), subject, (signal) => searchAll(untyped, searches, signal));
-    // InstantSearch would show a rejection as an error. It stops waiting for a search when a later one ends.
-    return "value" in outcome ? outcome.value : new Promise(() => undefined);
+    return searchAll(untyped, searches);
   }
 
   return {
-    async search<T>(requests: readonly SearchRequest[]) {
+    async search<T>(requests: readonly SearchRequest[], requestOptions: object = {}) {
+      const list: unknown = requests;
+      if (!Array.isArray(list)) throw new TypeError("instantsearch: search: want a list of requests");
+      refuseOthers({ ...requestOptions });
       return { results: (await answer(requests.map((request) => readRequest(request, options)))) as SearchResult<T>[] };
     },
   };

@@ -1,46 +1,35 @@
-/** The end of a search: its answer, or the end of the search that has superseded it. */
-export type Outcome<T> = { value: T } | { next: Promise<Outcome<T>> };
-
-/** The searches for one subject that are under way in a slot. */
+/** The search that is under way in a slot. */
 interface Running<T> {
-  subject: string;
   work: AbortController;
-  count: number;
-  next?: Promise<Outcome<T>>;
+  /** The answer of the search that has superseded it. */
+  next?: Promise<T>;
 }
 
-/** Cancels searches that a later one has superseded. */
+/** Cancels a search when a later one begins in the same slot. Both then get the later answer. */
 export class Latest<T> {
   readonly #slots = new Map<string | symbol, Running<T>>();
 
-  /** Runs a search, and cancels those in the same slot that have another subject. */
-  run(slot: string | symbol, subject: string, search: (signal: AbortSignal) => Promise<T>): Promise<Outcome<T>> {
+  run(slot: string | symbol, search: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const earlier = this.#slots.get(slot);
-    const running = earlier?.subject === subject ? earlier : { subject, work: new AbortController(), count: 0 };
+    const running: Running<T> = { work: new AbortController() };
     this.#slots.set(slot, running);
-    const outcome = this.#finish(slot, running, search);
-    if (earlier && earlier !== running) {
-      earlier.next = outcome;
+    const answer = this.#finish(slot, running, search);
+    if (earlier) {
+      earlier.next = answer;
       earlier.work.abort();
     }
-    return outcome;
+    return answer;
   }
 
-  /** Returns the answer of a search, or of the last one that has superseded it. */
-  async newest(outcome: Outcome<T>): Promise<T> {
-    return "value" in outcome ? outcome.value : this.newest(await outcome.next);
-  }
-
-  async #finish(slot: string | symbol, running: Running<T>, search: (signal: AbortSignal) => Promise<T>): Promise<Outcome<T>> {
-    running.count++;
+  async #finish(slot: string | symbol, running: Running<T>, search: (signal: AbortSignal) => Promise<T>): Promise<T> {
     try {
       const value = await search(running.work.signal);
-      return running.next ? { next: running.next } : { value };
+      if (!running.next) return value;
     } catch (error) {
-      if (running.next) return { next: running.next };
-      throw error;
+      if (!running.next) throw error;
     } finally {
-      if (--running.count === 0 && this.#slots.get(slot) === running) this.#slots.delete(slot);
+      if (this.#slots.get(slot) === running) this.#slots.delete(slot);
     }
+    return running.next;
   }
 }

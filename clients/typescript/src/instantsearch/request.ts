@@ -1,3 +1,4 @@
+import { isPlain } from "../filter.js";
 import type { ExactPath, Id, PathOf, SearchQuery } from "../queries.js";
 import { type Clause, facetClauses, filterOf, numericClauses, textClauses } from "./clauses.js";
 
@@ -24,7 +25,7 @@ export interface ViewOptions<S = AnyPaths> {
   exactTotal?: boolean | undefined;
 }
 
-/** One request of InstantSearch. */
+/** One request of InstantSearch. Its parameters are in `params`, or beside it. */
 export interface SearchRequest {
   indexName: string;
   params?: object | undefined;
@@ -52,6 +53,9 @@ export interface Search {
   view: string;
   options: ViewOptions;
   sort: string[] | undefined;
+  /** The text as the request has it. */
+  query: string;
+  /** Its beginning, as far as the daemon accepts it. */
   text: string;
   searched: string[];
   clauses: Clause[];
@@ -77,34 +81,38 @@ export const facetSizeMax = 1000;
 const sizeMax = 1000;
 
 /** Checks a request. It throws a TypeError for a parameter that it cannot serve. */
-export function readRequest({ indexName, params = {}, type, facet }: SearchRequest, views: ReadonlyMap<string, ViewOptions>): Search {
-  const [, view, sort] = /^([^:]+)(?::(.+))?$/s.exec(indexName) ?? [];
+export function readRequest(request: SearchRequest, views: ReadonlyMap<string, ViewOptions>): Search {
+  const { indexName, params = {}, type = "default", ...beside } = request;
+  if (!isPlain(params)) throw new TypeError("instantsearch: params: want an object");
+  if (type !== "default" && type !== "facet") throw new TypeError(`instantsearch: the type is "${type}"; want default or facet`);
+  const [, view, sort] = /^([^:]+)(?::(.+))?$/s.exec(text("indexName", indexName)) ?? [];
   if (view === undefined) throw new TypeError(`instantsearch: the index is "${indexName}"; want a view, or a view with a sort, such as products:-price,id`);
   const {
     query = "", restrictSearchableAttributes = [], filters = "", facetFilters = [], numericFilters = [], facets = [], maxValuesPerFacet = 10,
-    page = 0, hitsPerPage = 20, highlightPreTag = "<em>", highlightPostTag = "</em>", attributesToHighlight = ["*"],
-    attributesToRetrieve = ["*"], facetQuery = "", maxFacetHits = 10, ...rest
-  } = params as Record<string, unknown>;
-  refuseOthers(rest);
+    page, hitsPerPage, highlightPreTag = "<em>", highlightPostTag = "</em>", attributesToHighlight = ["*"],
+    attributesToRetrieve = ["*"], facet, facetQuery, maxFacetHits, ...rest
+  }: Record<string, unknown> = { ...beside, ...params };
+  refuseOthers(type === "facet" ? rest : { ...rest, facet, facetQuery, maxFacetHits });
   const search: Search = {
     index: indexName,
     view,
     options: views.get(view) ?? {},
     sort: sort?.split(","),
-    text: text("query", query),
+    query: text("query", query),
+    text: beginningOf(text("query", query)),
     searched: texts("restrictSearchableAttributes", restrictSearchableAttributes),
     clauses: [...textClauses(text("filters", filters)), ...facetClauses(facetFilters), ...numericClauses(numericFilters)],
     facets: [...new Set(texts("facets", typeof facets === "string" ? [facets] : facets))],
     facetSize: count("maxValuesPerFacet", maxValuesPerFacet, 1, facetSizeMax),
-    page: count("page", page, 0, Number.MAX_SAFE_INTEGER),
-    size: count("hitsPerPage", hitsPerPage, 0, sizeMax),
+    page: corrected(page, 0, Number.MAX_SAFE_INTEGER),
+    size: corrected(hitsPerPage, 20, sizeMax),
     tags: { pre: text("highlightPreTag", highlightPreTag), post: text("highlightPostTag", highlightPostTag) },
     retrieved: retrievedPaths(texts("attributesToRetrieve", attributesToRetrieve)),
     highlighted: texts("attributesToHighlight", attributesToHighlight),
     auxiliary: hitsPerPage === 0 && rest.analytics === false,
     valuesOf:
       type === "facet"
-        ? { field: text("facet", facet), text: text("facetQuery", facetQuery), size: count("maxFacetHits", maxFacetHits, 1, facetSizeMax) }
+        ? { field: text("facet", facet), text: text("facetQuery", facetQuery ?? ""), size: count("maxFacetHits", maxFacetHits ?? 10, 1, facetSizeMax) }
         : undefined,
   };
   if (search.clauses.some(({ terms }) => terms.some(({ field }) => field === "objectID"))) {
@@ -122,17 +130,31 @@ export function matchesOf({ text, searched, clauses, options }: Search): AnyQuer
   return { ...words, filter: filterOf(clauses) };
 }
 
+/** The limits of the daemon's parameter text. */
+const [wordsMax, bytesMax] = [128, 2048];
+
+/** Matches each word that the daemon may find in a text, or a smaller part. */
+const wordPart = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{S}\p{No}]\p{M}*|\p{Nd}+|\p{L}(?:(?![\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}])[\p{L}\p{M}])*/gu;
+
+function beginningOf(query: string): string {
+  const short = query.slice(0, new TextEncoder().encodeInto(query, new Uint8Array(bytesMax)).read);
+  return short.slice(0, Array.from(short.matchAll(wordPart))[wordsMax]?.index);
+}
+
 function retrievedPaths(attributes: string[]): string[] {
   const paths = attributes.filter((name) => name !== "objectID"); // every hit has it
   if (paths.length === 0) throw new TypeError("instantsearch: attributesToRetrieve: want at least one path of the view");
+  if (paths.some((path) => path.startsWith("-"))) throw new TypeError("instantsearch: attributesToRetrieve cannot exclude a path; list those that you need");
   return paths.includes("*") ? [] : paths;
 }
 
 /** The parameters of features that the daemon lacks, with the value that turns each off. */
 const turnedOff = new Map<string, unknown>([["analytics", false], ["clickAnalytics", false], ["tagFilters", ""]]);
 
-function refuseOthers(parameters: Record<string, unknown>): void {
-  const names = Object.keys(parameters).filter((name) => parameters[name] !== undefined && parameters[name] !== turnedOff.get(name));
+/** Throws a TypeError that names the parameters that have a value. */
+export function refuseOthers(parameters: Record<string, unknown>): void {
+  const isOff = (name: string, value: unknown) => (Array.isArray(value) ? value.join() : value) === turnedOff.get(name);
+  const names = Object.entries(parameters).flatMap(([name, value]) => (value === undefined || isOff(name, value) ? [] : [name]));
   if (names.length > 0) throw new TypeError(`instantsearch: Lanternist does not support ${names.join(", ")}; remove the widget or the setting that sends it`);
 }
 
@@ -144,6 +166,12 @@ function text(name: string, value: unknown): string {
 function texts(name: string, value: unknown): string[] {
   if (!Array.isArray(value) || !value.every((one) => typeof one === "string")) throw new TypeError(`instantsearch: ${name}: want a list of strings`);
   return value;
+}
+
+/** Returns a count that a visitor can change in the URL, so that a wrong one is no error. */
+function corrected(value: unknown, otherwise: number, most: number): number {
+  const number = typeof value === "string" ? Number(value) : value;
+  return typeof number === "number" && Number.isInteger(number) && number >= 0 ? Math.min(number, most) : otherwise;
 }
 
 function count(name: string, value: unknown, least: number, most: number): number {

@@ -22,7 +22,7 @@ export async function searchValues(api: Lanternist, search: Search, { field, tex
   for (const narrowing of [[], [{ [field]: { contains: text.trim() } }]]) {
     const query = { ...matchesOf(search), filter: [...filter, ...narrowing], size: 0, facets: [field], facetSize: facetSizeMax };
     const { values = [], other = 0 } = (await api.view(search.view).search(query, { signal })).facets?.[0] ?? {};
-    const found = values.filter(({ value }) => fold(String(value)).includes(wanted)).slice(0, size);
+    const found = values.filter(({ value }) => value !== "" && fold(String(value)).includes(wanted)).slice(0, size);
     if (other > 0 && found.length < size) continue;
     const facetHits = found.map(({ value, count }) => ({
       value: String(value),
