@@ -8,7 +8,7 @@ fields:
   status: {as: keyword}
   margin:
 search: {}
-text: {}
+text: {language: english}
 postgres: {indexes: [[customer_id, id]]}
 access:
   - rule: customer

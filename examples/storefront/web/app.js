@@ -38,6 +38,7 @@ class Side {
   orders = []; // the result of the live query
   position; // of that result
   words = ""; // of the search; empty shows all orders
+  placing = false; // a new order is on its way to the backend
   searches = 0; // numbers the searches, so that a late answer is dropped
 
   constructor(api, customer, other) {
@@ -50,7 +51,10 @@ class Side {
     q.ariaLabel = search.ariaLabel = `Search the orders of ${customer.name}`;
     place.onsubmit = async (event) => {
       event.preventDefault();
+      if (this.placing) return; // the second click of a double click
+      this.placing = true;
       if (await this.write("", new URLSearchParams({ item: item.value }))) place.reset();
+      this.placing = false;
     };
     search.onsubmit = (event) => {
       event.preventDefault();
@@ -85,13 +89,15 @@ class Side {
   async refresh() {
     const number = ++this.searches;
     if (!this.words || !this.position) return this.show(this.orders, "");
-    const query = new URLSearchParams({ q: this.words, size: 200, after: this.position });
+    const query = new URLSearchParams({ text: this.words, size: 200, after: this.position });
     try {
-      const { documents } = await this.send("GET", `/v1/views/orders/search?${query}`);
-      if (number === this.searches) this.show(documents.map((hit) => hit.document), ` for “${this.words}”`);
+      const { documents, total, matched } = await this.send("GET", `/v1/views/orders/search?${query}`);
+      const suffix = `${total > documents.length ? ` of ${total}` : ""} for ${matched === "some" ? "some words of " : ""}“${this.words}”`;
+      if (number === this.searches) this.show(documents.map((hit) => hit.document), suffix);
     } catch (error) {
       if (number !== this.searches) return;
-      this.show(this.orders, "");
+      this.show([], "");
+      this.part(".count").textContent = "";
       this.part(".error").textContent = `The search has failed: ${error.message}`;
     }
   }
@@ -130,9 +136,10 @@ class Side {
     const [advance, handOver] = row.querySelectorAll("button");
     row.querySelector(".id").textContent = `#${id}`;
     advance.ariaLabel = `Advance order ${id}`;
-    advance.onclick = () => advance.ariaDisabled === "true" || this.write(`/${id}/advance`);
+    // The second click of a double click may meet the next state, or the button of the next order.
+    advance.onclick = ({ detail }) => detail > 1 || advance.ariaDisabled === "true" || this.write(`/${id}/advance`);
     handOver.ariaLabel = `Hand over order ${id} to ${this.other.name}`;
-    handOver.onclick = () => this.write(`/${id}/hand-over`);
+    handOver.onclick = ({ detail }) => detail > 1 || this.write(`/${id}/hand-over`);
     return row;
   }
 }
