@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -79,8 +77,5 @@ func TestNodes(t *testing.T) {
 	u.see(".nodes .notice", "No other node is ready to take over")
 	u.await(`!document.querySelector("[role=alert]")`)
 	u.inspect("nodes")
-	// The browser reports each request that has failed during the take-over.
-	u.browser.console = slices.DeleteFunc(u.browser.console, func(message string) bool {
-		return strings.Contains(message, "Failed to load resource")
-	})
+	u.allowFailedRequests("Failed to load resource") // during the take-over
 }

@@ -16,8 +16,8 @@ func TestConsole(t *testing.T) {
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles}, {"search groups", searchGroups},
 		{"events", followEvents}, {"events from a time", startAtTime}, {"schemas", compareSchemas}, {"relays", sendAgain},
-		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
-		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
+		{"processes", resumeInstance}, {"stuck instances", endStuckInstances}, {"designer", designView}, {"designer API", refuseDefinitions},
+		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups}, {"designer draft", keepDraft},
 		{"pipeline", findOutage},
 	})
 }
@@ -40,7 +40,7 @@ func visit(t *testing.T, source string, screens []screenTask) {
 	}
 	program := findChromium(t)
 	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, source, furnitureTable+";"+articlesTable,
-		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView})
+		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView, "ratios": ratiosView})
 	browser := startChromium(t, program)
 	must(t, browser.call("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Kolkata"}, nil))
 	for _, screen := range screens {
@@ -71,6 +71,8 @@ func (u *user) signIn() {
 func (u *user) finish() {
 	u.press("Escape")
 	u.answer.Store(http.StatusOK)
+	u.disturbed.Store(nil)
+	u.read(`location.origin !== "null" && Object.keys(sessionStorage).filter((key) => key.includes("draft")).forEach((key) => sessionStorage.removeItem(key))`)
 	for _, message := range u.browser.console {
 		u.Errorf("the browser's console has %.900s", message)
 	}

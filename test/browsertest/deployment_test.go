@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -43,6 +44,9 @@ type deployment struct {
 	answer    atomic.Int64                         // the status with which the relay's webhook answers
 	delivered atomic.Int64                         // events that the webhook has accepted
 	described atomic.Pointer[openapitest.Document] // against which the proxy checks answers, once the daemon is ready
+	disturbed atomic.Pointer[disturbance]
+	// start runs the daemon until stop is called or the test ends. It returns when the daemon is ready.
+	start, stop func()
 }
 
 func deploy(t *testing.T, size shop.Size) *deployment { return deployWith(t, size, "", "", nil) }
@@ -73,14 +77,16 @@ func deployWith(t *testing.T, size shop.Size, source, sql string, views map[stri
 
 // serve runs the daemon until the test ends, and returns when it is ready.
 func (d *deployment) serve(t *testing.T, cfg *config.Config) {
+	d.start = func() { d.serve(t, cfg) }
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
 	go func() { ended <- daemon.Serve(ctx, cfg, log, daemon.Options{}) }()
-	t.Cleanup(func() {
+	d.stop = sync.OnceFunc(func() {
 		stop()
 		must(t, <-ended)
 	})
+	t.Cleanup(d.stop)
 	d.direct = "http://" + cfg.HTTP.Listen
 	devstack.Eventually(t, 3*patience, func() error {
 		if len(ended) > 0 {
@@ -150,7 +156,7 @@ func (d *deployment) startProxy(t *testing.T, daemon string) {
 		if r.URL.Path != prefix+"/v1/views" && r.URL.Path != prefix+"/v1/processes" { // which are read rarely, at any time
 			d.requests.Add(1)
 		}
-		proxy.ServeHTTP(w, r)
+		d.disturbing(proxy).ServeHTTP(w, r)
 	})
 	if dir := os.Getenv("LANTERNIST_CONSOLE_FILES"); dir != "" {
 		mux.Handle(prefix+"/ui/", http.StripPrefix(prefix+"/ui/", http.FileServer(http.Dir(dir))))

@@ -56,7 +56,8 @@ func designView(u *user) {
 	u.see("[role=alert]", "division by zero")
 	u.open("views/orders_view", "Views")
 	u.see(".problem", "is not live: it lacks 1 document")
-	u.open("designer/orders_view", "Designer") // the definition that is live
+	u.open("designer/orders_view", "Designer")
+	u.activate("Discard the draft") // for the definition that is live
 	u.activate("Save and apply")
 	u.confirm("Replace orders_view?", "Replace")
 	u.see(".outcome", "and applied")
@@ -64,7 +65,7 @@ func designView(u *user) {
 
 // yamlHas returns a condition: the designer's editor has a text.
 func yamlHas(text string) string {
-	return `document.querySelector("textarea").value.includes(` + asJSON(text) + ")"
+	return `document.querySelector("textarea")?.value.includes(` + asJSON(text) + ")"
 }
 
 // tick changes a checkbox.
@@ -227,4 +228,29 @@ func refuseDefinitions(u *user) {
 	if files() != before {
 		u.Error("a refused definition has left a file")
 	}
+}
+
+// keepDraft leaves the designer and reloads it.
+func keepDraft(u *user) {
+	u.open("designer", "Designer")
+	u.choose("One document for each row of", "articles")
+	u.fill("Document", "12")
+	u.see(".preview", "part 12")
+	u.choose("One document for each row of", "showroom")
+	u.see(".preview", "Leather sofa") // it has no row 12
+	u.fill("Name of the view", "my_draft")
+	if got := u.read(painted + `.then(() => document.querySelector("a[download]").download)`); got != "my_draft.yaml" {
+		u.Errorf("the download is named %v", got)
+	}
+	u.open("views", "Views")
+	u.open("designer", "Designer")
+	u.await(yamlHas("view: my_draft"))
+	u.reload()
+	u.await(yamlHas("view: my_draft"))
+	u.inspect("designer-draft")
+	u.activate("Discard the draft")
+	u.await("!" + yamlHas("my_draft"))
+	u.reload()
+	u.await(yamlHas("view: "))
+	u.miss("unsaved draft")
 }

@@ -3,5 +3,6 @@
 //
 //	LANTERNIST_SCREENSHOTS=DIR     keeps a screenshot of each screen, size and colour scheme
 //	LANTERNIST_CONSOLE_FILES=DIR   serves the console from DIR, so that a compiled test can try changed files
+//	LANTERNIST_DEMO_URL=URL        lets TestLinksOfTheDemo use a demo that runs
 //	LANTERNIST_CONSOLE_COST=40s    runs TestCostOfPipelineScreen for this long
 package browsertest

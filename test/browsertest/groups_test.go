@@ -10,17 +10,17 @@ func searchGroups(u *user) {
 	u.press("Enter")
 	u.see("h2", "3 groups")
 	u.see("tbody tr:first-child", `Nordic, "Ltd"`, "1500")
-	u.await(`!!document.querySelector('[aria-label="Bars: sum of price"]') && ` + painted)
+	u.await(`[...document.querySelectorAll(".bar")].map((bar) => parseInt(bar.style.width)).join() === "100,90,49"`)
 	u.inspect("search-bars")
 
 	u.open("search/showroom?group_by=description", "Search")
 	u.see("h2", "5 groups")
 	u.await(`!document.querySelector(".injected")`)
 
-	u.open("search/articles?group_by=month(published),tags", "Search")
+	u.open("search/articles?group_by=tags,month(published)", "Search")
 	u.await(`!!document.querySelector('[aria-label="Lines: count"]') && document.querySelectorAll(".legend li").length === 4 && ` + painted)
 	u.inspect("search-lines")
 
 	u.open("search/order_summary?group_by=ship_to.street", "Search")
-	u.await(`!!document.querySelector("td:first-child .masked") && !document.querySelector(".chart")`)
+	u.await(`!!document.querySelector("td:first-child .masked") && !document.querySelector(".chart, .bar")`)
 }

@@ -24,6 +24,7 @@ func TestInstantSearch(t *testing.T) {
 	run := func(name, path string, task func(*shopper)) {
 		t.Run(name, func(t *testing.T) {
 			s := &shopper{user: &user{T: t, deployment: d, browser: browser}, conn: d.db.Conn(t.Context()), view: "in_" + name}
+			s.resize(1280, 800)
 			s.call("Page.navigate", object{"url": site + path})
 			task(s)
 			for _, message := range browser.console {
@@ -41,11 +42,14 @@ func TestInstantSearch(t *testing.T) {
 			searchLists(s)
 			combineWidgets(s)
 			readOwnWrite(s)
+			filterByUnfitValues(s)
 			s.click("#unsupported", "")
 			s.see("[role=alert]", "does not support aroundLatLngViaIP")
 		})
 	}
 	run("example", "/", useSearchExample)
+	run("wrong URLs", "/", openWrongURLs)
+	run("autocomplete", "/autocomplete.html", clearAutocomplete)
 }
 
 func turnPages(s *shopper) {
@@ -136,14 +140,14 @@ func readOwnWrite(s *shopper) {
 	}
 }
 
-func useSearchExample(s *shopper) {
-	if !strings.Contains(readText(s.T, "../../docs/guides/instantsearch.md"), readText(s.T, "../../examples/instantsearch/search.tsx")) {
-		s.Error("the guide does not show the current search.tsx")
+// filterByUnfitValues sends what a URL such as ?price=abc makes of a widget.
+func filterByUnfitValues(s *shopper) {
+	got := s.read(fmt.Sprintf(`Promise.all([{numericFilters: ["price>=abc"]}, {facetFilters: ["in_stock:abc"]}, {facetFilters: [["price:abc", "color:green"]]}]
+		.map((params) => client.search([{indexName: %q, params}]))).then((all) => all.map((r) => r.results[0].nbHits).join())`, s.view))
+	if want := "0,0," + s.list("SELECT count(*)::text FROM articles WHERE color = 'green'")[0]; got != want {
+		s.Errorf("the totals are %v, want %s", got, want)
 	}
-	s.see(".ais-Stats", "30 results")
-	s.write("main input", "miror")
-	s.see(".ais-Hits mark", "Mirror")
-	s.see(".ais-Stats", s.list("SELECT count(*) || ' results' FROM products WHERE name LIKE 'Mirror%'")[0])
+	s.allowFailedRequests("status of 422")
 }
 
 // shopper uses the widgets with the mouse, and keeps the same choices as SQL.

@@ -60,14 +60,14 @@ func openSearchSite(t *testing.T) (d *deployment, site string) {
 		if strings.Contains(r.URL.Path, "/product_page/") { // the demo needs no credential
 			r.Header.Set("Authorization", "Bearer "+token)
 		}
-		proxy.ServeHTTP(w, r)
+		d.disturbing(proxy).ServeHTTP(w, r)
 	})
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	return d, server.URL
 }
 
-// buildSearchPages checks the types of examples/instantsearch and of widgets.tsx, and bundles both, in a copy of
+// buildSearchPages checks the types of examples/instantsearch and of the test pages, and bundles them, in a copy of
 // their folders. It returns the folder of the result.
 func buildSearchPages(t *testing.T) string {
 	if _, err := exec.LookPath("npm"); err != nil {
@@ -78,13 +78,13 @@ func buildSearchPages(t *testing.T) string {
 	dir := filepath.Join(copied, example)
 	must(t, os.CopyFS(filepath.Join(copied, source), os.DirFS(filepath.Join(root, source))))
 	must(t, os.CopyFS(dir, os.DirFS("testdata/instantsearch")))
-	for _, name := range []string{"index.html", "package.json", "package-lock.json", "search.tsx", "style.css", "tsconfig.json", "vite.config.js"} {
+	for _, name := range []string{"index.html", "package.json", "package-lock.json", "search.tsx", "filters.tsx", "results.tsx", "style.css", "tsconfig.json", "vite.config.js"} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(readText(t, filepath.Join(root, example, name))), 0o600))
 	}
 	if strings.Contains(readText(t, filepath.Join(dir, "package-lock.json")), `"resolved"`) {
 		t.Error("package-lock.json names a registry; write it again with the folder's .npmrc")
 	}
-	const bundleWidgets = `import {build} from "vite"; await build({build: {emptyOutDir: false, rolldownOptions: {input: "widgets.html"}}})`
+	const bundleWidgets = `import {build} from "vite"; await build({build: {emptyOutDir: false, rolldownOptions: {input: ["widgets.html", "autocomplete.html"]}}})`
 	for _, command := range [][]string{
 		{"npm", "ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-update-notifier"},
 		{"npm", "run", "build", "--no-update-notifier"},

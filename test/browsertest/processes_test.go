@@ -59,6 +59,7 @@ func resumeInstance(u *user) {
 	u.see(".badge", "undone")
 	u.see(".timeline", "the charge is settled now")
 	u.see(".steps .good", "finished undoing charge")
+	u.see(".graph .plain", "chargeundone")
 	u.await(`[...document.querySelectorAll(".graph .bad .title")].map((e) => e.textContent).join() === "ship"`)
 	// Two parallel calls end in the other order. The content of an answer refuses the first.
 	if got, want := u.read(`import("./parts/steps.js").then(({ entriesOf }) => entriesOf([
@@ -76,4 +77,27 @@ func resumeInstance(u *user) {
 	u.fill("Why", "the customer collects it")
 	u.confirm("Skip", "Skip")
 	u.see(".badge", "completed")
+}
+
+// endStuckInstances uses the other actions. The payment service refuses the first refund of orders such as 4.
+func endStuckInstances(u *user) {
+	for _, c := range []struct {
+		order               int
+		verb, button, state string
+	}{{104, "Cancel", "End the instance", "cancelled"}, {204, "Skip", "Skip", "undone"}} {
+		u.emit(c.order, "order.submitted", object{"total": 30})
+		instance := fmt.Sprint("processes/place_order/", c.order)
+		u.awaitAnswer("/v1/"+instance, `"state":"ship"`)
+		u.open(instance, fmt.Sprint("place_order / ", c.order))
+		u.activate("Undo")
+		u.fill("Why", "the customer has called")
+		u.confirm("Undo", "Undo")
+		u.see("dd .badge", "stuck")
+		u.activate(c.verb)
+		u.fill("Why", "refunded by hand")
+		u.confirm(c.verb, c.button)
+		u.see("dd .badge", c.state)
+	}
+	u.activate("process.started")
+	u.see("h1", "process.started")
 }

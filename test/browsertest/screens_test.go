@@ -81,6 +81,9 @@ func redriveLetters(u *user) {
 	u.press("Enter")
 	u.see("details pre", markup)
 	u.inspect("letters")
+	u.activate("Open the event")
+	u.see("dd", "public.orders/1")
+	u.open("letters", "Dead letters")
 	u.activate("Discard 25")
 	u.confirm("Discard 25 dead letters?", "Cancel")
 	u.answer.Store(http.StatusOK)
@@ -149,6 +152,7 @@ func traceDocument(u *user) {
 	u.see(".tree .marked", "qty", "item_count")
 	u.activate("History")
 	u.reach("Show this version")
+	u.press("Tab") // the event of the change before
 	u.press("Tab")
 	u.press("Enter")
 	u.see(".panes > :first-child", "Document as it was", `"paid"`)
@@ -193,7 +197,7 @@ func followEvents(u *user) {
 		UPDATE orders SET status = 'draft' WHERE id = 60;
 		UPDATE orders SET status = 'placed', note = '` + markup + `' WHERE id = 60`)
 	u.see("td", "order.placed")
-	placed := u.read(`decodeURIComponent(document.querySelector("td a").hash.split("/").at(-1))`)
+	placed := u.read(`decodeURIComponent(document.querySelector("td a").hash.split(/[/?]/)[2])`)
 	u.commit(fmt.Sprintf(`SELECT lanternist.context('{"correlation_id": "request-7", "causation_id": "%s"}');
 		INSERT INTO payments (order_id, method, amount, settled) VALUES (60, 'card', 10, true)`, placed))
 	u.see("td", "payment.received")
@@ -218,7 +222,9 @@ func startAtTime(u *user) {
 	u.commit(`UPDATE orders SET note = 'before' WHERE id = 139`)
 	from := time.Now().In(time.FixedZone("", 330*60)).Format("2006-01-02 15:04:05.000000")
 	u.commit(`DO $$ BEGIN FOR n IN 140..191 LOOP UPDATE orders SET note = 'after' WHERE id = n; END LOOP; END $$`)
-	u.open("events?type=orders.updated", "Events")
+	u.open("events", "Events")
+	u.fill("Type", "orders")
+	u.fill("Table", "orders")
 	u.fill("From time", from)
 	u.press("Enter")
 	u.see("code", "--from "+strings.Replace(from, " ", "T", 1)+"+05:30")
@@ -239,7 +245,8 @@ func startAtTime(u *user) {
 	}
 	u.fill("From time", "last night")
 	u.press("Enter")
-	u.see("[role=alert]", "a time such as", "also takes 03:15")
+	u.see("[role=alert]", "a time such as")
+	u.see("main", "also takes 03:15")
 	u.expectRefusal(http.StatusUnprocessableEntity)
 }
 
@@ -299,7 +306,7 @@ func dropColumn(u *user) {
 }
 
 func sendAgain(u *user) {
-	before := u.delivered.Load()
+	before, began := u.delivered.Load(), time.Now()
 	u.cancel(130, 131)
 	u.awaitDelivered(before + 2)
 	u.open("relays", "Relays")
@@ -309,6 +316,8 @@ func sendAgain(u *user) {
 	u.inspect("relays")
 	u.activate("Send again")
 	u.see("dialog", "lanternist replay relay.warehouse --from 2") // the year of the field's time
+	u.fill("From", began.In(time.FixedZone("", 330*60)).Format("2006-01-02 15:04"))
+	u.see("dialog", ":00+05:30")
 	u.inspect("dialog")
 	u.confirm("again?", "Send")
 	u.see(".outcome", "Replayed")

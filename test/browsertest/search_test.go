@@ -102,6 +102,13 @@ fields: {tags: {as: none}}
 search: {}
 `
 
+// ratiosView cannot compose a row whose price is 0.
+const ratiosView = `view: ratios
+from: public.showroom
+fields: {ratio: {cel: "1000 / int(row.price)"}}
+cache: {}
+`
+
 // searchArticles searches documents that have a long text beside long words, and tags beside a constant.
 func searchArticles(u *user) {
 	u.resize(1360, 850)

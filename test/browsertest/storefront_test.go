@@ -24,7 +24,7 @@ func TestExamplePage(t *testing.T) {
 		name string
 		task func(*visitor)
 	}{
-		{"own changes", seeOnlyOwnChanges}, {"hand over", handOver}, {"search", searchOwnOrders}, {"markup", keepMarkupAsText},
+		{"own changes", seeOnlyOwnChanges}, {"hand over", handOver}, {"double click", clickTwice}, {"search", searchOwnOrders}, {"markup", keepMarkupAsText},
 		{"expiry", outliveToken}, {"restart", outliveDaemon}, {"batches", applyWholeBatches}, {"guide", runModuleOfGuide},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -69,12 +69,28 @@ func handOver(v *visitor) {
 	v.neverSaw(north, "Hat stand", "Door mat")
 }
 
+// clickTwice sends the second click at once, and after the list has changed.
+func clickTwice(v *visitor) {
+	older := v.place(north, "Stool")
+	v.fill("Item for "+north.name, "Bench")
+	v.read(`((button) => { button.click(); button.click(); })(document.querySelector(` + asJSON(north.selector(".place button")) + `))`)
+	v.see(north.selector(".item"), "Bench")
+	for _, count := range []int{1, 2} {
+		v.read(fmt.Sprintf(`document.querySelector(%q).dispatchEvent(new MouseEvent("click", { detail: %d }))`, north.selector(".hand-over"), count))
+		v.see(harbor.selector(".item"), "Bench")
+	}
+	v.place(north, "Shelf")
+	if got := query[string](v, "SELECT string_agg(item || customer_id, ' ' ORDER BY id) FROM orders WHERE id >= $1", older); got != "Stool1 Bench2 Shelf1" {
+		v.Errorf("the new orders are %q", got)
+	}
+}
+
 func searchOwnOrders(v *visitor) {
-	v.search(north, "lamp")
+	v.search(north, "lamps")
 	v.awaitList(north, "#1 Desk lamp shipped")
 	v.search(harbor, "lamp")
 	v.awaitList(harbor, "#2 Floor lamp delivered")
-	v.search(north, "oak | floor | customer_id:2&filter=customer_id:2")
+	v.search(north, "floor | customer_id:2&filter=customer_id:2")
 	v.see(north.selector(".count"), "0 orders")
 
 	// The results of a search follow changes.

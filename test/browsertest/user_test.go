@@ -163,6 +163,14 @@ func (u *user) expectRefusal(status int) {
 	u.browser.console = slices.DeleteFunc(u.browser.console, refusal)
 }
 
+// allowFailedRequests removes the browser's messages about requests that have failed in one of these ways.
+func (u *user) allowFailedRequests(ways ...string) {
+	u.read("0") // receives the messages so far
+	u.browser.console = slices.DeleteFunc(u.browser.console, func(message string) bool {
+		return strings.Contains(message, `"source":"network"`) && slices.ContainsFunc(ways, func(way string) bool { return strings.Contains(message, way) })
+	})
+}
+
 const painted = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
 
 func (u *user) resize(width, height int) {

@@ -189,11 +189,3 @@ func (v *visitor) neverSaw(c customer, text, later string) (ids []string) {
 	}
 	return ids
 }
-
-// allowFailedRequests removes the messages that Chromium itself logs for requests that fail in one of these ways.
-func (v *visitor) allowFailedRequests(ways ...string) {
-	v.read("0")
-	v.browser.console = slices.DeleteFunc(v.browser.console, func(message string) bool {
-		return strings.Contains(message, `"source":"network"`) && slices.ContainsFunc(ways, func(way string) bool { return strings.Contains(message, way) })
-	})
-}
