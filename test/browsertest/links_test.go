@@ -48,7 +48,7 @@ func TestLinksOfTheDemo(t *testing.T) {
 		" to views/*", " to processes/*", "views/* to search/*", "views/* to designer/*", "search/* to views/*/*", "search/* to search/*?pick",
 		"search/* to search/*?size", "views/*/* to events?key,table", "views/*/* to events?after,to,type", "views/*/* to views/*/*?at",
 		"events to events/*?from", "events to events?before", "events/* to events/*?from", "processes/* to processes/*/*",
-		"processes/*/* to events/*?from", "schemas to schemas/*", "schemas/* to views/*",
+		"processes/*/* to events/*?from", "schemas to schemas/*", "schemas to views/*",
 	} {
 		if followed[kind] == 0 {
 			t.Errorf("no link of the kind %q was followed", kind)

@@ -32,7 +32,7 @@ func loadAndFail(u *user) {
 	event := u.read(`document.querySelector("td a").hash.slice(2)`).(string)
 	for _, s := range []struct{ address, request, content string }{
 		{"", "/v1/status", "Projectors"}, {"letters", "/v1/deadletters", "There are no dead letters"}, {"views/articles", "/v1/views", "view: articles"},
-		{"views/articles/1", "/sources", "Source rows"}, {"views/articles/1", "/history", "No change is recorded"},
+		{"views/articles/1", "/sources", "Source rows"}, {"views/articles/1", "/history", "No change was found"},
 		{"search/articles", "/search", "12 documents"}, {"events", "/v1/events", "Newest first"}, {event, "/chain", "this event"},
 		{"schemas", "/v1/event-types", "Tables"}, {"relays", "/v1/queues", "Leased"}, {"processes/place_order", "/v1/processes", "1 instance"},
 		{"processes/place_order/11", "/place_order/11", "Waits for"}, {"designer", "/v1/tables", "Columns and joins"},

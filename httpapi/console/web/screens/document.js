@@ -156,8 +156,8 @@ function History({ at, href, personal, paused, version }) {
   const list = (data) => html`
     <div class="scroll" tabindex="0">
       <${Timeline} entries=${data.changes} keyOf=${(change) => change.position} toneOf=${(change) => change.error && "bad"}>${entry}<//>
-      ${!data.changes.length && html`<${Empty}>No change is recorded.<//>`}
-      ${data.end_summary && html`<p class="muted">${data.end_summary}</p>`}
+      ${!data.changes.length && html`<${Empty}>No change was found.<//>`}
+      ${data.end_summary && html`<${CutOff}>${data.end_summary}<//>`}
       ${
         (cursor || data.cursor) &&
         html`

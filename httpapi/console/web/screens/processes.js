@@ -15,7 +15,7 @@ const columns = [
   { title: "Key", cell: (row) => html`<a href=${link(["processes", row.process, row.key])}>${row.key}</a>` },
   { title: "State", cell: (row) => row.state },
   { title: "Status", cell: (row) => html`<${InstanceStatus} of=${row} />` },
-  { title: "Since", cell: (row) => ago(row.since) },
+  { title: "Since", cell: (row) => html`<time>${ago(row.since)}</time>` },
   { title: "Reason", cell: (row) => row.reason },
 ];
 
